@@ -1,1 +1,1 @@
-"""The screens: a Textual application on top of `api`, events and `views`. It never calls a cluster itself."""
+"""The Textual user interface. It is built on `api`, events and `views`, and never calls a cluster directly."""

@@ -1,9 +1,10 @@
-"""The application: themes, keymap, palette, quitting, and the runs. Runs belong to the application, not to a screen.
+"""The Textual application, which manages themes, the keymap, the command palette, runs and quitting.
 
     app = BevelApp(StartScreen(...), theme=settings.theme, keymap=settings.keymap)
-    exit_code = app.run()          # what the last `app.exit(code)` said; None when the user just left
+    exit_code = app.run()          # the code passed to the last `app.exit(code)`, or None if there was none
 
-The code that makes a screen also passes everything that the screen needs.
+Runs belong to the application, so they continue after their screen is closed. Screens receive all their dependencies
+from the code that creates them.
 """
 
 from __future__ import annotations
@@ -42,17 +43,17 @@ if TYPE_CHECKING:
     from bevel_tui.ui.deployment.session import Deployment, Session
     from bevel_tui.ui.widgets.dialog import Dialog
 
-#: the styles that the home screen does not need. Parsing them takes about 10 ms
+#: Stylesheets that the home screen does not need. They are loaded later because parsing them takes about 10 ms.
 _OTHER_STYLES = ("styles.tcss", "wizard/wizard.tcss", "dashboard/dashboard.tcss")
-#: seconds for which the screen shows that the runs are stopping, after a second Ctrl+C
-_LONGEST_STOP = 2.0
+#: How long to wait for the runs to stop after a second Ctrl+C, in seconds
+_STOP_TIMEOUT = 2.0
 
 
 class BevelApp(OrderedKeys):
-    """The bevel-tui application. `first` is the screen that it opens with.
+    """The bevel-tui application.
 
-    `theme` is one of `themes.THEMES` or of Textual's themes; `keymap` maps ids of bindings to keys. `clock` returns
-    seconds since the epoch.
+    `first` is the initial screen. `theme` is the name of a theme in `themes.THEMES` or of a built-in Textual theme.
+    `keymap` maps binding IDs to keys, and `clock` returns seconds since the epoch.
     """
 
     TITLE = "bevel-tui"
@@ -62,37 +63,37 @@ class BevelApp(OrderedKeys):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("q", "quit", "Quit", id="leave", tooltip="Quit"),
         Binding("ctrl+q", "quit", "Quit", id="quit", tooltip="Quit", priority=True),
-        # without priority, the key would not get past a dialog
+        # Without priority, an open dialog would swallow the key.
         Binding("ctrl+c", "interrupt", show=False, system=True, priority=True),
         Binding("ctrl+p", "command_palette", "Commands", id="palette", tooltip="Find any command", show=False, priority=True),
     ]  # fmt: skip
 
-    _harmless: ControlCharacterFilter
+    _line_filter: ControlCharacterFilter
     _filtered_for: object = None
 
     def get_driver_class(self) -> type[Driver]:
-        """Our driver, unless the environment names another one, as `textual serve` does."""
+        """Return our terminal driver, unless the environment selects a different one (as `textual serve` does)."""
         return TerminalDriver if constants.DRIVER is None else super().get_driver_class()
 
     async def run_async(self, **options: Any) -> int | None:
-        """Run until the user leaves. After a crash, the exit code says that the program has failed."""
+        """Run until the user quits and return the exit code, which is `ExitCode.FAILED` after a crash."""
         code = await super().run_async(**options)
         return int(ExitCode.FAILED) if self.return_code else code
 
     def get_line_filters(self) -> Sequence[LineFilter]:
-        """Textual's filters with the named colours of our theme, then the filter that removes control characters."""
+        """Return Textual's line filters with our theme's ANSI colours, followed by a control character filter."""
         filters = list(super().get_line_filters())
         if self._filtered_for != (filters, self.theme, self._has_few_colours):
             self._filtered_for = (filters, self.theme, self._has_few_colours)
             filters = [ANSIToTruecolor(self.ansi_theme) if isinstance(f, ANSIToTruecolor) else f for f in filters]
-            if self.no_color:  # Textual's last filter turns colours into grey
+            if self.no_color:  # Textual's last filter converts colours to greyscale
                 filters.insert(-1, FailureMarker(self.current_theme))
-            self._harmless = ControlCharacterFilter(filters)
-        return [self._harmless]
+            self._line_filter = ControlCharacterFilter(filters)
+        return [self._line_filter]
 
     @property
     def ansi_theme(self) -> TerminalTheme:
-        """The named colours of our theme. Textual's own are hard to read on a light background."""
+        """The ANSI colours of the current theme. Textual's defaults are hard to read on a light background."""
         return named_colours(self.theme, self._has_few_colours) or super().ansi_theme
 
     def __init__(
@@ -106,15 +107,15 @@ class BevelApp(OrderedKeys):
         self._has_few_colours = False
         super().__init__()
         self.clock = clock
-        #: runs that screens have started. They continue when their screen closes
+        #: The runs started from any screen. A run continues after its screen is closed.
         self.sessions: list[Session] = []
         self._first = first
         self._has_all_styles = False
-        self._complaint = ""
+        self._theme_warning = ""
         self._quit_dialog: Dialog | None = None
-        #: whether the user has confirmed quitting, and the application only waits for its runs
+        #: Whether the user has confirmed quitting and the application is only waiting for its runs to stop
         self._is_quitting = False
-        #: the handlers of signals, and the offer to logins
+        #: Unregisters the signal handlers and the login hook on exit
         self._listeners = ExitStack()
         for own_theme in THEMES:
             self.register_theme(own_theme)
@@ -122,7 +123,9 @@ class BevelApp(OrderedKeys):
         remembered = read_theme(theme)
         theme_name = (remembered if remembered in self.available_themes else theme) or THEMES[0].name
         if theme_name not in self.available_themes:
-            self._complaint = f"There is no theme named {theme_name!r}. The command palette (Ctrl+P) lists the themes."
+            self._theme_warning = (
+                f"There is no theme named {theme_name!r}. The command palette (Ctrl+P) lists the themes."
+            )
             theme_name = THEMES[0].name
         self._set_first_theme(theme_name)
         if keymap:
@@ -130,7 +133,7 @@ class BevelApp(OrderedKeys):
             self.set_keymap({name: keys for name, keys in completed.items() if keys != DEFAULTS.get(name)})
 
     def _set_first_theme(self, theme_name: str) -> None:
-        """Set the first theme directly. Textual's setter would read every style twice before the first paint."""
+        """Set the initial theme, bypassing Textual's setter, which would parse all styles twice at startup."""
         old_theme = self.current_theme
         new_theme = self.available_themes[theme_name]
         if (old_theme.dark, old_theme.ansi) != (new_theme.dark, new_theme.ansi):
@@ -141,20 +144,20 @@ class BevelApp(OrderedKeys):
         self.stylesheet.set_variables(self.get_css_variables())
 
     def action_change_theme(self) -> None:
-        """Offer the themes, ours first."""
+        """Open the theme picker, with our own themes listed first."""
         names = dict.fromkeys((*(own.name for own in THEMES), *sorted(self.available_themes)))
         self.search_commands([(name, partial(self.choose_theme, name)) for name in names], placeholder="Choose a theme")
 
     def choose_theme(self, name: str) -> None:
-        """Use a theme now and in later sessions."""
+        """Switch to a theme and save the choice for later sessions."""
         self.theme = name
         try:
             save_theme(name, self._theme_setting)
         except OSError as error:
-            self.notify(f"{error.filename}: {error.strerror}", title="The theme was not saved", severity="warning")
+            self.notify(f"{error.filename}: {error.strerror}", title="Theme not saved", severity="warning")
 
     def use_few_colours(self) -> None:
-        """Replace our themes with those for a terminal with 16 colours."""
+        """Replace our themes with their variants for 16-colour terminals."""
         self._has_few_colours = True
         for own_theme in THEMES:
             self.register_theme(reduce_colours(own_theme))
@@ -169,12 +172,12 @@ class BevelApp(OrderedKeys):
             self._load_other_styles()
 
     def push_screen(self, *arguments: Any, **options: Any) -> Any:
-        """Open a screen, as in Textual. The first call loads the styles that are still missing."""
+        """Push a screen, first loading any stylesheets that have not been loaded yet."""
         self._load_other_styles()
         return super().push_screen(*arguments, **options)
 
     def _load_other_styles(self) -> None:
-        """Add the styles of all screens. With a screen's own CSS_PATH, Textual would parse every style again."""
+        """Load the remaining stylesheets in one go, because a per-screen CSS_PATH makes Textual reparse all styles."""
         if not self._has_all_styles:
             self._has_all_styles = True
             self.stylesheet.read_all([Path(__file__).parent / name for name in _OTHER_STYLES])
@@ -183,28 +186,28 @@ class BevelApp(OrderedKeys):
     def on_mount(self) -> None:
         if self.console.color_system == "standard" and not self.is_headless:
             self.use_few_colours()
-        self._listeners.callback(signals.listen(self._end))
+        self._listeners.callback(signals.listen(self._exit_interrupted))
         self._listeners.enter_context(login_room.offer_room(self))
-        if self._complaint:
-            self.notify(self._complaint, severity="warning")
+        if self._theme_warning:
+            self.notify(self._theme_warning, severity="warning")
 
     def notify(self, message: str, **options: Any) -> None:
-        """Show a message. It may quote what the user has typed, so brackets are no markup."""
+        """Show a notification with markup disabled, because the message may quote user input that contains brackets."""
         super().notify(message, **{**options, "markup": False})
 
     def get_system_commands(self, screen: Screen[None]) -> Iterable[SystemCommand]:
-        """The palette's commands that work on every screen."""
-        yield SystemCommand("Theme", "Choose the colours. The choice is kept", self.action_change_theme)
+        """Yield the palette commands that are available on every screen."""
+        yield SystemCommand("Theme", "Choose and save a colour theme", self.action_change_theme)
         yield SystemCommand("Screenshot", "Save a screenshot (SVG) in the current folder", self.save_picture)
-        yield SystemCommand("Log in again", "Begin the unfinished logins", partial(login_room.log_in_again, self))
-        yield SystemCommand("Quit", "Leave bevel-tui", self.action_quit)
+        yield SystemCommand("Log in again", "Retry unfinished logins", partial(login_room.log_in_again, self))
+        yield SystemCommand("Quit", "Exit bevel-tui", self.action_quit)
         for session in self.sessions:
             show = partial(self.show_run, session)
             yield SystemCommand(f"Show the {session.title}", "The run continues in the background", show)
 
     def places(self) -> Iterable[PaletteCommand]:
-        """The places that do not depend on the screen: open screens, runs, and the way out."""
-        for screen in reversed(self.screen_stack[:-2]):  # the last one is the list of places itself
+        """Yield the "Go to" entries that are available on every screen: open screens, runs and Quit."""
+        for screen in reversed(self.screen_stack[:-2]):  # skip the current screen and the palette on top of it
             heading = getattr(screen, "heading", "")
             if heading:
                 yield PaletteCommand(heading, "open screen", partial(close_screens_above, self, screen))
@@ -215,21 +218,24 @@ class BevelApp(OrderedKeys):
     async def run_action(
         self, action: Any, default_namespace: DOMNode | None = None, namespaces: Mapping[str, DOMNode] | None = None
     ) -> bool:
-        """Textual's lists crash when they turn a page in a terminal so small that they have no cell."""
+        """Run an action, but ignore paging in a list with no visible area, which would crash Textual."""
         has_no_cell = isinstance(default_namespace, OptionList) and not default_namespace.scrollable_content_region
         if has_no_cell and action in ("page_up", "page_down"):
             return True
         return await super().run_action(action, default_namespace, namespaces)
 
     def action_press_key(self, key: str) -> None:
-        """Press a key that a dialog names in its border. The click has taken the focus, so its last field gets it back."""
+        """Simulate a key press when the user clicks a key hint in a dialog's border.
+
+        The click clears the focus, so the dialog's last field is focused again first.
+        """
         fields = list(self.screen.query("Input")) or self.screen.focus_chain[:1]
         if self.focused is None and fields:
             self.screen.set_focus(fields[-1])
-        self.call_later(self.simulate_key, key)  # a key that the dialog itself has sent would not bubble past it
+        self.call_later(self.simulate_key, key)  # a key sent by the dialog itself would not bubble up any further
 
     def save_picture(self) -> None:
-        """Save a picture of the screen to the current folder. Servers often have no Downloads folder."""
+        """Save a screenshot in the current folder, because servers often have no Downloads folder."""
         path = Path(f"bevel-tui-{time.strftime('%Y%m%d-%H%M%S')}.svg")
         try:
             path.write_text(self.export_screenshot(), encoding="utf-8")
@@ -239,7 +245,7 @@ class BevelApp(OrderedKeys):
         self.notify(str(path.absolute()), title="Screenshot saved")
 
     def show_run(self, session: Session) -> None:
-        """Show the deployment screen of a run: the open one if it exists, else a new one."""
+        """Show the deployment screen for a run, reusing the screen if it is already open."""
         from bevel_tui.ui.deployment.run_screen import DeployScreen
 
         for screen in self.screen_stack:
@@ -249,7 +255,7 @@ class BevelApp(OrderedKeys):
         self.push_screen(DeployScreen(session))
 
     def offer_transaction(self, session: Session) -> None:
-        """Show the ledger that a run has deployed, with the question for a transaction."""
+        """Open the ledger screen for the network that a run deployed, and prompt for a transaction to send."""
         from bevel_tui.records.text.shell import quoted
         from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
 
@@ -269,7 +275,7 @@ class BevelApp(OrderedKeys):
             self.push_screen(screen)
 
     def begin(self, deployment: Deployment) -> Session:
-        """Start a run that outlives its screen."""
+        """Start a run that continues even if its screen is closed."""
         session = deployment.session(self.clock)
         for earlier in self.sessions:
             earlier.is_past |= not earlier.running and earlier.network == session.network
@@ -277,27 +283,33 @@ class BevelApp(OrderedKeys):
         return session
 
     @on(signals.TerminalClosed)
-    def _end(self) -> None:
-        """Exit as interrupted, without questions. Runs stop within two seconds."""
+    def _exit_interrupted(self) -> None:
+        """Exit with the "interrupted" code without asking for confirmation. Runs stop within two seconds."""
         self.exit(int(ExitCode.INTERRUPTED))
 
     async def on_unmount(self) -> None:
-        """End every run and every simulated cluster."""
+        """Stop all runs and simulated clusters."""
         self._listeners.close()
         for session in self.sessions:
             await session.close()
 
-    # ------------------------------------------------------------ leaving
+    # ------------------------------------------------------------ quitting
 
     async def action_interrupt(self) -> None:
-        """Ctrl+C copies selected text, or else quits. If quitting needs a confirmation, a second Ctrl+C gives it."""
+        """Handle Ctrl+C by copying the selected text, or quitting if nothing is selected.
+
+        If quitting requires confirmation, a second Ctrl+C confirms it.
+        """
         if self._is_quitting or self._quit_dialog in self.screen_stack:
             self._quit_now()
         elif not self._copy_selection():
             await self.action_quit()
 
     def _copy_selection(self) -> bool:
-        """Copy the selected text, if there is any. A field selects its text on focus, so the selection is removed."""
+        """Copy the selected text and return whether there was any.
+
+        The selection is then cleared so that the next Ctrl+C quits, even in a field that selects its text on focus.
+        """
         field = self.focused if isinstance(self.focused, Input) else None
         text = self.screen.get_selected_text() or (field.selected_text if field and not field.password else "")
         if not text:
@@ -306,11 +318,11 @@ class BevelApp(OrderedKeys):
         self.screen.clear_selection()
         if field is not None:
             field.action_end()
-        self.notify("The selected text was copied. To quit, press Ctrl+C again.")
+        self.notify("Copied the selected text. To quit, press Ctrl+C again.")
         return True
 
     def _quit_now(self) -> None:
-        """Stop every run without waiting for its steps, and exit as interrupted."""
+        """Stop all runs without waiting for their steps, and exit with the "interrupted" code."""
         if self._quit_dialog is not None and self._quit_dialog.is_active:
             self.pop_screen()
         running = [session for session in self.sessions if session.running]
@@ -318,28 +330,28 @@ class BevelApp(OrderedKeys):
             session.stop_now()
         self._is_quitting = True
         if running:
-            self.notify(f"Stopping the {_name_runs(running)} now.", severity="warning")
-        self._exit_after(running, _LONGEST_STOP, self._end)
+            self.notify(f"Stopping the {_join_run_titles(running)} now.", severity="warning")
+        self._exit_after(running, _STOP_TIMEOUT, self._exit_interrupted)
 
     @work(name="leaving")
     async def _exit_after(self, running: list[Session], limit: float | None, leave: Callable[[], None]) -> None:
-        with suppress(TimeoutError):  # `on_unmount` cancels a run that is still active
+        with suppress(TimeoutError):  # `on_unmount` cancels any run that is still active
             await asyncio.wait_for(_wait_for_runs(running), limit)
         leave()
 
     async def action_quit(self) -> None:
-        """Quit. Ask first if something would be lost."""
+        """Quit, asking for confirmation first if any work would be lost."""
         if self._quit_dialog in self.screen_stack:
             return
         running = [session for session in self.sessions if session.running]
-        # several screens share the same answers: name a loss once
+        # Several screens share the wizard's answers, so remove duplicate warnings.
         lost = list(
-            dict.fromkeys(sentence for screen in self.screen_stack for sentence in _list_losses(screen, running))
+            dict.fromkeys(sentence for screen in self.screen_stack for sentence in _list_quit_warnings(screen, running))
         )
         if running:
-            self._ask_about_runs(running, lost)
+            self._confirm_stopping_runs(running, lost)
         elif lost:
-            self._ask_about_losses(lost)
+            self._confirm_losing_work(lost)
         else:
             self._exit_with_run_code()
 
@@ -347,22 +359,22 @@ class BevelApp(OrderedKeys):
         last = next((s.view.finished for s in reversed(self.sessions) if s.view.finished is not None), None)
         self.exit(last.exit_code if last is not None else 0)
 
-    def _ask_about_losses(self, lost: list[str]) -> None:
+    def _confirm_losing_work(self, lost: list[str]) -> None:
         from bevel_tui.ui.widgets.dialog import DialogButton, offer_answers
 
         leave = DialogButton("q", "Quit", self._exit_with_run_code, danger=True)
         self._quit_dialog = offer_answers(self, "Quit?", "\n".join(lost), DialogButton("b", "Back"), leave)
 
-    def _ask_about_runs(self, running: list[Session], lost: list[str]) -> None:
+    def _confirm_stopping_runs(self, running: list[Session], lost: list[str]) -> None:
         from bevel_tui.ui.widgets.dialog import DialogButton, offer_answers
 
-        consequence = "Everything in the clusters is kept. The next run resumes from this point."
+        consequence = "Nothing is removed from the clusters. The next run resumes from here."
         if all(session.deployment is not None and session.deployment.rehearsal for session in running):
-            consequence = "The simulated clusters stop when you quit, and keep nothing."
+            consequence = "The simulated clusters will stop, and their data will be lost."
         self._quit_dialog = offer_answers(
             self,
             "Quit?",
-            "\n\n".join((f"Quitting ends the {_name_runs(running)}.", consequence, *lost)),
+            "\n\n".join((f"Quitting stops the {_join_run_titles(running)}.", consequence, *lost)),
             DialogButton("k", "Keep watching"),
             DialogButton("f", "Finish the running steps, then quit", partial(self._quit_after_steps, running)),
             DialogButton("n", "Stop now and quit (or press Ctrl+C)", self._quit_now, danger=True),
@@ -373,11 +385,11 @@ class BevelApp(OrderedKeys):
         for session in running:
             session.control.stop()
         self._is_quitting = True
-        self.notify("bevel-tui quits when the running steps have finished. To quit now, press Ctrl+C.")
+        self.notify("bevel-tui will quit when the running steps finish. To quit now, press Ctrl+C.")
         self._exit_after(running, None, self._exit_with_run_code)
 
 
-def _name_runs(sessions: list[Session]) -> str:
+def _join_run_titles(sessions: list[Session]) -> str:
     return " and the ".join(session.title for session in sessions)
 
 
@@ -386,8 +398,11 @@ async def _wait_for_runs(sessions: list[Session]) -> None:
         await session.ended()
 
 
-def _list_losses(screen: Screen[None], running: list[Session]) -> Iterable[str]:
-    """The losses that quitting would cause, one sentence each. The question about runs names the simulated clusters itself."""
-    for ask in (getattr(screen, "unsaved", None), None if running else getattr(screen, "ends", None)):
-        if ask is not None and (sentence := ask()):
+def _list_quit_warnings(screen: Screen[None], running: list[Session]) -> Iterable[str]:
+    """Yield a warning for each thing on `screen` that would be lost by quitting.
+
+    While runs are active, the warning about simulated clusters is omitted because the quit dialog already includes it.
+    """
+    for describe in (getattr(screen, "unsaved", None), None if running else getattr(screen, "ends", None)):
+        if describe is not None and (sentence := describe()):
             yield sentence

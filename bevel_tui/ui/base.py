@@ -1,17 +1,18 @@
-"""The base of every screen: header, body, help line and key footer, with jump mode, palette and help.
+"""The base class for all screens, with a header, body, hint line and footer, plus jump mode, the palette and help.
 
     class PlatformScreen(BaseScreen):
         heading = "Platform"
         BINDINGS = [Binding("ctrl+n", "next", "Next", id="wizard.next")]
 
         def body(self) -> ComposeResult:
-            yield with_help(OptionList(...), "One sentence.\\n\\nThe whole story.")
+            yield with_help(OptionList(...), "A short hint.\\n\\nThe full explanation.")
 
         def commands(self) -> Iterable[PaletteCommand]:
             yield PaletteCommand("Use Besu", "...", self.use_besu)
 
-The `id` of a Binding is its name in the keymap. A screen sets `self.header.network`, `.crumbs` and `.simulated`.
-Textual calls the handler of an event in each class, the subclass first, so a handler never calls that of its base.
+The `id` of a Binding is its name in the keymap. A screen fills in its header by setting `self.header.network`,
+`.crumbs` and `.simulated`. Textual calls an event's handler in every class of the hierarchy, starting with the
+subclass, so handlers must not call `super()`.
 """
 
 from __future__ import annotations
@@ -40,7 +41,7 @@ FILTER = Binding("slash", "open_filter", "Filter", id="filter", tooltip="Filter 
 
 
 def close_screens_above(app: App[int], screen: Screen[None]) -> None:
-    """The screens in between do not resume, so they begin no work while they close."""
+    """Close all screens above `screen`, without letting the intermediate screens resume and start new work."""
     stack = app.screen_stack
     for closing in stack[stack.index(screen) + 1 : -1]:
         closing.disable_messages(events.ScreenResume)
@@ -49,12 +50,12 @@ def close_screens_above(app: App[int], screen: Screen[None]) -> None:
 
 
 class BaseScreen(SteadyScreen):
-    """A screen with header, help line and key footer. Subclasses give `heading` and `body`."""
+    """A screen with a header, a hint line and a key footer. Subclasses define `heading` and `body`."""
 
     heading: str = ""
-    #: False if `first_frame.tcss` has all rules for this screen. The application then loads the others later
+    #: False if `first_frame.tcss` is enough for this screen, in which case the other stylesheets are loaded later
     NEEDS_ALL_STYLES: ClassVar[bool] = True
-    #: style classes by size: -narrow below 100 columns, -wide from 160 columns, -low below 30 lines
+    #: CSS classes by terminal size: -narrow below 100 columns, -wide from 160 columns, -low below 30 lines
     HORIZONTAL_BREAKPOINTS = [(0, "-narrow"), (100, "-medium"), (160, "-wide")]  # noqa: RUF012 - as Textual declares it
     VERTICAL_BREAKPOINTS = [(0, "-low"), (30, "-tall")]  # noqa: RUF012
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -62,55 +63,55 @@ class BaseScreen(SteadyScreen):
         Binding("question_mark,f1", "help", "Help", id="help", tooltip="Show this help"),
         replace(FILTER, show=False),
         Binding("colon", "go", "Go to", show=False, id="go", tooltip="Go to any object, cluster or page"),
-        Binding("ctrl+o", "jump", "Jump", id="jump", tooltip="Jump to a field by a letter"),
+        Binding("ctrl+o", "jump", "Jump", id="jump", tooltip="Jump to a field by letter"),
     ]
 
     _resumed = False
 
     def compose(self) -> ComposeResult:
-        self._take_size()
+        self._set_size_classes()
         yield Header()
         with Vertical(id="body"):
             yield from self.body()
         yield Hint(id="hint")
         yield KeyFooter()
 
-    def _take_size(self) -> None:
-        """Set the size classes before the screen has widgets. Later, Textual would style and lay out everything twice."""
+    def _set_size_classes(self) -> None:
+        """Set the size classes before any widgets are mounted, so that Textual styles and lays them out only once."""
         size = self.app.size
         for extent, steps in ((size.width, self.HORIZONTAL_BREAKPOINTS), (size.height, self.VERTICAL_BREAKPOINTS)):
             self.set_class(True, max(step for step in steps or () if step[0] <= extent)[1], update=False)
 
     def body(self) -> ComposeResult:
-        """The screen's own widgets."""
+        """Yield the widgets that go between the header and the hint line."""
         yield from ()
 
     def commands(self) -> Iterable[PaletteCommand]:
-        """Palette commands of this screen, in addition to its keys."""
+        """Return the palette commands that this screen provides in addition to its key bindings."""
         return ()
 
     def name_key(self, action: str) -> str:
-        """The key of an action, which the user's keymap may have changed. Empty if no key runs it now."""
+        """Return the key bound to an action under the user's keymap, or an empty string if there is no active binding."""
         bindings = [active.binding for active in self.active_bindings.values() if active.binding.action == action]
         return self.app.get_key_display(bindings[-1]) if bindings and bindings[-1].key != NO_KEY else ""
 
     def unsaved(self) -> str | None:
-        """A sentence that names what quitting would lose; None if nothing is lost."""
+        """Return a sentence describing the work that would be lost by quitting, or None if there is none."""
         return None
 
     @property
     def is_outdated(self) -> bool:
-        """Whether later screens have replaced what this one shows. Going back then skips it."""
+        """Whether this screen's content has been superseded by a later screen, so that Back should skip it."""
         return False
 
     @property
     def header(self) -> Header:
-        """The first line."""
+        """The header at the top of the screen."""
         return self.query_one(Header)
 
     @on(events.ScreenResume)
     def _skip_first_restyle(self, event: events.ScreenResume) -> None:
-        """The styles were applied when the widgets were mounted."""
+        """Skip restyling on the first resume, because styles were already applied when the widgets were mounted."""
         if not self._resumed:
             self._resumed = True
             event.refresh_styles = False
@@ -125,7 +126,7 @@ class BaseScreen(SteadyScreen):
     # ------------------------------------------------------------ actions
 
     def action_open_filter(self) -> None:
-        """Open the filter of the focused list or text. Without one, take the first list of the screen."""
+        """Open the filter for the focused list or text, falling back to the first list on the screen."""
         from bevel_tui.ui.filter_line import Filterable, FilterLine
 
         lines = self.query(FilterLine)
@@ -137,10 +138,10 @@ class BaseScreen(SteadyScreen):
         if isinstance(subject, Widget):
             self.mount(FilterLine(subject))
         else:
-            self.notify("This screen has no list.")
+            self.notify("There is nothing to filter here.")
 
     def clear_filter(self) -> bool:
-        """Remove the filter. Returns whether there was one."""
+        """Clear the filter and return whether one was active."""
         from bevel_tui.ui.filter_line import FilterLine
 
         lines = self.query(FilterLine)
@@ -149,16 +150,16 @@ class BaseScreen(SteadyScreen):
         return bool(lines)
 
     def action_go(self) -> None:
-        """Offer every place to which the user can go from here."""
+        """Open the "Go to" palette with all destinations that are reachable from this screen."""
         placeholder = "Go to an object, a cluster or a page"
         self.app.push_screen(CommandPalette(providers=[PlaceProvider], placeholder=placeholder))
 
     def places(self) -> Iterable[PaletteCommand]:
-        """The places that this screen knows, for the key `:`. Their help holds other words that find them."""
+        """Return this screen's entries for the "Go to" palette (`:`). An entry's help text holds extra search terms."""
         return ()
 
     def action_back(self) -> None:
-        """Remove the filter. Without one, go back to the previous screen. The first screen has none."""
+        """Clear the filter if one is active. Otherwise, go back to the previous screen, if there is one."""
         if self.clear_filter():
             return
         stack = self.app.screen_stack
@@ -167,7 +168,7 @@ class BaseScreen(SteadyScreen):
             close_screens_above(self.app, valid[-1] if valid else stack[0])
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Hide the key Back on the first screen, and the filter's key while it would be typed into a field."""
+        """Hide the Back key on the first screen, and the Filter key while a text field has focus."""
         if action == "open_filter" and isinstance(self.focused, Input):
             return False
         if action == "back":
@@ -180,7 +181,7 @@ class BaseScreen(SteadyScreen):
         self.app.push_screen(HelpScreen(self.heading, help_of(self.focused), group_keys(self)))
 
     def action_jump(self) -> None:
-        """Show a letter on every widget that can take the focus."""
+        """Enter jump mode, which labels every focusable widget with a letter."""
         from bevel_tui.ui.jump_mode import JumpScreen
         from bevel_tui.ui.widgets.dialog import show_dialog
 

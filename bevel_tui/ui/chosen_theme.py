@@ -1,7 +1,8 @@
-"""The theme that the user has chosen in the palette.
+"""Saves and restores the theme that the user chose in the command palette.
 
-It is kept in the state directory, because the settings file belongs to the user. The later choice wins: the record names
-the setting that it has replaced, and no longer counts after the user has changed that setting.
+The choice is stored in the state directory, because bevel-tui does not edit the user's settings file. The most recent
+choice wins: the saved record includes the theme setting that it overrides, and is ignored once the user changes that
+setting.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ _RECORD = "theme.json"
 
 
 def read_theme(setting: str | None) -> str | None:
-    """The theme of the palette. None if the user has chosen none since `setting` was set."""
+    """Return the theme chosen in the palette, or None if none was chosen since the theme setting became `setting`."""
     with suppress(OSError, ValueError, KeyError, TypeError):
         record = load_json(read_text(locations.state() / _RECORD, MIB))
         if record["replaces"] == setting:
@@ -26,7 +27,7 @@ def read_theme(setting: str | None) -> str | None:
 
 
 def save_theme(theme: str, setting: str | None) -> None:
-    """Keep a theme for later sessions. Raises OSError."""
+    """Save a theme for later sessions. Raise OSError if the file cannot be written."""
     path = locations.state() / _RECORD
     path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
     path.write_text(json.dumps({"theme": theme, "replaces": setting}) + "\n", encoding="utf-8")

@@ -1,7 +1,7 @@
-"""The demo: the usual screens with one line above them, which says what happens and which key leads on.
+"""The guided demo, which adds a banner to the regular screens that explains each stage and which key to press next.
 
-It begins in the wizard's review, one key from the deployment. When the fault appears, the dashboard stays on the nodes and
-the guide does not name the cause: the user finds it as in a real incident.
+It starts on the wizard's review step, one key press away from deploying. When the fault is injected, the dashboard
+stays on the Nodes tab and the banner does not reveal the cause, so the user has to find it as in a real incident.
 """
 
 from __future__ import annotations
@@ -29,20 +29,22 @@ if TYPE_CHECKING:
 Stage = Literal["answering", "deploying", "deployed", "broken", "found", "healed"]
 
 _GUIDE: Mapping[Stage, str] = {
-    "answering": "Demo 1/5: A Besu network for two simulated clusters. Ctrl+N deploys it.",
-    "deploying": "Demo 2/5: bevel-tui deploys the network to two simulated clusters.",
-    "deployed": "Demo 2/5: The network works. Ctrl+N breaks something.",
+    "answering": "Demo 1/5: Press Ctrl+N to deploy a Besu network to two simulated clusters.",
+    "deploying": "Demo 2/5: Deploying the network to two simulated clusters.",
+    "deployed": "Demo 2/5: The network is up. Press Ctrl+N to break something.",
     "broken": "Demo 3/5: Something broke. Why? Press 1 for findings, Enter to open one.",
     "found": "Demo 4/5: You found it: a firewall between the clusters. Ctrl+N removes it.",
-    "healed": "Demo 5/5: The firewall is gone. Watch the network recover; q quits.",
+    "healed": "Demo 5/5: Firewall removed. Watch the network recover, or press q to quit.",
 }
-#: the finding that explains the demo's fault
+#: The code of the finding that explains the injected fault
 _CAUSE = "NET-PARTITION"
 
 
 class DemoApp(BevelApp):
-    """`answers` fill the wizard. `set_partition` gets the sandbox's kubeconfig and whether the link is cut.
-    `build_dashboard` gets the network and that kubeconfig.
+    """The application for the guided demo.
+
+    `answers` prefills the wizard. `set_partition` is called with the sandbox's kubeconfig and whether to cut the link
+    between the clusters. `build_dashboard` is called with the network and the same kubeconfig.
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -85,7 +87,7 @@ class DemoApp(BevelApp):
 
     def _describe_stage(self) -> str:
         if self.stage == "answering" and not isinstance(self.screen, ReviewScreen):
-            return "Demo 1/5: Change what you like. The last step, the review, deploys it."
+            return "Demo 1/5: Change anything you like, then deploy from the Review step."
         return _GUIDE[self.stage]
 
     def _show_guide(self) -> None:
@@ -102,13 +104,16 @@ class DemoApp(BevelApp):
             body.mount(Static(text, id="guide"), before=0)
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Leave Ctrl+N to the wizard until the network runs."""
+        """Let the wizard handle Ctrl+N until the network is deployed."""
         if action == "next":
             return self.stage not in ("answering", "deploying")
         return super().check_action(action, parameters)
 
     async def action_next(self) -> None:
-        """Cut the link, restore it, or quit. A user who does not want to search can go on, too."""
+        """Advance the demo by cutting the link, restoring it, or quitting.
+
+        The user may skip the search for the cause.
+        """
         deployed = self._deployed
         if deployed is None or self.stage == "healed":
             await self.action_quit()
@@ -130,7 +135,7 @@ class DemoApp(BevelApp):
             self._dashboard.action_tab("nodes")
 
     async def action_quit(self) -> None:
-        """Quit without a question unless a run is active: the demo has nothing to lose."""
+        """Quit without confirmation unless a run is active, because the demo has nothing worth saving."""
         if any(session.running for session in self.sessions):
             await super().action_quit()
         else:

@@ -1,7 +1,7 @@
-"""The line that `/` opens: it filters the focused list, or searches the focused text, while the user types.
+"""The filter bar that `/` opens, which filters the focused list or searches the focused text as the user types.
 
-Enter leads back to the list, whose filter stays; Esc removes the filter. A widget takes part if it has a method
-`filter_by`, as `Filterable` describes it.
+Enter returns to the list and keeps the filter, while Esc clears it. A widget supports filtering by implementing
+`filter_by` (see `Filterable`).
 """
 
 from __future__ import annotations
@@ -20,18 +20,18 @@ from textual.widgets import Input, Static
 
 @runtime_checkable
 class Filterable(Protocol):
-    """A list or a text that can be filtered or searched."""
+    """A list or text widget that can be filtered or searched."""
 
     def filter_by(self, pattern: str) -> str:
-        """Apply the pattern; the empty one shows everything. Returns the result in a few words, such as `3 of 42`."""
+        """Apply a filter pattern and return a short summary such as `3 of 42`. An empty pattern shows everything."""
         ...
 
 
 class FilterLine(Horizontal):
-    """The pattern and its result. It belongs to one widget, and stays visible while its filter is active."""
+    """The filter input and match count for one widget. It stays visible while the filter is active."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("down", "leave", "To the list", show=False, id="filter.leave"),
+        Binding("down", "leave", "Go to list", show=False, id="filter.leave"),
     ]
     DEFAULT_CSS = """
     FilterLine { dock: bottom; height: 1; margin-bottom: 1; padding: 0 1; background: $surface; }
@@ -43,7 +43,7 @@ class FilterLine(Horizontal):
 
     @dataclass
     class Unmatched(Message):
-        """The user has pressed Enter on a pattern that no row of a table matches."""
+        """Posted when the user presses Enter on a pattern that matches no table rows."""
 
         pattern: str
 
@@ -70,20 +70,20 @@ class FilterLine(Horizontal):
         self.action_leave()
 
     def apply(self) -> None:
-        """Filter by the present pattern, and show the result."""
+        """Apply the current pattern and show the match count."""
         if isinstance(self.subject, Filterable):
             pattern = self.query_one(Input).value.strip()
             result = self.subject.filter_by(pattern)
-            self.query_one("#filter-result", Static).update(Content(f"{result}  Esc clears" if pattern else ""))
+            self.query_one("#filter-result", Static).update(Content(f"{result}  esc Clear" if pattern else ""))
 
     def action_leave(self) -> None:
-        """Go back to the list. An empty filter disappears."""
+        """Return the focus to the list, and close the filter bar if it is empty."""
         self.screen.set_focus(self.subject)
         if not self.query_one(Input).value.strip():
             self.remove()
 
     def clear(self) -> None:
-        """Show everything again, and disappear."""
+        """Clear the filter and close the filter bar."""
         if isinstance(self.subject, Filterable):
             self.subject.filter_by("")
         if self.has_focus_within:

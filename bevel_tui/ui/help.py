@@ -1,8 +1,8 @@
-"""Help texts. Each belongs to a widget, and appears in the line above the keys and under F1.
+"""Attaches help texts to widgets, for display in the hint line above the footer and in the F1 dialog.
 
-    yield with_help(Input(id="domain"), "Names below this domain lead to the cluster's gateway.\\n\\nIt must ...")
+    yield with_help(Input(id="domain"), "Hostnames in this domain point to the cluster's gateway.\\n\\nIt must ...")
 
-The line shows the first paragraph, F1 shows all.
+The hint line shows only the first paragraph, while F1 shows the full text.
 """
 
 from __future__ import annotations
@@ -17,22 +17,22 @@ W = TypeVar("W", bound=Widget)
 
 
 def with_help(widget: W, text: str) -> W:
-    """Give a widget its help: plain text, with an empty line between paragraphs."""
+    """Attach a help text to a widget and return the widget. Use plain text, with blank lines between paragraphs."""
     widget.help_text = text  # type: ignore[attr-defined]
     return widget
 
 
 def help_of(widget: Widget | None) -> str:
-    """The help of the widget, or of the closest parent that has one; empty if there is none."""
+    """Return the help text of a widget or its closest ancestor that has one, or an empty string."""
     nodes = widget.ancestors_with_self if widget is not None else ()
     return next((str(text) for node in nodes if (text := getattr(node, "help_text", None))), "")
 
 
 class Hint(Static):
-    """The line above the keys: the first paragraph of the focused widget's help, or an error."""
+    """The line above the footer, which shows an error or the first paragraph of the focused widget's help."""
 
     def show(self, text: str) -> None:
-        """Show the first paragraph of `text`. Without text, the line disappears."""
+        """Show the first paragraph of `text`, or hide the line if that paragraph is empty."""
         first = " ".join(text.split("\n\n", 1)[0].split())
         self.display = bool(first)
         self.update(Content(first))

@@ -1,5 +1,6 @@
-"""The dialog that ? and F1 open: the keys of the screen, grouped by the panel in which they work, and the help of the
-focused widget. The id of a binding decides its group, so a new key needs no entry here.
+"""The help dialog (? or F1), which shows the screen's keys grouped by panel, and the focused widget's help text.
+
+A binding's group is derived from its ID, so new keys usually do not need an entry here.
 """
 
 from __future__ import annotations
@@ -21,12 +22,12 @@ from bevel_tui.ui.widgets.dialog import link_keys
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas, measure, wrap
 
-#: cells of the dialog with one column and with two, and those that its border, padding and scrollbar take
+#: The dialog's width with one and with two columns, and the cells used by its border, padding and scrollbar
 _NARROW = 76
 _WIDE = 128
 _FRAME = 8
 
-#: the groups in their order, each with ids or first words of ids. The empty title stands for that of the screen
+#: The groups in display order, each with its binding IDs or ID prefixes. The empty title is the screen's own group.
 _GROUPS: dict[str, str] = {
     "Selected row": "dashboard.open dashboard.yaml dashboard.events dashboard.logs dashboard.act dashboard.copy "
     "dashboard.object dashboard.root",
@@ -36,22 +37,22 @@ _GROUPS: dict[str, str] = {
     "dashboard.nodes panel review.document review.plan review.needs review.command review.changes",
     "Wizard": "wizard",
     "Logs": "logs dashboard.previous",
-    "Drawing": "map",
-    "Lists and texts": "down up table tree hosts lines",
+    "Map": "map",
+    "Lists and text": "down up table tree hosts lines",
     "Fields": "choice form",
     "Everywhere": "back filter go help jump palette leave quit",
 }
 _TITLES = {name: title for title, names in _GROUPS.items() for name in names.split()}
-_SIGNS: list[Line] = [
-    (("  ✓ ", "green"), ("works   ", ""), ("! ", "yellow"), ("warning   ", ""), ("✗ ", "bold red"), ("failed", "")),
+_LEGEND: list[Line] = [
+    (("  ✓ ", "green"), ("ok   ", ""), ("! ", "yellow"), ("warning   ", ""), ("✗ ", "bold red"), ("failed", "")),
     (("  nodes: ", ""), ("○ ", "dim"), ("planned  ", ""), ("◐ ", "cyan"), ("starting  ", ""), ("● ", "green"), ("ready", "")),
-    (("  ◌ ", "dim"), ("suffers from a fault elsewhere", "")),
-    (("  ┄┄ ", "dim"), ("a link that was not tested", "")),
+    (("  ◌ ", "dim"), ("affected by a fault elsewhere", "")),
+    (("  ┄┄ ", "dim"), ("untested link", "")),
 ]  # fmt: skip
 
 
 class KeyRow(NamedTuple):
-    """The keys of an action, what it does, and its name in the keymap."""
+    """A row in the key list: an action's keys, its description, and its name in the keymap."""
 
     keys: str
     description: str
@@ -59,11 +60,11 @@ class KeyRow(NamedTuple):
 
 
 def group_keys(screen: Screen[None]) -> dict[str, list[KeyRow]]:
-    """The keys that work on a screen now, by the titles of their groups."""
+    """Return the keys that are currently active on a screen, by group title."""
     by_action: dict[str, list[Binding]] = {}
     for active in screen.active_bindings.values():
         binding = active.binding
-        # bindings without an id are those that Textual gives to every widget of the kind
+        # Bindings without an ID are Textual's built-in ones.
         if binding.description and binding.id and binding.key != NO_KEY:
             by_action.setdefault(binding.action, []).append(binding)
     groups: dict[str, list[KeyRow]] = {title: [] for title in _GROUPS}
@@ -77,8 +78,8 @@ def group_keys(screen: Screen[None]) -> dict[str, list[KeyRow]]:
     return {title: rows for title, rows in groups.items() if rows}
 
 
-def _set_side_by_side(blocks: list[list[Line]], canvas: Canvas) -> list[Line]:
-    """Two columns of about the same height. Each block ends with an empty line."""
+def _arrange_in_columns(blocks: list[list[Line]], canvas: Canvas) -> list[Line]:
+    """Arrange blocks in two columns of about equal height. Each block must end with an empty line."""
     left: list[Line] = []
     right: list[Line] = []
     for block in blocks:
@@ -89,7 +90,7 @@ def _set_side_by_side(blocks: list[list[Line]], canvas: Canvas) -> list[Line]:
 
 
 class HelpScreen(ModalScreen[None]):
-    """`groups` come from `group_keys`; `text` is the help of the focused widget."""
+    """The help dialog. `groups` is the result of `group_keys`, and `text` is the focused widget's help."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,f1,question_mark,q", "dismiss", "Close", id="help.close"),
@@ -108,8 +109,8 @@ class HelpScreen(ModalScreen[None]):
     def compose(self) -> ComposeResult:
         with VerticalScroll(id="help", classes="dialog") as box:
             box.border_title = f"Help: {self._heading}" if self._heading else "Help"
-            box.border_subtitle = link_keys(("n", "Names for the settings file"), ("escape", "Close"))
-            is_about_field = "Wizard" in self._groups  # there, F1 asks what to answer
+            box.border_subtitle = link_keys(("n", "Show keymap names"), ("escape", "Close"))
+            is_about_field = "Wizard" in self._groups  # in the wizard, the field's help matters most
             text = [Static(Content(self._text), classes="prose")] if self._text else []
             keys = Static(id="help-keys", classes="prose")
             yield from (*text, keys) if is_about_field else (keys, *text)
@@ -123,8 +124,8 @@ class HelpScreen(ModalScreen[None]):
         has_two_columns = width > _NARROW
         canvas = Canvas(width // 2 - 2 if has_two_columns else width)
         blocks = [self._draw_group(title, rows, canvas) for title, rows in self._groups.items()]
-        blocks.append([(("Signs", "bold"),), *_SIGNS, ()])
-        return join_lines(_set_side_by_side(blocks, canvas) if has_two_columns else [*chain(*blocks)][:-1])
+        blocks.append([(("Legend", "bold"),), *_LEGEND, ()])
+        return join_lines(_arrange_in_columns(blocks, canvas) if has_two_columns else [*chain(*blocks)][:-1])
 
     def _draw_group(self, title: str, rows: list[KeyRow], canvas: Canvas) -> list[Line]:
         width = max(cell_len(row.keys) for group in self._groups.values() for row in group)

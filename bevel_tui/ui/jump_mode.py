@@ -1,4 +1,4 @@
-"""Jump mode: every widget that can take the focus shows a letter. Typing the letter focuses it."""
+"""Jump mode, which labels every focusable widget with a letter. Typing a letter focuses its widget."""
 
 from __future__ import annotations
 
@@ -12,19 +12,19 @@ from textual.screen import ModalScreen
 from textual.widget import Widget
 from textual.widgets import Static
 
-#: the easiest keys first. Letters that look alike are left out
+#: The letters used for labels, with the easiest keys first
 LETTERS = "asdfghjklqwertyuiopzxcvbnm"
 
 
 def make_labels(count: int) -> list[str]:
-    """This many labels: single letters, or pairs of letters if there are too few."""
+    """Return `count` labels, using single letters if there are enough and pairs of letters otherwise."""
     if count <= len(LETTERS):
         return list(LETTERS[:count])
     return [first + second for first in LETTERS for second in LETTERS][:count]
 
 
 class JumpScreen(ModalScreen[Widget | None]):
-    """Shows the letters. Returns the chosen widget, or None for any other key."""
+    """An overlay that shows the labels. Its result is the chosen widget, or None if any other key is pressed."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("escape", "dismiss(None)", "Stay", id="jump.stay")]
 
@@ -42,7 +42,7 @@ class JumpScreen(ModalScreen[Widget | None]):
             yield label
 
     def on_key(self, event: events.Key) -> None:
-        """Compare the typed letters with the labels."""
+        """Jump when the typed letters match a label, and close the overlay when they cannot match any."""
         if event.key == "escape":
             return
         event.stop()

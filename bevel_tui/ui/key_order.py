@@ -1,7 +1,8 @@
-"""Delivers each key to the widget that has the focus at that point of the input, however fast the keys arrive.
+"""Ensures that each key reaches the right widget, no matter how fast the keys arrive.
 
-Textual sends each key to the focused widget at once, but handles bindings such as Tab later. If Tab and text arrive
-together, the text would go to the previous field. So each key waits until the previous one has been handled.
+Textual sends each key to the focused widget immediately, but handles bindings such as Tab later. If Tab and some text
+arrived together, the text would go to the previous field. To prevent this, each key is queued until the previous one
+has been handled.
 """
 
 from __future__ import annotations
@@ -19,24 +20,25 @@ from textual.widgets import Input
 
 from bevel_tui.ui.textual_internals import GuardedApp
 
-#: seconds until we test whether the widget still exists. A removed widget reports nothing
+#: Seconds to wait before checking that the widget still exists, because a removed widget never reports back
 PATIENCE = 0.5
-#: how often a busy machine gets more time before the next key is handled anyway
+#: How many times to extend the timeout on a busy machine before handling the next key anyway
 _EXTENSIONS = 4
-#: rounds to wait: a key may cause messages that cause others. Enter submits a field, then the form moves the focus
+#: How many message round trips to wait for. A key can trigger a chain of messages: for example, Enter submits a field,
+#: and the form then moves the focus.
 _ROUNDS = 2
 
 
 @dataclass
 class KeyHandled(Message):
-    """Posted after a key. When the application receives it, the key has been handled."""
+    """A marker posted after a key. Once it bubbles up to the application, the key has been handled."""
 
     number: int
     rounds: int
 
 
 class OrderedKeys(GuardedApp):
-    """An application that handles one key after the other. Outside text fields, j and k stand for Down and Up."""
+    """An application that handles keys strictly in order. Outside text fields, j and k act as Down and Up."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("j", "act_like('down')", "Down", show=False, id="down"),
@@ -44,18 +46,18 @@ class OrderedKeys(GuardedApp):
     ]
 
     _number = 0
-    #: the number of the key that is being handled; 0 if there is none
+    #: The sequence number of the key being handled, or 0 if there is none
     _handling = 0
-    _later: asyncio.TimerHandle | None = None
-    #: the widget that reports when the key has been handled
-    _asked: Widget | None = None
+    _timer: asyncio.TimerHandle | None = None
+    #: The widget that was sent the `KeyHandled` marker
+    _marker_target: Widget | None = None
 
     def __init__(self) -> None:
         super().__init__()
         self._keys: deque[events.Event] = deque()
 
     async def on_event(self, event: events.Event) -> None:
-        """Handle a key now, or queue it until the previous one is done."""
+        """Handle an event, queueing keys and pastes until the previous key has been handled."""
         if not isinstance(event, events.Key | events.Paste) or event.is_forwarded:
             await super().on_event(event)
         elif self._handling:
@@ -65,46 +67,46 @@ class OrderedKeys(GuardedApp):
 
     async def _handle_input(self, event: events.Key | events.Paste) -> None:
         if isinstance(event, events.Key) and event.key == "ctrl+j" and event.key not in self.active_bindings:
-            # Until the application starts, the terminal turns Enter into a line feed, which is Ctrl+J.
+            # Enter arrives as a line feed (Ctrl+J) if it was typed before the application started.
             event = events.Key("enter", "\r")
         is_typed = (isinstance(event, events.Paste) or event.is_printable) and isinstance(self.focused, Input)
         await super().on_event(event)
         if self.is_running and not is_typed:  # typing into a field does not move the focus
             self._handling = self._number = self._number + 1
             self._start_timer(self._number, _EXTENSIONS)
-            self._follow(self._number, _ROUNDS)
+            self._post_marker(self._number, _ROUNDS)
 
     async def action_act_like(self, key: str) -> None:
-        """Run the action of another key at once. A simulated key would wait behind those that the user has typed since."""
+        """Run another key's action immediately, because a simulated key press would be queued behind later input."""
         active = self.active_bindings.get(key)
         if active is not None:
             await self.run_action(active.binding.action, active.node)
 
-    def _follow(self, number: int, rounds: int) -> None:
-        self._asked = self.focused or self.screen
-        if not self._asked.post_message(KeyHandled(number, rounds)):
+    def _post_marker(self, number: int, rounds: int) -> None:
+        self._marker_target = self.focused or self.screen
+        if not self._marker_target.post_message(KeyHandled(number, rounds)):
             self.call_later(self._release, number)
 
     def _start_timer(self, number: int, extensions: int) -> None:
-        self._later = asyncio.get_running_loop().call_later(PATIENCE, self._handle_timeout, number, extensions)
+        self._timer = asyncio.get_running_loop().call_later(PATIENCE, self._handle_timeout, number, extensions)
 
     def _handle_timeout(self, number: int, extensions: int) -> None:
         if number != self._handling:
             return
-        if extensions and self._asked is not None and self._is_there(self._asked):
+        if extensions and self._marker_target is not None and self._is_alive(self._marker_target):
             self._start_timer(number, extensions - 1)
         else:
             self.call_later(self._release, number)
 
-    def _is_there(self, widget: Widget) -> bool:
+    def _is_alive(self, widget: Widget) -> bool:
         is_on_screen = any(screen is widget or screen in widget.ancestors for screen in self.screen_stack)
         return is_on_screen and widget.is_running
 
     def on_key_handled(self, message: KeyHandled) -> None:
-        """Continue with the next key, after callbacks that may move the focus."""
+        """Continue with the next key once any pending callbacks, which may move the focus, have run."""
         message.stop()
         if message.rounds > 1:
-            self.call_later(self._follow, message.number, message.rounds - 1)
+            self.call_later(self._post_marker, message.number, message.rounds - 1)
         else:
             self.call_later(self._release, message.number)
 
@@ -112,7 +114,7 @@ class OrderedKeys(GuardedApp):
         if number != self._handling:
             return
         self._handling = 0
-        if self._later is not None:
-            self._later.cancel()
+        if self._timer is not None:
+            self._timer.cancel()
         while self._keys and not self._handling:
             await self.on_event(self._keys.popleft())

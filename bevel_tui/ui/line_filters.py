@@ -1,4 +1,4 @@
-"""Filters for all widgets at once, between their lines and the terminal."""
+"""Line filters that Textual applies to the output of every widget before writing it to the terminal."""
 
 from __future__ import annotations
 
@@ -12,17 +12,16 @@ from textual.color import Color
 from textual.filter import LineFilter
 from textual.theme import Theme
 
-#: C0 and C1 controls, and characters that change the text direction. They have no width, so removing them moves
-#: nothing
+#: C0 and C1 control characters and bidirectional controls. They have no width, so removing them keeps the layout.
 _CONTROLS = re.compile("[\x00-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
 
 
 class ControlCharacterFilter(LineFilter):
-    """A line filter that applies the other filters, then removes control characters.
+    """A line filter that applies other filters and then removes control characters.
 
-    It catches text from clusters that a widget has not cleaned: Textual would write control characters to the terminal,
-    where they could clear the screen or reverse text. Textual copies each line once per filter, so one filter is faster
-    than several.
+    This is a safety net for text from clusters that a widget has not sanitized. Textual would write control characters
+    to the terminal, where they could clear the screen or reverse text. The other filters are wrapped for speed, because
+    Textual copies each line once per filter.
     """
 
     def __init__(self, others: Sequence[LineFilter]) -> None:
@@ -30,7 +29,7 @@ class ControlCharacterFilter(LineFilter):
         self._others = tuple(others)
 
     def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
-        """The filtered line."""
+        """Return the line with all filters applied and control characters removed."""
         for line_filter in self._others:
             segments = line_filter.apply(segments, background)
         if _CONTROLS.search("".join([segment.text for segment in segments])) is None:
@@ -42,13 +41,13 @@ class ControlCharacterFilter(LineFilter):
 
 
 def _is_near(one: tuple[int, int, int], other: tuple[int, int, int]) -> bool:
-    return math.dist(one, other) < 3  # Textual rounds a theme's colours on their way into styles
+    return math.dist(one, other) < 3  # Textual rounds theme colours when converting them to styles
 
 
 class FailureMarker(LineFilter):
-    """With NO_COLOR, draws failures and warnings in bold with the most contrast, and successes muted.
+    """A filter for NO_COLOR mode that makes failures and warnings bold and high-contrast, and mutes successes.
 
-    It runs before Textual turns each colour into the grey of its brightness, where red would be fainter than green.
+    It must run before Textual converts colours to greyscale, which would make red fainter than green.
     """
 
     def __init__(self, theme: Theme) -> None:
@@ -67,7 +66,7 @@ class FailureMarker(LineFilter):
         return next((style for known, style in self._styles.items() if _is_near(known, rgb)), None)
 
     def apply(self, segments: list[Segment], background: Color) -> list[Segment]:
-        """The line with these marks."""
+        """Return the line with failures and warnings emphasized and successes muted."""
         marked = []
         for text, style, control in segments:
             own = style or Style.null()

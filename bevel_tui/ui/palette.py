@@ -1,4 +1,4 @@
-"""The command palette: commands of the current screen and all key actions, found by typing a few letters."""
+"""Providers for the command palette, which searches the current screen's commands and all key actions."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from bevel_tui.views.text_filter import is_match, mark_matches
 
 
 class PaletteCommand(NamedTuple):
-    """One command of a screen, as `BaseScreen.commands` yields them."""
+    """A command palette entry, as returned by `BaseScreen.commands`."""
 
     title: str
     help: str
@@ -25,19 +25,19 @@ class PaletteCommand(NamedTuple):
 
 
 class Commands(Provider):
-    """The commands of the active screen, its key bindings, then what is there on every screen.
+    """Provides the active screen's commands, then its key bindings, then the global commands.
 
-    One provider keeps the order. Textual sorts several providers by their speed.
+    Using a single provider preserves this order, because Textual lists the results of several providers as they arrive.
     """
 
     def _unique_commands(self) -> Iterable[PaletteCommand]:
-        of_app = (PaletteCommand(*command[:3]) for command in self.app.get_system_commands(self.screen))
+        global_commands = (PaletteCommand(*command[:3]) for command in self.app.get_system_commands(self.screen))
         by_title: dict[str, PaletteCommand] = {}
         for command in (
             *getattr(self.screen, "commands", tuple)(),
             *self._key_commands(),
             *self._unbound_commands(),
-            *of_app,
+            *global_commands,
         ):
             by_title.setdefault(command.title, command)
         return by_title.values()
@@ -46,7 +46,7 @@ class Commands(Provider):
         listed_actions = {"app.command_palette", "command_palette"}
         for active in self.screen.active_bindings.values():
             binding = active.binding
-            # actions without an id are Textual's own, such as cursor movements in fields
+            # Bindings without an ID are Textual's built-in ones, such as cursor movement in fields.
             if not (active.enabled and binding.description and binding.id) or binding.action in listed_actions:
                 continue
             listed_actions.add(binding.action)
@@ -56,7 +56,10 @@ class Commands(Provider):
             yield PaletteCommand(binding.description, active.tooltip if binding.key == NO_KEY else with_key, run)
 
     def _unbound_commands(self) -> Iterator[PaletteCommand]:
-        """The screen's actions without a key. Textual lists only one active binding for each key, so these are read from the classes."""
+        """Yield the screen's actions that have no key.
+
+        They are read from the screen's classes because Textual only lists one active binding per key.
+        """
         screen = self.screen
         for owner in type(screen).__mro__:
             for binding in vars(owner).get("BINDINGS", ()):
@@ -68,12 +71,12 @@ class Commands(Provider):
                     yield PaletteCommand(binding.description, binding.tooltip, run)
 
     async def discover(self) -> Hits:
-        """All of them."""
+        """Yield all commands, for display before the user has typed anything."""
         for command in self._unique_commands():
             yield DiscoveryHit(command.title, command.run, help=command.help)
 
     async def search(self, query: str) -> Hits:
-        """Those that match."""
+        """Yield the commands whose title or help text matches the query."""
         matcher = self.matcher(query)
         for command in self._unique_commands():
             score = max(matcher.match(command.title), 0.8 * matcher.match(command.help))
@@ -81,39 +84,43 @@ class Commands(Provider):
                 yield Hit(score, matcher.highlight(command.title), command.run, help=command.help)
 
 
-#: the most places that the list shows
-_MOST = 100
+#: The maximum number of "Go to" entries to list
+_MAX_PLACES = 100
 
 
 class PlaceProvider(Provider):
-    """The places to which the user can go: those of the screen, the open screens, the runs, and Quit (`:q`)."""
+    """Provides the "Go to" entries: the screen's own destinations, open screens, runs, and Quit (`:q`)."""
 
     def _list_places(self) -> Iterator[PaletteCommand]:
         yield from getattr(self.screen, "places", tuple)()
         yield from getattr(self.app, "places", tuple)()
 
     async def discover(self) -> Hits:
-        """The first places."""
-        for place in islice(self._list_places(), _MOST):
+        """Yield the first entries, for display before the user has typed anything."""
+        for place in islice(self._list_places(), _MAX_PLACES):
             yield DiscoveryHit(place.title, place.run, help=place.help)
 
     async def search(self, query: str) -> Hits:
-        """Places that contain all words. Those whose title begins with them come first."""
+        """Yield the entries that contain every word of the query, best matches first."""
         matching = [place for place in self._list_places() if is_match(f"{place.title} {place.help}", query)]
-        matching.sort(key=lambda place: _distance(place, query))
-        for number, place in enumerate(matching[:_MOST]):
-            yield Hit(1 - number / (_MOST + 1), _marked_title(place.title, query), place.run, help=place.help)
+        matching.sort(key=lambda place: _rank_match(place, query))
+        for number, place in enumerate(matching[:_MAX_PLACES]):
+            yield Hit(1 - number / (_MAX_PLACES + 1), _highlight_title(place.title, query), place.run, help=place.help)
 
 
-def _marked_title(title: str, query: str) -> Content:
+def _highlight_title(title: str, query: str) -> Content:
     spans = mark_matches(((title, ""),), query)
     return Content.assemble(*((text, "bold underline" if kind else "") for text, kind in spans))
 
 
-def _distance(place: PaletteCommand, query: str) -> tuple[int, int]:
-    """How far a place is from the query: exact words come first, then a title that begins with it."""
+def _rank_match(place: PaletteCommand, query: str) -> tuple[int, int]:
+    """Return a sort key that ranks exact matches first, then title prefixes, then other matches in the title."""
     lower_query = query.lower().strip()
     title = place.title.lower()
     if lower_query in place.help.lower().split() or lower_query == title:
         return 0, len(title)
-    return (1 if title.startswith(lower_query) else 2 if lower_query in title else 3), len(title)
+    if title.startswith(lower_query):
+        return 1, len(title)
+    if lower_query in title:
+        return 2, len(title)
+    return 3, len(title)

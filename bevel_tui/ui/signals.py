@@ -14,12 +14,13 @@ from textual.message import Message
 
 
 class TerminalClosed(Message):
-    """The input has ended. A terminal can close without a signal, for example below `sudo su`."""
+    """Posted when terminal input ends. A terminal can close without sending a signal, for example under `sudo su`."""
 
 
 def listen(leave: Callable[[], None]) -> Callable[[], None]:
-    """Call `leave` once when the terminal closes or SIGTERM arrives. The returned function ends that. Does nothing on
-    Windows, outside the main thread, and for a closed terminal under nohup.
+    """Call `leave` once on SIGTERM or when the terminal closes, and return a function that removes the handlers.
+
+    This does nothing on Windows or outside the main thread. Under nohup, a closed terminal is ignored.
     """
     if sys.platform == "win32" or threading.current_thread() is not threading.main_thread():
         return lambda: None
@@ -28,29 +29,29 @@ def listen(leave: Callable[[], None]) -> Callable[[], None]:
 
     received_signals: list[signal.Signals] = []
 
-    def heard(number: signal.Signals) -> None:
+    def handle_signal(number: signal.Signals) -> None:
         received_signals.append(number)
-        if len(received_signals) > 1:  # both the kernel and the shell send the signal
+        if len(received_signals) > 1:  # both the kernel and the shell may send the signal
             return
         if number == signal.SIGHUP:
             forget_terminal()
         leave()
 
     for number in numbers:
-        loop.add_signal_handler(number, heard, number)
+        loop.add_signal_handler(number, handle_signal, number)
 
-    def end() -> None:
+    def remove_handlers() -> None:
         for number in numbers:
             loop.remove_signal_handler(number)
 
-    return end
+    return remove_handlers
 
 
 def forget_terminal() -> None:
-    """Replace the terminal, so that code that still reads or writes gets no error."""
+    """Redirect standard streams from the terminal to /dev/null, so that later reads and writes do not fail."""
     null = os.open(os.devnull, os.O_RDWR)
     for stream in (sys.__stdin__, sys.__stdout__, sys.__stderr__):
-        # `isatty` is false for a terminal that has been closed
+        # `isatty` cannot be used here, because it returns False for a closed terminal.
         if stream is not None and stat.S_ISCHR(os.fstat(stream.fileno()).st_mode):
             os.dup2(null, stream.fileno())
     os.close(null)

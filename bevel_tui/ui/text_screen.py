@@ -1,4 +1,4 @@
-"""The base of the screens that show one text about a network. The text is wrapped again whenever the width changes."""
+"""The base class for screens that show a single text about a network, rewrapped whenever the width changes."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ from bevel_tui.views.text_width import Canvas
 
 
 class TextScreen(BaseScreen):
-    """Subclasses define `draw`, and call `redraw` when their text has changed."""
+    """A screen with one scrollable text. Subclasses implement `draw` and call `redraw` when the text changes."""
 
-    #: whether the view follows new lines at the end
+    #: Whether to scroll automatically as lines are appended
     IS_LOG: ClassVar[bool] = False
 
     def __init__(self, box: Lines, network: str, *, simulated: bool) -> None:
@@ -37,5 +37,5 @@ class TextScreen(BaseScreen):
 
     @on(Lines.Resized)
     def redraw(self) -> None:
-        if self._box.is_attached:  # work may report while the application closes
+        if self._box.is_attached:  # a worker may still call this while the application is closing
             self._box.show(self.draw(Canvas(self._box.room)), tail=self.IS_LOG)

@@ -1,6 +1,7 @@
-"""All code that uses private names of Textual, each part with its reason. Textual has no public means for these.
+"""Workarounds that rely on Textual's private API because there is no public alternative.
 
-`tests/ui/test_textual_internals.py` fails if a release of Textual changes one of them, or if another module overrides one.
+`tests/ui/test_textual_internals.py` fails if a Textual release changes one of these private names, or if another module
+overrides one.
 """
 
 from __future__ import annotations
@@ -28,18 +29,18 @@ from bevel_tui.bug_reports import BugReport, report_bug
 from bevel_tui.debug_log import redirect_debug_log
 from bevel_tui.ui.signals import TerminalClosed, forget_terminal
 
-#: a mouse report in the X10 form, which terminals send after a reattach. Its three bytes could pass for keys
+#: An X10 mouse report, which terminals send after a reattach. Its last three bytes could be mistaken for keys.
 _OLD_MOUSE_REPORT = re.compile(rb"\x1b\[M...", re.DOTALL)
-_BEGINNING_OF_REPORT = re.compile(rb"(\x1b\[(M.{0,2})?)?\Z", re.DOTALL)
+_PARTIAL_MOUSE_REPORT = re.compile(rb"(\x1b\[(M.{0,2})?)?\Z", re.DOTALL)
 
 
 class GuardedApp(App[int]):
-    """An application whose crashes are real, and show no secrets."""
+    """An application that ignores harmless errors during shutdown and keeps secrets out of crash reports."""
 
     _bug_report: BugReport | None = None
 
     async def run_async(self, **options: Any) -> int | None:
-        """Run with the debug log in a file. After a crash, say where the traceback is."""
+        """Run with the debug log redirected to a file. After a crash, print where the traceback was saved."""
         with redirect_debug_log():
             code = await super().run_async(**options)
         if self._bug_report is not None:
@@ -47,13 +48,13 @@ class GuardedApp(App[int]):
         return code
 
     def _handle_exception(self, error: Exception) -> None:
-        """A callback that was due when the application began to exit may find its widgets gone. That is no crash."""
+        """Handle an exception, ignoring those from pending callbacks whose widgets were removed during shutdown."""
         cause = error.error if isinstance(error, WorkerFailed) else error
         if not (self._exit and isinstance(cause, MountError | NoMatches)):
             super()._handle_exception(error)
 
     def _fatal_error(self) -> None:
-        """End with a bug report. Textual's own traceback shows local variables, which may hold a passphrase."""
+        """Exit with a bug report instead of Textual's traceback, whose local variables could reveal a passphrase."""
         error = self._exception
         if error is not None and self._bug_report is None:
             self._bug_report = report_bug(error.error if isinstance(error, WorkerFailed) else error)
@@ -61,16 +62,16 @@ class GuardedApp(App[int]):
 
 
 class SteadyScreen(Screen[None]):
-    """A screen that is laid out once before its first frame."""
+    """A screen that avoids a redundant layout pass before its first frame."""
 
     def _screen_resized(self, size: Size) -> None:
-        """Ignore a resize to the size that the screen already has. Textual sends one after the first layout."""
+        """Ignore resize events that do not change the size, such as the one Textual sends after the first layout."""
         if size != self._compositor.size:
             super()._screen_resized(size)
 
 
 class InputReader:
-    """Turns the bytes of a terminal into events, and drops what it does not understand."""
+    """Parses terminal input into events, discarding anything that it cannot parse."""
 
     def __init__(self) -> None:
         self._parser = XTermParser()
@@ -79,21 +80,21 @@ class InputReader:
         self.has_old_mouse = False
 
     def read(self, data: bytes) -> Iterable[Message]:
-        """The events of these bytes. No bytes mean a pause, after which a single Escape counts as a key."""
+        """Return the events in `data`. Empty data signals a pause, after which a lone Escape is treated as a key."""
         data, count = _OLD_MOUSE_REPORT.subn(b"", self._unfinished + data if data else b"")
         self.has_old_mouse = count > 0
-        end = cast("re.Match[bytes]", _BEGINNING_OF_REPORT.search(data)).start()
+        end = cast("re.Match[bytes]", _PARTIAL_MOUSE_REPORT.search(data)).start()
         text = self._decoder.decode(data[:end])
         self._unfinished = data[end:]
         try:
             return [*(self._parser.feed(text) if text else ()), *self._parser.tick()]
-        except (ValueError, ArithmeticError, LookupError):  # such as a key code beyond Unicode
+        except (ValueError, ArithmeticError, LookupError):  # for example, a key code outside the Unicode range
             self._parser = XTermParser()
             return ()
 
 
 class _LossyOutput:
-    """Drops what a closed terminal refuses."""
+    """An output stream wrapper that ignores write errors from a closed terminal."""
 
     def __init__(self, stream: TextIO) -> None:
         self._stream = stream
@@ -109,19 +110,20 @@ class _LossyOutput:
 
 
 class TerminalDriver(LinuxDriver):
-    """The driver for terminals that send unexpected bytes or disappear. It posts `TerminalClosed` when the input ends.
+    """A driver that tolerates unexpected bytes and closed terminals, and posts `TerminalClosed` when input ends.
 
-    Textual's own ends the application at a byte that is not UTF-8, reads a closed terminal for ever, and blocks after a failed write.
+    Textual's own driver exits on invalid UTF-8, keeps reading a closed terminal forever, and blocks after a failed
+    write.
     """
 
     def start_application_mode(self) -> None:
-        """Take over the terminal."""
+        """Put the terminal into application mode, ignoring write errors from then on."""
         if not isinstance(self._file, _LossyOutput):
             self._file = cast("TextIO", _LossyOutput(cast("TextIO", self._file)))  # type: ignore[assignment]
         super().start_application_mode()  # type: ignore[no-untyped-call]
 
     def run_input_thread(self) -> None:
-        """Pass on events until the application or the terminal ends."""
+        """Forward input events until the application exits or the terminal closes."""
         reader = InputReader()
         while not self.exit_event.is_set():
             data = self._read_bytes()
@@ -131,13 +133,16 @@ class TerminalDriver(LinuxDriver):
                 return
             for event in reader.read(data):
                 self.process_message(event)
-            if reader.has_old_mouse:  # the terminal has forgotten which reports we asked for
+            if reader.has_old_mouse:  # the terminal has lost our mouse mode settings
                 self._enable_mouse_support()
 
     def _read_bytes(self) -> bytes | None:
-        """What arrives within a tenth of a second. None if the input has ended."""
+        """Return the bytes that arrive within 0.1 seconds, or None if the input has ended."""
         try:
-            return (os.read(self.fileno, 4096) or None) if select.select([self.fileno], [], [], 0.1)[0] else b""
+            readable, _, _ = select.select([self.fileno], [], [], 0.1)
+            if not readable:
+                return b""
+            return os.read(self.fileno, 4096) or None
         except BlockingIOError:
             return b""
         except OSError:

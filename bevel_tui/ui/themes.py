@@ -1,9 +1,9 @@
-"""Three themes: dark, light and high contrast. A word and a sign repeat the meaning of every colour
-(`views.state_labels`).
+"""The dark, light and high-contrast themes.
 
-All text has a contrast of at least 4.5:1 (WCAG AA), in high contrast 7:1 (AAA). A test measures it.
+Colour is never the only cue, because every state also has a word and a symbol (see `views.state_labels`). All text has
+a contrast ratio of at least 4.5:1 (WCAG AA), or 7:1 (AAA) in the high-contrast theme, which a test verifies.
 
-Users can also choose Textual's themes, in the palette or as `theme` in the settings.
+Users can also choose one of Textual's themes, either in the palette or with the `theme` setting.
 """
 
 from __future__ import annotations
@@ -114,8 +114,8 @@ HIGH_CONTRAST = Theme(
 
 THEMES = (DARK, LIGHT, HIGH_CONTRAST)
 
-#: colours for terminals with 16 colours. Such a terminal shows the nearest of its colours, so that several colours of the
-#: theme become one: the selected row would look like the header, and `ok` like plain text
+#: Overrides for 16-colour terminals. These map each colour to the nearest one available, so without the overrides the
+#: selected row would look like the header, and `ok` like plain text.
 _FEW_COLOURS = {
     "dark": {
         "primary": "#00ffff", "accent": "#00ffff", "foreground": "#ffffff", "background": "#000000", "surface": "#000000",
@@ -136,14 +136,14 @@ _FEW_COLOURS = {
 
 
 def reduce_colours(theme: Theme) -> Theme:
-    """One of our themes for a terminal with 16 colours."""
+    """Return the 16-colour variant of one of our themes."""
     colours = _FEW_COLOURS[theme.name]
     variables = {name: colours.get(name, value) for name, value in theme.variables.items()}
     fields = {name: colour for name, colour in colours.items() if name not in variables}
     return replace(theme, variables=variables, **fields)  # type: ignore[arg-type]
 
 
-#: styles of `views.state_labels`, and the styles of the theme that they stand for
+#: Maps the styles in `views.state_labels` to theme styles
 _STYLES = {
     "dim": "$text-muted",
     "green": "$success",
@@ -156,14 +156,15 @@ _STYLES = {
 
 
 def theme_style(style: str) -> str:
-    """The theme's style for a style of `views.state_labels`."""
+    """Return the theme style that corresponds to a style from `views.state_labels`."""
     return _STYLES.get(style, style)
 
 
 @cache
 def named_colours(name: str, has_few: bool = False) -> TerminalTheme | None:
-    """The colours that `red`, `green`, `yellow` and `cyan` of Rich texts have in one of our themes. None for other
-    themes. `has_few`: the terminal has 16 colours. Cached, because Textual asks for every line.
+    """Return the palette for Rich's named colours (`red`, `green`, ...) in one of our themes, or None for other themes.
+
+    Pass `has_few` for a 16-colour terminal. The result is cached because Textual requests it for every line.
     """
     theme = next((candidate for candidate in THEMES if candidate.name == name), None)
     if theme is None:
@@ -183,5 +184,5 @@ def named_colours(name: str, has_few: bool = False) -> TerminalTheme | None:
 
 
 def join_lines(lines: Iterable[Line]) -> Content:
-    """Lines in the colours of the theme. Text from clusters must be `clean` already."""
+    """Join lines into Content in the theme's colours. Text from clusters must already be sanitized with `clean`."""
     return Content("\n").join(Content.assemble(*((text, theme_style(kind)) for text, kind in line)) for line in lines)

@@ -1,4 +1,4 @@
-"""A path as people enter it: typed, pasted, or dragged into the terminal, which quotes it for a shell."""
+"""Parses paths that users type, paste, or drag into the terminal (which adds shell quoting)."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from urllib.parse import unquote
 
 
 def read_typed_path(text: str) -> Path:
-    """The path that a text names. A file whose name has quotes or backslashes is found, too."""
+    """Parse user input as a path, removing any shell quoting unless a file with that literal name exists."""
     text = text.strip()
     if not os.path.lexists(text):
-        with suppress(ValueError):  # an apostrophe, or several words: the text is not quoted
+        with suppress(ValueError):  # not shell-quoted: it has an apostrophe or several words
             (text,) = shlex.split(text)
         if text.startswith("file:///"):
             text = unquote(text.removeprefix("file://"))

@@ -1,4 +1,4 @@
-"""YAML with colours for keys and comments."""
+"""Simple syntax highlighting for YAML keys and comments."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from bevel_tui.views.text_width import Canvas, wrap
 
 
 def yaml_content(text: str) -> Content:
-    """YAML text with styles for keys and comments."""
+    """Return YAML text with its keys and comments highlighted."""
     lines = []
     for line in text.splitlines():
         end = line.index("# ") if " # " in line else len(line)
@@ -20,7 +20,7 @@ def yaml_content(text: str) -> Content:
 
 
 def yaml_lines(text: str, canvas: Canvas) -> list[Line]:
-    """YAML text as lines for `Lines`. Continuation lines are indented below their value."""
+    """Wrap YAML text into lines for a `Lines` widget, with bold keys and indented continuation lines."""
     lines: list[Line] = []
     for line in text.splitlines():
         key, colon, value = line.partition(":")

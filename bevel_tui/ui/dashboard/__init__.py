@@ -1,1 +1,1 @@
-"""The dashboard: problems in all clusters of a network, with their causes and repairs."""
+"""The dashboard, which shows problems across all clusters of a network, with their causes and fixes."""

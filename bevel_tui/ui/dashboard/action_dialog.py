@@ -1,4 +1,4 @@
-"""Dialogs for actions: choose one, read its effect and its command, confirm it."""
+"""Dialogs for choosing an action, reviewing its effect and equivalent command, and confirming it."""
 
 from __future__ import annotations
 
@@ -22,34 +22,37 @@ if TYPE_CHECKING:
     from bevel_tui.ui.deployment.session import Session
 
 
-#: commands in remedies that `NetworkActions` has under the same name
-_MANAGED = frozenset({"renew", "restore", "close"})
+#: Commands in remedies that `NetworkActions` implements as methods of the same name
+_MANAGED_VERBS = frozenset({"renew", "restore", "close"})
 
-_ANOTHER = """\
+_NO_ACTIVE_RUN = """\
 No run is active in this terminal.
-If a run is in another terminal, press x there to extend its time limit.
+To extend the time limit of a run in another terminal, press x there.
 
-A headless run stops at its time limit. To resume the run with a longer time limit:
+A headless run stops at its time limit. To resume it with a longer limit, run:
   bevel-tui deploy --preset FILE --timeout 2h"""
 
 
 def name_action(action: Action, *others: Action) -> str:
-    """Such as ``Restart the pod: peer0-0``. The `others` are of the same kind."""
+    """Return a label such as ``Restart the pod: peer0-0`` for one or more actions of the same kind."""
     is_whole_network = action.kind == "retry-release" and action.namespace is None
-    # a button has one line, and would drop a longer name altogether
+    # A button is one line high, so a longer name would not be displayed at all.
     name = action.name if len(action.name) <= 36 else f"…{action.name[-35:]}"
     name = join_names((name, *(other.name for other in others)), most=3)
-    return clean(f"{'Deploy the network again' if is_whole_network else ACTION_KINDS[action.kind][1]}: {name}")
+    return clean(f"{'Redeploy the network' if is_whole_network else ACTION_KINDS[action.kind][1]}: {name}")
 
 
 def find_managed_verb(finding: Finding) -> str:
-    """The action of `NetworkActions` that ends a finding. Empty if there is none."""
+    """Return the name of the `NetworkActions` method that resolves a finding, or an empty string if there is none."""
     verb = "renew" if finding.code in RENEWABLE else read_verb(finding.command)
-    return verb if verb in _MANAGED else ""
+    return verb if verb in _MANAGED_VERBS else ""
 
 
 def list_common_fixes(source: SnapshotSource, group: Sequence[Finding]) -> list[Action]:
-    """The fix of each finding of a row. Empty unless all have a fix of the same kind that can run without a deployment."""
+    """Return the actions that fix the findings in a group.
+
+    The list is empty unless every finding has a fix, all fixes are of the same kind, and none requires a deployment.
+    """
     fixes = {}
     for finding in group:
         action = next(iter(source.actions(finding)), None)
@@ -60,17 +63,17 @@ def list_common_fixes(source: SnapshotSource, group: Sequence[Finding]) -> list[
 
 
 def confirm_fixes(screen: Screen[None], source: SnapshotSource, actions: Sequence[Action]) -> None:
-    """Ask once for several actions of one kind. They run one after the other, until one fails."""
+    """Ask for a single confirmation of several actions of one kind, then run them in order until one fails."""
     text = "\n\n".join(clean(f"{action.name}: {action.effect}") for action in actions)
 
     def start() -> None:
-        screen.run_worker(_carry_out(screen, source, actions), name=actions[0].kind)
+        screen.run_worker(_run_actions(screen, source, actions), name=actions[0].kind)
 
     title = f"{name_action(*actions)}?"
     offer_answers(screen.app, title, text, NOT_NOW, DialogButton("d", "Do it", start, danger=True))
 
 
-async def _carry_out(screen: Screen[None], source: SnapshotSource, actions: Sequence[Action]) -> None:
+async def _run_actions(screen: Screen[None], source: SnapshotSource, actions: Sequence[Action]) -> None:
     for action in actions:
         result = await source.act(action)
         screen.notify(clean(result.message), severity="information" if result.ok else "error")
@@ -79,36 +82,41 @@ async def _carry_out(screen: Screen[None], source: SnapshotSource, actions: Sequ
 
 
 def offer_actions(screen: Screen[None], source: SnapshotSource, about: Subject) -> None:
-    """Let the user choose and confirm an action for an object or a finding, then carry it out. Without possible actions,
-    say so."""
+    """Let the user choose, confirm and run an action for an object or a finding.
+
+    If no action is available, show a message instead.
+    """
     if isinstance(about, Finding) and source.manage is not None and (verb := find_managed_verb(about)):
         source.manage(verb, about.cluster, about.namespace)
         return
     actions = source.actions(about)
     advice = "\n".join(map(clean, (source.advice(about) or "").splitlines()))
-    begin = partial(_begin_action, screen, source)
+    confirm = partial(_preview_and_confirm, screen, source)
     if len(actions) == 1 and not advice:
-        begin(actions[0])
+        confirm(actions[0])
     elif actions:
-        answers = (DialogButton(str(n), name_action(each), partial(begin, each)) for n, each in enumerate(actions, 1))
-        offer_answers(screen.app, "Choose an action", advice or "You confirm in the next step.", *answers)
+        answers = (DialogButton(str(n), name_action(each), partial(confirm, each)) for n, each in enumerate(actions, 1))
+        offer_answers(screen.app, "Choose an action", advice or "You will be asked to confirm.", *answers)
     elif advice:
-        offer_answers(screen.app, "Another program manages this release", advice, CLOSE)
+        offer_answers(screen.app, "Another tool manages this release", advice, CLOSE)
     elif isinstance(about, Finding):
         screen.notify("bevel-tui cannot apply this fix for you.")
     else:
-        screen.notify("This object has no actions.")
+        screen.notify("No actions are available for this object.")
 
 
-def _begin_action(screen: Screen[None], source: SnapshotSource, action: Action) -> None:
-    """A deployment shows its effects before the question."""
+def _preview_and_confirm(screen: Screen[None], source: SnapshotSource, action: Action) -> None:
+    """Ask the user to confirm an action.
+
+    For a deployment, compute its effects first so that the dialog can show them.
+    """
 
     async def preview(list_effects: Callable[[str], Awaitable[list[str]]]) -> None:
         try:
             with show_waiting(screen.app, clean(f"Comparing network {action.network} with its deployed preset...")):
                 effects = await list_effects(str(action.network))
         except BevelError as error:
-            effects = [f"What the run would change is not known: {error.message}"]
+            effects = [f"Cannot preview the changes: {error.message}"]
         if screen.is_current:
             _confirm_action(screen, source, action, effects)
 
@@ -121,7 +129,7 @@ def _begin_action(screen: Screen[None], source: SnapshotSource, action: Action) 
 def _confirm_action(screen: Screen[None], source: SnapshotSource, action: Action, effects: Sequence[str] = ()) -> None:
     def start() -> None:
         if action.kind != "retry-release":
-            screen.run_worker(_carry_out(screen, source, [action]), name=action.kind)
+            screen.run_worker(_run_actions(screen, source, [action]), name=action.kind)
         elif source.retry is None or action.network is None:
             screen.notify(clean(f"Run this command: {action.command}"), severity="warning")
         else:
@@ -130,18 +138,18 @@ def _confirm_action(screen: Screen[None], source: SnapshotSource, action: Action
     text = "\n\n".join(filter(None, (clean(action.effect), "\n".join(map(clean, effects)))))
     command = shorten_command(action.command)
     if command:
-        text += "\n\nThe equivalent command:\n  " + clean(command)
+        text += "\n\nEquivalent command:\n  " + clean(command)
     offer_answers(screen.app, clean(action.title), text, NOT_NOW, DialogButton("d", "Do it", start, danger=True))
 
 
 def extend_run(screen: Screen[None], source: SnapshotSource, runs: Sequence[Session]) -> None:
-    """Ask how much more time a run of this process gets. Runs of other processes cannot be changed from here."""
+    """Ask how many minutes to add to the active run's time limit. Only runs in this process can be extended."""
     if source.readonly:
         screen.notify("The dashboard was started with --readonly and cannot make changes.", severity="warning")
         return
     run = next((run for run in reversed(runs) if run.running and run.view.finished is None), None)
     if run is None:
-        offer_answers(screen.app, "More time", _ANOTHER, CLOSE)
+        offer_answers(screen.app, "More time", _NO_ACTIVE_RUN, CLOSE)
         return
 
     def extend(minutes: int) -> None:

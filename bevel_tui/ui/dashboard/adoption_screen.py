@@ -1,5 +1,8 @@
-"""Networks that others deployed: choose one, see the preset that describes it, save it, watch it. Clusters are only
-read."""
+"""Screens for adopting a network that another tool deployed.
+
+The user chooses a network, reviews and saves the generated preset, and opens the dashboard. The clusters are never
+modified.
+"""
 
 from __future__ import annotations
 
@@ -34,18 +37,21 @@ if TYPE_CHECKING:
 
 _READING = "Reading the clusters. This takes a few seconds."
 _CHOOSE = "Press Enter to see the preset that describes the network."
-_NOTHING = (
-    "No other networks were found.\n\nIf Argo CD deployed your network, the kubeconfig also needs a context for the cluster in which Argo CD "
+_NONE_FOUND = (
+    "No other networks were found.\n\nIf Argo CD deployed your network, the kubeconfig also needs a context for the cluster where Argo CD "
     "runs."
 )
 
 
 class AdoptionScreen(BaseScreen):
-    """Lists the networks that no preset describes yet. `known` are (context, namespace) of the others."""
+    """Lists the running networks that do not have a preset yet.
+
+    `known` holds the (context, namespace) pairs of the networks that already have one.
+    """
 
     heading = "Adopt a network"
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("r", "read", "Read again", id="adopt.read", tooltip="Read the clusters again"),
+        Binding("r", "read", "Refresh", id="adopt.read", tooltip="Read the clusters again"),
     ]
 
     def __init__(self, tools: CliCallbacks, known: Collection[tuple[str, str]] = ()) -> None:
@@ -84,8 +90,8 @@ class AdoptionScreen(BaseScreen):
             if any((place.cluster, place.namespace) not in self._known for place in network.places)
         ]
         table = self.query_one("#running", Table)
-        table.fill([(str(number), _network_cells(network)) for number, network in enumerate(self._found)])
-        self._show_message(_CHOOSE if self._found else _NOTHING)
+        table.fill([(str(number), _make_network_cells(network)) for number, network in enumerate(self._found)])
+        self._show_message(_CHOOSE if self._found else _NONE_FOUND)
 
     def _show_message(self, text: str) -> None:
         self.query_one("#told", Static).update(Content("\n".join(map(clean, text.split("\n")))))
@@ -93,7 +99,7 @@ class AdoptionScreen(BaseScreen):
     @on(DataTable.RowSelected)
     @work(group="read", exclusive=True)
     async def _open_preset(self, event: DataTable.RowSelected) -> None:
-        self._show_message("Describing the network.")
+        self._show_message("Generating the preset...")
         try:
             adopted = await asyncio.to_thread(self._found[int(str(event.row_key.value))].describe)
         except BevelError as error:
@@ -103,7 +109,7 @@ class AdoptionScreen(BaseScreen):
         self.app.push_screen(AdoptedScreen(self._tools, adopted))
 
 
-def _network_cells(network: RunningNetwork) -> tuple[Text, ...]:
+def _make_network_cells(network: RunningNetwork) -> tuple[Text, ...]:
     namespaces = ", ".join(dict.fromkeys(place.namespace for place in network.places))
     clusters = ", ".join(dict.fromkeys(place.cluster for place in network.places))
     managers = ", ".join(network.managers) or "Helm"
@@ -111,7 +117,7 @@ def _network_cells(network: RunningNetwork) -> tuple[Text, ...]:
 
 
 class AdoptedScreen(BaseScreen):
-    """The preset of an adopted network, and what the clusters do not tell."""
+    """Shows the preset generated for an adopted network, and the settings that could not be read from the clusters."""
 
     heading = "Adopted network"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -138,7 +144,7 @@ class AdoptedScreen(BaseScreen):
 
         with Container(id="split"):
             with with_help(VerticalScroll(id="unknown", classes="panel"), "Fill in these settings in the preset."):
-                yield Static(_open_questions(self._adopted))
+                yield Static(_describe_unknown_settings(self._adopted))
             with with_help(
                 VerticalScroll(id="preset", classes="panel"),
                 "This preset describes the network. Press Ctrl+S to save it.\n\n"
@@ -153,12 +159,12 @@ class AdoptedScreen(BaseScreen):
         self.set_focus(self.query_one("#preset"))
 
     def unsaved(self) -> str | None:
-        """A sentence about the preset, until it is saved."""
+        """Return a warning if the preset has not been saved yet."""
         sentence = "The preset for the adopted network has not been saved. Press Ctrl+S to save it."
         return None if self._saved else sentence
 
     def action_save(self) -> None:
-        """Ask for a file, write the preset, and watch the network."""
+        """Ask for a file name, save the preset and open the network's dashboard."""
         path = str(self._saved or f"{self._adopted.network.name}.yaml")
         show_dialog(self.app, FileDialog("Save the preset", path, saving=True, own=self._saved), self._save_preset)
 
@@ -169,7 +175,7 @@ class AdoptedScreen(BaseScreen):
             path.parent.mkdir(parents=True, exist_ok=True)
             replace_file(path, preset_text(self._adopted))
         except OSError as error:
-            self.notify(f"{path} cannot be written: {error.strerror}", severity="error")
+            self.notify(f"Cannot write {path}: {error.strerror}", severity="error")
             return
         self._saved = path
         self.action_watch()
@@ -182,7 +188,7 @@ class AdoptedScreen(BaseScreen):
         self.app.push_screen(self._tools.watch(self._adopted.network))
 
 
-def _open_questions(adopted: Adopted) -> Content:
+def _describe_unknown_settings(adopted: Adopted) -> Content:
     from bevel_tui.operations.adopt.preset_text import describe_managers
 
     parts = [Content.assemble((f"{clean(path)}\n", "bold"), clean(sentence)) for path, sentence in adopted.unknown]

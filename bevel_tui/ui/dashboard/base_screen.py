@@ -1,4 +1,4 @@
-"""The base of the dashboard's screens. They read the source several times a second and draw what is new."""
+"""The base class for dashboard screens, which poll the snapshot source several times a second and redraw on changes."""
 
 from __future__ import annotations
 
@@ -30,34 +30,34 @@ from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.problems import format_problem, from_finding
 from bevel_tui.views.state_labels import clean
 
-#: findings that end when the user sets DNS records
+#: Findings that the user resolves by setting DNS records
 _RECORD_CODES = ("DNS-RECORD", "DNS-WRONG")
-ACT = Binding("a", "act", "Actions", id="dashboard.act", tooltip="Choose an action. It runs only after you confirm")
-#: for screens with a list of objects or findings
+ACT = Binding("a", "act", "Actions", id="dashboard.act", tooltip="Choose an action, then confirm it")
+#: Bindings for screens that list objects or findings
 INSPECT = (
     ACT,
-    Binding("l", "inspect('logs')", "Logs", id="dashboard.logs", tooltip="Show its logs"),
-    Binding("d,e", "inspect('events')", "Describe", id="dashboard.events", tooltip="Show its state and events"),
-    Binding("Y", "inspect('yaml')", "YAML", id="dashboard.yaml", tooltip="Show its YAML"),
+    Binding("l", "inspect('logs')", "Logs", id="dashboard.logs", tooltip="Show logs"),
+    Binding("d,e", "inspect('events')", "Describe", id="dashboard.events", tooltip="Show state and events"),
+    Binding("Y", "inspect('yaml')", "YAML", id="dashboard.yaml", tooltip="Show the YAML"),
 )
-COPY = Binding("y", "copy", "Copy", id="dashboard.copy", tooltip="Copy its command or its address")
-#: for a table or a tree. Textual's own binding is not in the footer
-OPEN = Binding("enter", "select_cursor", "Details", id="dashboard.open", tooltip="Show its details")
+COPY = Binding("y", "copy", "Copy", id="dashboard.copy", tooltip="Copy the command or address")
+#: Replaces Textual's Enter binding in tables and trees, which does not appear in the footer
+OPEN = Binding("enter", "select_cursor", "Details", id="dashboard.open", tooltip="Show details")
 
 
 class RowTable(Table):
-    """A table whose rows Enter opens."""
+    """A table in which Enter opens the selected row."""
 
     BINDINGS: ClassVar[list[BindingType]] = [OPEN]
 
 
 def subject_of(finding: Finding) -> ScreenSubject:
-    """The object of a finding."""
+    """Return the object that a finding refers to."""
     return ScreenSubject(finding.cluster, finding.kind, finding.namespace, finding.name)
 
 
 class SourceScreen(BaseScreen):
-    """A screen over the source. Subclasses define `draw`, which gets the newest snapshot."""
+    """A screen that displays data from a `SnapshotSource`. Subclasses implement `draw` to show the latest snapshot."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding(
@@ -65,13 +65,13 @@ class SourceScreen(BaseScreen):
         ),
         Binding(NO_KEY, "shell", "Shell", show=False, id="dashboard.shell", tooltip="Open a shell"),
         FILTER,
-        Binding("ctrl+o", "jump", "Jump", show=False, id="jump", tooltip="Jump to a panel by a letter"),
+        Binding("ctrl+o", "jump", "Jump", show=False, id="jump", tooltip="Jump to a panel by letter"),
     ]
 
     def __init__(self, source: SnapshotSource) -> None:
         super().__init__()
         self.source = source
-        self._seen = -1
+        self._drawn_revision = -1
 
     def on_mount(self) -> None:
         self.set_interval(REDRAW_PERIOD, self.redraw)
@@ -81,38 +81,38 @@ class SourceScreen(BaseScreen):
         self.redraw()
 
     def _show_hint(self, focused: Widget | None) -> None:
-        """The footer names the keys, so the help of a widget waits behind `?`."""
+        """Leave the hint line empty. The footer already lists the keys, and `?` shows the widget's help."""
         self.query_one(Hint).show("")
 
     def redraw(self) -> None:
-        """Draw if the screen is visible and the source has changed."""
-        is_hidden = not self.is_current and self._seen >= 0
-        if is_hidden or self.source.revision == self._seen or self.source.snapshot is None:
+        """Redraw the screen if it is visible and the source has changed."""
+        is_hidden = not self.is_current and self._drawn_revision >= 0
+        if is_hidden or self.source.revision == self._drawn_revision or self.source.snapshot is None:
             return
-        self._seen = self.source.revision
+        self._drawn_revision = self.source.revision
         self.header.network = ", ".join(self.source.overview.networks)
         self.header.simulated = self.source.overview.simulated
-        self.header.note = "the file differs from what runs" if self.source.has_undeployed_edits else ""
+        self.header.note = "preset has undeployed changes" if self.source.has_undeployed_edits else ""
         self.draw(self.source.snapshot)
 
     def draw(self, snapshot: Snapshot) -> None:
-        """Show this snapshot."""
+        """Update the screen's widgets from a snapshot."""
 
     def where(self) -> tuple[str, str | None] | None:
-        """The cluster and namespace of the screen, for the shell."""
+        """Return the cluster and namespace of the current selection, for use in the shell."""
         subject = self.selected_subject()
         return (subject.cluster, subject.namespace) if subject is not None else None
 
     def places(self) -> Iterable[PaletteCommand]:
-        """Clusters, organizations, findings and objects."""
+        """Return "Go to" entries for clusters, organizations, findings and objects."""
         return self.source.navigator.list_places(self.app, self.source) if self.source.navigator is not None else ()
 
     def selected_subject(self) -> ScreenSubject | None:
-        """The object of the selected row, for the keys of `INSPECT`."""
+        """Return the object in the selected row, which the `INSPECT` bindings act on."""
         return None
 
     def action_inspect(self, tab: Tab) -> None:
-        """Show the selected object: its YAML, its state and events, or its logs."""
+        """Open the selected object on the given tab (YAML, state and events, or logs)."""
         subject = self.selected_subject()
         navigator = self.source.navigator
         if subject is None:
@@ -121,11 +121,11 @@ class SourceScreen(BaseScreen):
             self.notify(f"A {clean(subject.kind)} has no YAML, events or logs of its own.")
 
     def selected_finding(self) -> Finding | None:
-        """The finding of the selected row. Actions are about it rather than about the row's object."""
+        """Return the finding in the selected row. Actions apply to this finding in preference to the row's object."""
         return None
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Offer no actions in a dashboard that must not change anything."""
+        """Hide the Actions key if the dashboard is read-only."""
         return not self.source.readonly if action == "act" else super().check_action(action, parameters)
 
     def action_act(self) -> None:
@@ -136,7 +136,7 @@ class SourceScreen(BaseScreen):
             offer_actions(self, self.source, about)
 
     def action_copy(self) -> None:
-        """Copy the command of the selected finding, its DNS records, or all of it."""
+        """Open a dialog for copying the selected finding's command, DNS records or full text."""
         finding = self.selected_finding()
         if finding is not None:
             texts = [("Command", finding.command)] if finding.command else []
@@ -147,7 +147,7 @@ class SourceScreen(BaseScreen):
                 self.app.push_screen(CopyDialog(*texts))
 
     async def _offer_records(self, finding: Finding, texts: list[tuple[str, str]]) -> None:
-        """Offer the DNS records of the finding's cluster in the providers' formats, before the other texts."""
+        """Open the copy dialog with the cluster's DNS records in each provider's format, followed by `texts`."""
         records: list[tuple[str, str]] = []
         with notify_errors(self.app), show_waiting(self.app, "Reading the DNS records..."):
             records = list_record_texts(await self.source.read_open_domains(finding.cluster))
@@ -157,16 +157,19 @@ class SourceScreen(BaseScreen):
     def commands(self) -> Iterable[PaletteCommand]:
         yield PaletteCommand("Check now", "Run the reachability checks again", self.action_checks)
         extend = partial(extend_run, self, self.source, get_host(self.app).sessions)
-        yield PaletteCommand("Extend a run's time limit", "Extend a run's time limit", extend)
+        yield PaletteCommand("Extend a run's time limit", "Give a run more time", extend)
 
     def action_checks(self) -> None:
-        """Run the reachability checks of all networks again. Results appear one by one."""
+        """Rerun the reachability checks for all networks. Results appear as they arrive."""
         if self.source.watch is not None:
             self.notify("Running the reachability checks.")
             self.run_worker(self.source.watch.probe(), name="checks", exclusive=True, group="checks")
 
     def action_shell(self) -> None:
-        """Suspend the application and run the user's $SHELL. The kubeconfig does not change: a printed line names the context."""
+        """Suspend the application and run the user's $SHELL.
+
+        The kubeconfig is not modified. Instead, a kubectl command with the right context is printed.
+        """
         name, namespace = self.where() or ("", None)
         cluster = self.source.snapshot.cluster(name) if self.source.snapshot is not None else None
         command = kubectl(cluster.context if cluster else None, namespace)

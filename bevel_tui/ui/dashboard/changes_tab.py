@@ -1,4 +1,4 @@
-"""The dashboard's tab Changes: what has happened since the dashboard was opened, and the selected change in full."""
+"""The dashboard's Changes tab, which lists what has happened since the dashboard was opened."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from bevel_tui.views.time_formats import time_of_day
 
 
 class ChangesTab(Vertical):
-    """The changes, latest first."""
+    """A table of changes, newest first, with the full text of the selected change below it."""
 
     def __init__(self, source: SnapshotSource) -> None:
         super().__init__(id="timeline")
@@ -25,7 +25,7 @@ class ChangesTab(Vertical):
         self._entries: dict[str | None, ChangeEntry] = {}
 
     def compose(self) -> ComposeResult:
-        yield with_help(RowTable(id="change-table", sortable=True), "Enter opens what has changed.")
+        yield with_help(RowTable(id="change-table", sortable=True), "Press Enter to open the item that changed.")
         yield Static(id="about-change", classes="words")
 
     @property
@@ -34,7 +34,9 @@ class ChangesTab(Vertical):
         return self._entries.get(self.query_one(Table).selected_key)
 
     def draw(self) -> None:
-        self._entries, rows, table = {}, [], self.query_one(Table)
+        self._entries = {}
+        rows = []
+        table = self.query_one(Table)
         for number, entry in enumerate(self._source.timeline):
             self._entries[str(number)] = entry
             time = plain_cell(time_of_day(entry.time, None), "dim")
@@ -45,7 +47,7 @@ class ChangesTab(Vertical):
         self.on_data_table_row_highlighted()
 
     def on_data_table_row_highlighted(self) -> None:
-        """Show the whole text of the change under the cursor."""
+        """Show the full text of the change under the cursor."""
         text = self.selected.text if self.selected else "Nothing has changed since you opened the dashboard."
         self.query_one("#about-change", Static).update(Content(clean(text)))
         self.screen.refresh_bindings()

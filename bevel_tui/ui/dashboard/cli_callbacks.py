@@ -1,4 +1,4 @@
-"""Functions that the command line gives to the dashboard, because screens must not import its modules."""
+"""Callbacks that the CLI passes to the dashboard, because screens must not import CLI modules."""
 
 from __future__ import annotations
 
@@ -18,12 +18,16 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CliCallbacks:
-    """- `find`: the networks in the clusters that others deployed. Raises BevelError.
-    - `watch`: the dashboard of one network.
-    - `test_paths`: starts a short-lived pod in each cluster of a network, and returns its checks of the connections
-      between the clusters. Raises BevelError.
-    - `connect`: writes connection files of a network to a folder, and returns sentences about them. Raises BevelError.
-    - `setup`: the state of the wizard, for the actions on a whole network.
+    """The CLI operations that the dashboard can call.
+
+    - `find` returns the networks in the clusters that other tools deployed.
+    - `watch` creates the dashboard screen for a network.
+    - `test_paths` tests the connections between a network's clusters from a short-lived pod in each cluster, and
+      returns the results.
+    - `connect` writes a network's connection files to a folder and returns a summary.
+    - `setup` is the wizard's state, which is needed for actions on a whole network.
+
+    `find`, `test_paths` and `connect` raise BevelError on failure.
     """
 
     find: Callable[[], Awaitable[Sequence[RunningNetwork]]]

@@ -1,4 +1,4 @@
-"""The dashboard's tab Clusters: each cluster with its organizations."""
+"""The dashboard's Clusters tab, which lists each cluster with its organizations."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from bevel_tui.views.state_labels import clean, plural
 
 
 class ClustersTab(Vertical):
-    """Clusters and their organizations, and the selected row in words."""
+    """A table of clusters and their organizations, with details of the selected row below it."""
 
     def __init__(self, source: SnapshotSource) -> None:
         super().__init__(id="places")
@@ -27,7 +27,7 @@ class ClustersTab(Vertical):
     def compose(self) -> ComposeResult:
         yield with_help(
             RowTable("Cluster / organization", "State", "Pods", "Releases", "Ledger", id="place-table"),
-            "Enter shows the releases and objects of an organization.\n\n"
+            "Press Enter to see an organization's releases and objects.\n\n"
             "Each row shows the most severe state among its findings, pods and releases. "
             "The state is unknown if you do not have permission to read these resources.",
         )
@@ -39,7 +39,7 @@ class ClustersTab(Vertical):
         return find_row(self._source.overview, self.query_one(Table).selected_key)
 
     def draw(self) -> None:
-        self.query_one(Table).fill(_place_rows(self._source.overview))
+        self.query_one(Table).fill(_make_rows(self._source.overview))
         self.on_data_table_row_highlighted()
 
     def on_data_table_row_highlighted(self) -> None:
@@ -48,49 +48,51 @@ class ClustersTab(Vertical):
 
 
 def find_row(overview: Overview, key: str | None) -> ClusterRow | OrganizationRow | None:
-    """The row whose key is ``CLUSTER`` or ``CLUSTER/NETWORK/ORGANIZATION``."""
+    """Return the row with the given key, which is either ``CLUSTER`` or ``CLUSTER/NETWORK/ORGANIZATION``."""
     for cluster in overview.clusters:
         if key == cluster.cluster:
             return cluster
         for organization in cluster.organizations:
-            if key == _place_key(organization):
+            if key == _make_row_key(organization):
                 return organization
     return None
 
 
-def _format_share(*pairs: tuple[int, int]) -> str:
-    """The sum of pairs (ready, all)."""
+def _format_ratio(*pairs: tuple[int, int]) -> str:
+    """Add up (ready, total) pairs and format the result as ``ready/total``, or ``-`` if the total is 0."""
     ready = sum(pair[0] for pair in pairs)
     total = sum(pair[1] for pair in pairs)
     return f"{ready}/{total}" if total else "-"
 
 
-def _place_rows(overview: Overview) -> Iterator[Row]:
+def _make_rows(overview: Overview) -> Iterator[Row]:
     for cluster in overview.clusters:
-        pods = _format_share(*(row.pods for row in cluster.organizations))
-        releases = _format_share(*(row.releases for row in cluster.organizations))
+        pods = _format_ratio(*(row.pods for row in cluster.organizations))
+        releases = _format_ratio(*(row.releases for row in cluster.organizations))
         name = plain_cell(cluster.cluster, "bold")
-        figures = (pods, releases, _reachability_text(cluster))
+        figures = (pods, releases, _summarize_reachability(cluster))
         yield cluster.cluster, (name, state_cell(cluster.state), *map(plain_cell, figures))
         for row in cluster.organizations:
             name = plain_cell(f"  {row.place.organization or 'gateway'}")
-            figures = (_format_share(row.pods), _format_share(row.releases), row.ledger_text or "-")
-            yield _place_key(row), (name, state_cell(row.state), *map(plain_cell, figures))
+            figures = (_format_ratio(row.pods), _format_ratio(row.releases), row.ledger_text or "-")
+            yield _make_row_key(row), (name, state_cell(row.state), *map(plain_cell, figures))
 
 
-def _place_key(row: OrganizationRow) -> str:
+def _make_row_key(row: OrganizationRow) -> str:
     return f"{row.place.cluster}/{row.place.network}/{row.place.organization}"
 
 
-def _reachability_text(cluster: ClusterRow) -> str:
-    """A short state; the details are below the table."""
+def _summarize_reachability(cluster: ClusterRow) -> str:
+    """Return a short reachability summary for a table cell. The details are shown below the table."""
     check_counts = (cluster.dns, cluster.reach, cluster.matrix)
     failed = sum(pair[1] - pair[0] for pair in check_counts)
-    return f"{plural(failed, 'check')} failed" if failed else "reachable" if cluster.reach[1] else ""
+    if failed:
+        return f"{plural(failed, 'check')} failed"
+    return "reachable" if cluster.reach[1] else ""
 
 
 def describe_place(row: ClusterRow | OrganizationRow) -> str:
-    """The facts of a cluster or an organization, on one line."""
+    """Return a one-line summary of a cluster or an organization."""
     return " · ".join(f"{label} {text}" for label, text in _list_facts(row))
 
 
@@ -103,13 +105,13 @@ def _list_facts(row: ClusterRow | OrganizationRow) -> list[tuple[str, str]]:
             "findings": ", ".join(plural(count, name) for count, name in counts if count),
         }
     else:
-        nodes = f"{_format_share(row.nodes)} nodes ready" if row.nodes[1] else ""
+        nodes = f"{_format_ratio(row.nodes)} nodes ready" if row.nodes[1] else ""
         checks = ((row.dns, "DNS"), (row.reach, "connections"), (row.matrix, "between clusters"))
         facts = {
             "context": row.context,
             "problem": row.note,
             "Kubernetes": ", ".join(filter(None, (row.version, nodes))),
             "gateway": ", ".join(row.addresses),
-            "checks": ", ".join(f"{name} {_format_share(pair)}" for pair, name in checks if pair[1]),
+            "checks": ", ".join(f"{name} {_format_ratio(pair)}" for pair, name in checks if pair[1]),
         }
     return [(label, clean(text)) for label, text in facts.items() if text]

@@ -1,4 +1,4 @@
-"""Connection data of a network: its endpoints with example calls, and the files for applications."""
+"""The screen that shows a network's endpoints with example calls, and saves connection files for applications."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 
 class ConnectionScreen(TextScreen):
-    """The endpoints of a network, as its preset describes them."""
+    """Lists the endpoints defined by a network's preset."""
 
     heading = "Connection data"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -49,7 +49,7 @@ class ConnectionScreen(TextScreen):
         gateways: Mapping[str, Sequence[str]] | None = None,
         kubeconfig: str | None = None,
     ) -> None:
-        """`gateways` are the addresses of each cluster's gateway. Calls to simulated clusters need them."""
+        """`gateways` maps each cluster to its gateway's addresses, which example calls to simulated clusters need."""
         super().__init__(Lines(id="endpoints", title="Endpoints"), network.name, simulated=simulated)
         self._tools = tools
         self._network = network
@@ -71,10 +71,10 @@ class ConnectionScreen(TextScreen):
     def draw(self, canvas: Canvas) -> list[Line]:
         lines = draw_endpoints(self._endpoints, self._network.platform.type, canvas, self._loopbacks)[1:]
         if self._simulated:
-            reach = "only bevel-tui can reach these addresses"
+            note = "The clusters are simulated, so only bevel-tui can reach these addresses."
             if self._loopbacks:
-                reach = "the example calls connect to them on this machine"
-            lines = [*wrap(canvas, (f"The clusters are simulated: {reach}.", "yellow")), (), *lines]
+                note = "The clusters are simulated, so the example calls connect to this machine."
+            lines = [*wrap(canvas, (note, "yellow")), (), *lines]
         return lines
 
     def action_copy(self) -> None:
@@ -84,7 +84,7 @@ class ConnectionScreen(TextScreen):
         self.app.push_screen(CopyDialog(("Addresses", addresses), ("Calls", calls)))
 
     def action_save(self) -> None:
-        """Ask for a folder, and write the files."""
+        """Ask for a folder and write the connection files to it."""
         dialog = FileDialog("Folder for the files", f"{self._network.name}-connection", saving=True)
         show_dialog(self.app, dialog, self._write_files)
 

@@ -1,4 +1,4 @@
-"""One finding: cause, remedy and command first, then the evidence, its root cause and its consequences."""
+"""The detail screen for a finding, which shows its cause, fix, evidence, root cause and consequences."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from bevel_tui.views.text_width import Canvas, wrap
 
 
 class FindingScreen(SourceScreen):
-    """Shows a finding, updates it with each snapshot, and marks it when it is resolved."""
+    """Shows a finding, updates it with each snapshot, and marks it as resolved when it disappears."""
 
     heading = "Finding"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -47,7 +47,7 @@ class FindingScreen(SourceScreen):
         yield box
 
     def on_mount(self) -> None:
-        if self.finding.kind != "Ledger":  # it has no place in one cluster
+        if self.finding.kind != "Ledger":  # a ledger does not belong to a single cluster
             self.header.crumbs = tuple(part for part in (self.finding.cluster, self.finding.namespace) if part)
         self.set_focus(self.query_one("#finding"))
 
@@ -65,17 +65,17 @@ class FindingScreen(SourceScreen):
         return self.finding
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Offer the root cause only for a consequence, and the keys of an object only if the finding has one."""
+        """Enable "Root cause" only if the finding has one, and the object keys only if it refers to a viewable object."""
         if action in ("inspect", "object"):
             return self.finding.kind in OBJECTS
         return self.finding.caused_by is not None if action == "root" else super().check_action(action, parameters)
 
     def selected_subject(self) -> ScreenSubject:
-        """The object of the finding."""
+        """Return the object that the finding refers to."""
         return subject_of(self.finding)
 
     def action_object(self) -> None:
-        """Open the object of the finding, if it can be shown."""
+        """Open the object that the finding refers to, if it can be displayed."""
         self.action_inspect("yaml")
 
     def action_root(self) -> None:
@@ -84,12 +84,12 @@ class FindingScreen(SourceScreen):
 
 
 def _draw_finding(finding: Finding, diagnosis: Diagnosis, canvas: Canvas, *, resolved: bool = False) -> list[Line]:
-    """The lines of a finding, wrapped to the canvas. `resolved`: the newest snapshot does not contain it any more."""
+    """Render a finding as lines wrapped to the canvas. Pass `resolved` if it is no longer in the latest snapshot."""
     problem = describe_cause(diagnosis, [finding])
     lines: list[Line] = []
     if resolved:
-        answer = (f"{glyph('ok')} resolved", style("ok"))
-        lines = [*wrap(canvas, answer, f" {name_subject(finding)} no longer has this problem."), ()]
+        status = (f"{glyph('ok')} resolved", style("ok"))
+        lines = [*wrap(canvas, status, f" {name_subject(finding)} no longer has this problem."), ()]
         problem = replace(problem, severity="info", remedy="", command="")
     lines += draw_problem(replace(problem, code=""), canvas)
     causes = [

@@ -1,6 +1,6 @@
-"""Findings as a tree: one row for each cause, with its places and its consequences folded below it.
+"""A tree of findings with one row per cause. Affected locations and consequences are collapsed below each row.
 
-A row has three columns: the cause, where it is, and its code. The code is the first to go if there is no room.
+A row has three columns: the cause, its location and its code. The code is dropped first when space is short.
 """
 
 from __future__ import annotations
@@ -19,13 +19,13 @@ from bevel_tui.views.finding_groups import group_by_cause, name_places
 from bevel_tui.views.finding_subject import name_cause
 from bevel_tui.views.state_labels import draw_sign
 
-#: the most cells of the columns for the cause and the place
+#: Maximum widths of the cause and location columns, in cells
 _CAUSE_WIDTH = 60
 _PLACE_WIDTH = 56
 
 
 class Findings(Outline[Finding]):
-    """The tree of findings. An update keeps the cursor and the open rows."""
+    """The tree of findings. Updates preserve the cursor position and the expanded rows."""
 
     BINDINGS: ClassVar[list[BindingType]] = [OPEN]
 
@@ -34,7 +34,7 @@ class Findings(Outline[Finding]):
 
     @property
     def selected_group(self) -> Sequence[Finding]:
-        """All findings of the row under the cursor."""
+        """All findings in the row under the cursor."""
         if self.selected is None or self.cursor_node is None:
             return ()
         groups = self._groups if self.cursor_node.parent is self.root else ()
@@ -42,11 +42,11 @@ class Findings(Outline[Finding]):
 
     @property
     def selected(self) -> Finding | None:
-        """The finding under the cursor. For a cause with several places, it is the first one."""
+        """The finding under the cursor, or the first one if the row groups several findings."""
         return self.cursor_node.data if self.cursor_node is not None else None
 
     def show(self, diagnosis: Diagnosis, among: frozenset[str] | None = None) -> None:
-        """Show a diagnosis. `among` limits the tree to root causes with these ids."""
+        """Show the findings of a diagnosis. If `among` is given, show only the root causes with these IDs."""
         shown_findings = [f for f in diagnosis.findings if among is None or diagnosis.chain(f)[-1].id in among]
         room = self.app.size.width - 6
         if (shown_findings, room) == self._shown:
@@ -57,7 +57,7 @@ class Findings(Outline[Finding]):
         self.call_after_refresh(self.on_tree_node_highlighted)
 
     def on_tree_node_highlighted(self) -> None:
-        """The cursor's colours replace those of its row, so an error gets a cursor in its colour."""
+        """Use the error colour for the cursor when it is on an error, because the cursor hides the row's own colours."""
         self.set_class(self.selected is not None and self.selected.severity == "error", "-on-failure")
 
 
@@ -78,7 +78,10 @@ def _make_branches(
 
 
 def finding_label(group: Sequence[Finding], widths: tuple[int, int] = (0, 0), room: int = 200) -> Text:
-    """The row of findings with one cause. `widths` align the cause and the place with those of other rows."""
+    """Return the row label for a group of findings with the same cause.
+
+    `widths` are the widths of the cause and location columns, which keep the rows aligned.
+    """
     first = group[0]
     cause = name_cause(first).ljust(min(widths[0], _CAUSE_WIDTH))
     label = Text.assemble(

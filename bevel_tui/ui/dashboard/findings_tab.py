@@ -1,4 +1,7 @@
-"""The dashboard's tab Findings: the causes, and the selected one with its remedy. Without findings, it says why there are none."""
+"""The dashboard's Findings tab, which lists root causes and shows the fix for the selected one.
+
+If there are no findings, it explains why.
+"""
 
 from __future__ import annotations
 
@@ -25,11 +28,13 @@ from bevel_tui.views.problems import draw_problem, format_error
 from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas, wrap
 
-_HELP = "Enter opens a finding. Space shows what follows from it.\n\nA finding disappears after you fix its cause."
+_HELP = (
+    "Press Enter to open a finding, or Space to see its consequences.\n\nA finding disappears once you fix its cause."
+)
 
 
 class FindingsTab(Vertical):
-    """The tree of findings above the selected one."""
+    """The tree of findings, with details of the selected finding below it."""
 
     def __init__(self, source: SnapshotSource) -> None:
         super().__init__(id="findings")
@@ -41,13 +46,13 @@ class FindingsTab(Vertical):
         yield Lines(id="preview", classes="words", can_focus=False)
 
     def draw(self) -> None:
-        """Show the newest diagnosis, or the error that keeps the dashboard from starting."""
+        """Show the latest diagnosis, or the error that prevented the dashboard from starting."""
         source = self._source
         note = self.query_one("#all-well", Static)
         self.set_class(bool(source.diagnosis.findings), "-found")
         self.query_one(Findings).show(source.diagnosis)
         if source.snapshot is not None:
-            note.update(Content(_explain_no_findings(source, _name_key(self, "menu"))))
+            note.update(Content(_explain_no_findings(source, _get_key(self, "menu"))))
         elif source.problem is not None:
             note.update(Content("\n".join(map(clean, format_error(source.problem).splitlines()))))
         self._show_selected()
@@ -57,33 +62,36 @@ class FindingsTab(Vertical):
     def _show_selected(self) -> None:
         group = self.query_one(Findings).selected_group
         box = self.query_one("#preview", Lines)
-        if group and box.size.width:  # the first layout sends `Resized`
+        if group and box.size.width:  # without a width yet, wait for `Resized` from the first layout
             box.show(draw_cause(self, self._source, group, Canvas(min(box.room, 120))), group[0].id)
 
 
-def _name_key(widget: Widget, action: str) -> str:
+def _get_key(widget: Widget, action: str) -> str:
     return cast("BaseScreen", widget.screen).name_key(action)
 
 
 def draw_cause(widget: Widget, source: SnapshotSource, group: Sequence[Finding], canvas: Canvas) -> list[Line]:
-    """Findings with one cause in four parts. A key that runs the command takes the command's place."""
+    """Render a summary of findings that share a cause.
+
+    If a key can apply the fix, the key is shown instead of the command.
+    """
     problem = replace(describe_cause(source.diagnosis, group, is_brief=True), code="")
-    action, offer = _find_offer(source, group)
-    key = _name_key(widget, action) if offer else ""
-    if key and problem.effect != "reads":  # the question before the action has the command and its effect
+    action, label = _suggest_action(source, group)
+    key = _get_key(widget, action) if label else ""
+    if key and problem.effect != "reads":  # the confirmation dialog shows the command and its effect
         problem = replace(problem, command="", effect="")
     lines = draw_problem(problem, canvas, evidence=False)
     if key:
-        lines += wrap(canvas, ("  Press    ", "dim"), (f" {key} ", "reverse cyan"), (f" {offer}", "bold"), hang=15)
+        lines += wrap(canvas, ("  Press    ", "dim"), (f" {key} ", "reverse cyan"), (f" {label}", "bold"), hang=15)
     return lines
 
 
-def _find_offer(source: SnapshotSource, group: Sequence[Finding]) -> tuple[str, str]:
-    """The screen's action that helps with these findings, and what it does. Empty if there is none."""
+def _suggest_action(source: SnapshotSource, group: Sequence[Finding]) -> tuple[str, str]:
+    """Return the name and label of the screen action to suggest for these findings, or two empty strings."""
     finding = group[0]
     if source.readonly:
         return "", ""
-    if finding.code == "NET-PARTITION":  # the checks from this machine see nothing of it
+    if finding.code == "NET-PARTITION":  # checks from this machine cannot detect a partition
         return "test_paths", "Test the connections from a pod in each cluster"
     if source.manage is not None and (verb := find_managed_verb(finding)):
         return "act", verb.capitalize()
@@ -98,17 +106,15 @@ def _explain_no_findings(source: SnapshotSource, menu_key: str) -> str:
     states = source.states
     if not states:
         return (
-            "bevel-tui has not deployed a network to these clusters. To deploy one: bevel-tui deploy --preset FILE.\n\n"
+            "bevel-tui has not deployed a network to these clusters. To deploy one, run: bevel-tui deploy --preset FILE\n\n"
             "To adopt a network deployed with Bevel's playbooks, Flux, Argo CD or Helm, choose Adopt in the command palette."
         )
     if any(state.name == "stopped" for state in states.values()) and not source.has_nodes:
-        return (
-            f"Press {menu_key} to resume the network, or to delete its data." if menu_key else "The network is stopped."
-        )
+        return f"Press {menu_key} to resume the network or delete its data." if menu_key else "The network is stopped."
     if not source.has_nodes:
-        return "Nothing is left to watch. To deploy a network: bevel-tui deploy --preset FILE"
+        return "There is nothing left to monitor. To deploy a network, run: bevel-tui deploy --preset FILE"
     is_known = all(state.name == "running" for state in states.values())
-    text = "No problem found." if is_known else "No problem was found in what has been examined."
+    text = "No problems found." if is_known else "No problems found in the parts that were checked."
     if source.snapshot is not None and source.snapshot.unseen:
         text += f" The kubeconfig has no context for these clusters: {', '.join(source.snapshot.unseen)}."
     return text

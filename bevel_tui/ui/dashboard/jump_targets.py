@@ -1,4 +1,4 @@
-"""The places of a dashboard that `:` offers: organizations, findings, kinds of objects, and objects."""
+"""The dashboard's entries in the "Go to" palette (`:`): organizations, findings, object kinds and objects."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.state_labels import clean
 
-#: kubectl's short names, which users of k9s type
+#: kubectl's short names, which k9s users are used to typing
 _SHORT_NAMES = {
     "ConfigMap": "cm",
     "CustomResourceDefinition": "crd",
@@ -36,14 +36,14 @@ _SHORT_NAMES = {
     "StatefulSet": "sts",
     "StorageClass": "sc",
 }
-#: kinds of which a cluster has too many for a short list; they are found after all others
-_NUMEROUS = frozenset(
+#: Kinds with so many objects that they would flood the list, so they are sorted last
+_NUMEROUS_KINDS = frozenset(
     {"CustomResourceDefinition", "EndpointSlice", "ReplicaSet", "ConfigMap", "Secret", "ServiceAccount", "Lease"}
 )
 
 
 def open_object(app: App[int], source: SnapshotSource, subject: ScreenSubject, tab: Tab) -> bool:
-    """Show a tab of an object. Return False if the object has no screen."""
+    """Open an object's screen on the given tab. Return False if this kind of object cannot be displayed."""
     if subject.kind not in OBJECTS:
         return False
     app.push_screen(ObjectScreen(source, subject, tab=tab))
@@ -51,7 +51,7 @@ def open_object(app: App[int], source: SnapshotSource, subject: ScreenSubject, t
 
 
 def list_places(app: App[int], source: SnapshotSource) -> Iterator[PaletteCommand]:
-    """The places, from general to specific."""
+    """Yield the "Go to" entries, from the most general to the most specific."""
 
     def place(title: str, words: str, open_screen: Callable[[], Screen[None]]) -> PaletteCommand:
         return PaletteCommand(clean(title), clean(words.strip()), lambda: app.push_screen(open_screen()))
@@ -74,7 +74,11 @@ def list_places(app: App[int], source: SnapshotSource) -> Iterator[PaletteComman
 
 
 def _make_plural(name: str) -> str:
-    return f"{name}es" if name.endswith("s") else f"{name[:-1]}ies" if name.endswith("cy") else f"{name}s"
+    if name.endswith("s"):
+        return f"{name}es"
+    if name.endswith("cy"):
+        return f"{name[:-1]}ies"
+    return f"{name}s"
 
 
 def _list_objects(snapshot: Snapshot) -> list[ScreenSubject]:
@@ -82,4 +86,4 @@ def _list_objects(snapshot: Snapshot) -> list[ScreenSubject]:
     for cluster in snapshot.clusters:
         for kind in OBJECTS & cluster.objects.keys():
             subjects += [ScreenSubject(cluster.cluster, kind, obj.namespace, obj.name) for obj in cluster.of(kind)]
-    return sorted(subjects, key=lambda s: (s.kind in _NUMEROUS, s.kind, s.cluster, s.namespace or "", s.name))
+    return sorted(subjects, key=lambda s: (s.kind in _NUMEROUS_KINDS, s.kind, s.cluster, s.namespace or "", s.name))

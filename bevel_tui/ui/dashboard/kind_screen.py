@@ -1,4 +1,4 @@
-"""All objects of one kind in all clusters, as `:pods` shows them."""
+"""The screen that lists all objects of one kind across all clusters, opened with `:pods`, for example."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from bevel_tui.views.objects import ScreenSubject
 
 
 class KindScreen(SourceScreen):
-    """A live table of the objects of one kind in all clusters, as `:pods` shows them."""
+    """A live table of all objects of one kind across all clusters."""
 
     heading = "Objects"
     BINDINGS: ClassVar[list[BindingType]] = [*INSPECT]
@@ -42,8 +42,8 @@ class KindScreen(SourceScreen):
             for observed in cluster.of(self._kind):
                 subject = ScreenSubject(cluster.cluster, self._kind, observed.namespace, observed.name)
                 state, details = object_health.health(observed, self._kind)
-                is_over = self._kind == "Pod" and observed.phase == "Succeeded"
-                state_text = plain_cell("- completed", "dim") if is_over else state_cell(state)
+                is_completed = self._kind == "Pod" and observed.phase == "Succeeded"
+                state_text = plain_cell("- completed", "dim") if is_completed else state_cell(state)
                 place = (subject.cluster, subject.namespace or "", subject.name)
                 self._subjects[" ".join(place)] = subject
                 cells = (state_text, *map(plain_cell, place), plain_cell(details, "dim"))

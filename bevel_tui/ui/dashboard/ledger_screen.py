@@ -1,4 +1,4 @@
-"""The ledger of a network, live: heights of nodes, activity, and the latest blocks and transactions."""
+"""A live view of a network's ledger, with node heights, activity, and the latest blocks and transactions."""
 
 from __future__ import annotations
 
@@ -36,24 +36,22 @@ from bevel_tui.views.ledger_explorer import LedgerView, describe_height, describ
 from bevel_tui.views.state_labels import Line, clean, strip_styles
 from bevel_tui.views.text_width import Canvas, wrap
 
-#: blocks with which the screen begins, and the most that it lists
-_FIRST = 100
-_LISTED = 500
-#: minutes in the plots
-_MINUTES = 30
-#: seconds between two drawings, and before a lost ledger is read again
+#: The number of blocks to load initially, and the maximum number of rows to list
+_INITIAL_BLOCKS = 100
+_MAX_ROWS = 500
+#: The time span of the plots, in minutes
+_PLOT_MINUTES = 30
+#: Seconds between redraws, and seconds to wait before retrying after the ledger could not be read
 _REDRAW_EVERY = 0.5
 _RETRY_AFTER = 10.0
 
 
 class LedgerScreen(BaseScreen):
-    """Follows a ledger while it is open. Enter opens a block or a transaction."""
+    """Shows live updates from a ledger. Enter opens the selected block or transaction."""
 
     heading = "Ledger"
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding(
-            "i", "send", "Send", id="ledger.send", tooltip="Send a transaction, and watch it arrive in each cluster"
-        ),
+        Binding("i", "send", "Send", id="ledger.send", tooltip="Send a transaction and watch it reach each cluster"),
         Binding("y", "copy", "Copy", id="ledger.copy", tooltip="Copy the hash or the content of the selected entry"),
         Binding("slash", "open_filter", "Filter", id="filter", tooltip="Filter the list"),
         Binding(
@@ -61,9 +59,9 @@ class LedgerScreen(BaseScreen):
             "find",
             "Find",
             id="ledger.find",
-            tooltip="Open any block or transaction of the ledger by its number or hash",
+            tooltip="Open any block or transaction by its number or hash",
         ),
-        Binding("z", "fold", "Empty blocks", id="ledger.fold", tooltip="List each empty block, or fold them"),
+        Binding("z", "fold", "Empty blocks", id="ledger.fold", tooltip="Expand or collapse empty blocks"),
     ]
 
     def __init__(
@@ -79,18 +77,23 @@ class LedgerScreen(BaseScreen):
         preset_option: str = "",
         is_sending: bool = False,
     ) -> None:
-        """`simulated`: whether the clusters are simulated. `find_simulated` asks them, if the caller does not know yet.
-        `pods`: whether it may start pods, which some ledgers need, and send transactions.
-        `preset_option` names the network in shown commands. `is_sending`: it begins with the question for a transaction."""
+        """Create the ledger screen for a network.
+
+        If the caller does not know yet whether the clusters are `simulated`, it can pass `find_simulated` to query
+        them. `pods` allows the screen to send transactions and to start pods, which some ledgers require.
+        `preset_option` identifies the network in the commands that are displayed. With `is_sending`, the screen prompts
+        for a transaction as soon as it opens.
+        """
         super().__init__()
         self._network = network
         self._simulated = simulated
         self._find_simulated = find_simulated
-        self._query = LedgerQuery(blocks=_FIRST, channel=channel)
+        self._query = LedgerQuery(blocks=_INITIAL_BLOCKS, channel=channel)
         self._organization = organization
         self._view = LedgerView(organization)
         self._entries: dict[str, LedgerBlock | LedgerTransaction] = {}
-        self._has_news = self._folds = True
+        self._needs_redraw = True
+        self._collapses_empty_blocks = True
         self._problem = ""
         self._kubeconfig = kubeconfig
         self._pods = pods
@@ -114,7 +117,7 @@ class LedgerScreen(BaseScreen):
     def on_mount(self) -> None:
         self.header.network, self.header.simulated = self._network.name, self._simulated
         blocks = self.query_one("#ledger-blocks", Table)
-        blocks.refill = lambda: blocks.fill(self._list_entries())  # a filter also sees the folded blocks
+        blocks.refill = lambda: blocks.fill(self._list_entries())  # filtering also searches collapsed blocks
         self.set_focus(blocks)
         self.set_interval(_REDRAW_EVERY, self._draw)
         self.run_worker(self._read(), name="ledger", group="ledger")
@@ -124,7 +127,7 @@ class LedgerScreen(BaseScreen):
             self.action_send()
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Hide the key Send where no transaction can be sent."""
+        """Hide the Send key if transactions cannot be sent, and enable Back while the transaction panel is open."""
         if action == "back" and self._sent.display:
             return True
         if action == "send":
@@ -132,14 +135,14 @@ class LedgerScreen(BaseScreen):
         return super().check_action(action, parameters)
 
     def action_back(self) -> None:
-        """Close the user's transaction first."""
+        """Close the transaction panel if it is open, and otherwise go back."""
         if self._sent.display and not self.query(FilterLine):
             self._sent.display = False
         else:
             super().action_back()
 
     def action_send(self) -> None:
-        """Ask for a transaction and send it, unless one is on its way."""
+        """Prompt for a transaction and send it, unless another one is still in progress."""
         sending = (worker for worker in self.workers if worker.group == "send" and worker.node is self)
         if all(worker.is_finished for worker in sending):
             self.run_worker(self._sent.send_transaction(), name="send", group="send")
@@ -148,7 +151,7 @@ class LedgerScreen(BaseScreen):
         self._simulated = self.header.simulated = await find_simulated()
 
     async def _read(self) -> None:
-        """Take what happens on the ledger. Reads it again after a while if it cannot be read."""
+        """Follow the ledger and apply its updates to the view, retrying after a delay if it cannot be read."""
         while True:
             try:
                 entries = follow_ledger(self._network, self._query, kubeconfig=self._kubeconfig, pods=self._pods)
@@ -156,7 +159,7 @@ class LedgerScreen(BaseScreen):
                     async for entry in entries:
                         self._problem = ""
                         self._view.apply(entry)
-                        self._has_news = True
+                        self._needs_redraw = True
                 return
             except BevelError as error:
                 self._problem = f"{error.message} {error.remedy}"
@@ -168,23 +171,23 @@ class LedgerScreen(BaseScreen):
         state = self._problem or ("Reading the ledger..." if not self._view.heights else self._view.describe_state(now))
         self.query_one("#ledger-state", Static).update(Content("\n".join(map(clean, (state, *self._list_causes())))))
         self._sent.draw(self._view.heights.values())
-        # on a small terminal, the user's transaction takes the place of the nodes
+        # On a small terminal, the transaction panel replaces the node table.
         self.query_one("#ledger-nodes").display = not (self._sent.display and self.has_class("-low"))
-        if not self._has_news or not self.is_current:
+        if not self._needs_redraw or not self.is_current:
             return
-        self._has_news = False
-        activity = self._view.measure_activity(now, _MINUTES)
+        self._needs_redraw = False
+        activity = self._view.measure_activity(now, _PLOT_MINUTES)
         self.query_one("#blocks-plot", Sparkline).data = [float(minute.blocks) for minute in activity]
         self.query_one("#transactions-plot", Sparkline).data = [float(minute.transactions) for minute in activity]
         self.query_one("#ledger-nodes", Table).fill(self._list_nodes())
         self.query_one("#ledger-blocks", Table).fill(self._list_entries())
 
     def _list_causes(self) -> list[str]:
-        """The problem of the first node that has one. Its row has room for a few words only."""
+        """Return the full text of the first node problem, if any, because a table row only fits a few words."""
         return [f"{height.node}: {height.problem}" for height in self._view.heights.values() if height.problem][:1]
 
     def _list_nodes(self) -> list[Row]:
-        """Rows for nodes: those that do not answer, those that are behind, then the others."""
+        """Return the node rows, with unresponsive nodes first, then nodes that are behind, then the rest."""
         rows = []
         heights = self._view.heights.items()
         for key, height in sorted(heights, key=lambda item: (not item[1].problem, not self._view.is_behind(item[1]))):
@@ -195,16 +198,16 @@ class LedgerScreen(BaseScreen):
         return rows
 
     def _list_entries(self) -> list[Row]:
-        """Rows for blocks, each with its transactions below it."""
+        """Return a row for each block, followed by rows for its transactions."""
         self._entries = {}
         rows: list[Row] = []
         newest_first = list(reversed(self._view.blocks))
-        is_folded = self._folds and not self.query_one("#ledger-blocks", Table).pattern
+        is_folded = self._collapses_empty_blocks and not self.query_one("#ledger-blocks", Table).pattern
         for blocks in ledger_explorer.fold_blocks(newest_first) if is_folded else [[block] for block in newest_first]:
-            if len(rows) >= _LISTED:
+            if len(rows) >= _MAX_ROWS:
                 break
             block = blocks[0]
-            key = f"{block.channel}:{blocks[-1].number}"  # a folded row keeps its key while it grows
+            key = f"{block.channel}:{blocks[-1].number}"  # keeps the key of a collapsed row stable as it grows
             self._entries[key] = block
             kind = "" if block.transactions else "dim"
             rows.append((key, tuple(plain_cell(text, kind) for text in (*describe_row(blocks), ""))))
@@ -221,19 +224,19 @@ class LedgerScreen(BaseScreen):
             self.app.push_screen(EntryScreen(entry, self._network.name, simulated=self._simulated))
 
     def action_fold(self) -> None:
-        self._folds = not self._folds
-        self._has_news = True
+        self._collapses_empty_blocks = not self._collapses_empty_blocks
+        self._needs_redraw = True
         self._draw()
 
     def action_find(self) -> None:
-        """Ask for a number or a hash. The filter's text is the first answer."""
+        """Prompt for a block number or a hash, using the filter text as the default."""
         question = DialogQuestion("Block number, or hash of a block or transaction", self.query_one(RowTable).pattern)
-        text = "The nodes are asked for entries that are older than the list."
-        dialog = QuestionDialog("Find", text, [question], verb="finds", find_fault=require("Type a number or a hash."))
+        text = "Older entries that are not listed are fetched from the nodes."
+        dialog = QuestionDialog("Find", text, [question], verb="Find", find_fault=require("Enter a number or a hash."))
         show_dialog(self.app, dialog, lambda answers: self._open_entry(answers[0]))
 
     def on_filter_line_unmatched(self, event: FilterLine.Unmatched) -> None:
-        """Ask the nodes for a hash that the list does not have."""
+        """Query the nodes if the filter is a hash or block number that is not in the list."""
         if re.fullmatch(r"(0x)?[0-9a-fA-F]{64}|[0-9]+", event.pattern):
             self._open_entry(event.pattern)
 
@@ -241,7 +244,7 @@ class LedgerScreen(BaseScreen):
     async def _open_entry(self, name: str) -> None:
         entry = self._view.find_entry(name)
         if entry is None and not self._pods:
-            text = "With --readonly, only the listed entries can be opened: a search may start a pod."
+            text = "With --readonly, you can only open listed entries, because a search may start a pod."
             self.notify(text, severity="warning")
             return
         with notify_errors(self.app):
@@ -255,14 +258,14 @@ class LedgerScreen(BaseScreen):
 
     def action_copy(self) -> None:
         entry = self._entries.get(self.query_one(RowTable).selected_key or "")
-        texts = [] if entry is None else _list_copies(entry)
+        texts = [] if entry is None else _list_copy_options(entry)
         texts += [("Command", self._sent.command)] if self._sent.command else []
         if texts:
             self.app.push_screen(CopyDialog(*texts))
 
 
 class EntryScreen(TextScreen):
-    """One block or transaction with all its fields."""
+    """Shows all fields of a block or transaction."""
 
     heading = "Ledger"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -279,21 +282,21 @@ class EntryScreen(TextScreen):
         for label, value in list_details(self._entry):
             if len(label[0]) + len(value[0]) <= canvas.width:
                 lines.append((label, value))
-            else:  # a hash stays whole on a line of its own
+            else:  # put a hash on its own line so that it is not split
                 lines += [(label,)] if label[0].strip() else []
                 lines += wrap(canvas, "  ", value)
         return lines
 
     def action_copy(self) -> None:
-        self.app.push_screen(CopyDialog(*_list_copies(self._entry)))
+        self.app.push_screen(CopyDialog(*_list_copy_options(self._entry)))
 
 
-def _list_copies(entry: LedgerBlock | LedgerTransaction) -> list[tuple[str, str]]:
+def _list_copy_options(entry: LedgerBlock | LedgerTransaction) -> list[tuple[str, str]]:
     name = entry.hash or str(entry.number) if isinstance(entry, LedgerBlock) else entry.id
     content = "\n".join(strip_styles(line) for line in list_details(entry))
     return [("Hash" if name.startswith("0x") else "Id", name), ("Content", content)]
 
 
 def _shorten(name: str) -> str:
-    """The ends of a long hash, by which users recognize it."""
+    """Abbreviate a long hash to its first and last characters."""
     return name if len(name) <= 24 else f"{name[:8]}…{name[-4:]}"

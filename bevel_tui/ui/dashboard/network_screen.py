@@ -1,4 +1,4 @@
-"""The dashboard's keys that act on a whole network. They only need to know which network is selected."""
+"""Dashboard actions that apply to a whole network and only need to know which network is selected."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 class NetworkScreen(SourceScreen):
-    """A screen on which one network is selected. Subclasses bind the actions, and define `name_selected_network`."""
+    """A screen with a selected network. Subclasses bind keys to the actions and implement `name_selected_network`."""
 
     def __init__(self, source: SnapshotSource, tools: CliCallbacks | None) -> None:
         super().__init__(source)
@@ -34,11 +34,11 @@ class NetworkScreen(SourceScreen):
         source.manage = self._manage_place if self._setup is not None else None
 
     def name_selected_network(self) -> str:
-        """Empty if there is no network."""
+        """Return the name of the selected network, or an empty string if there is no network."""
         raise NotImplementedError
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Offer a key only if there is something to use it on."""
+        """Enable each action only when there is something for it to act on."""
         if action == "prompt":
             return bool(self.source.diagnosis.findings)
         if action == "ledger":
@@ -55,11 +55,11 @@ class NetworkScreen(SourceScreen):
 
     @work(group="prompt", exclusive=True)
     async def action_prompt(self) -> None:
-        """Show the findings as a prompt, so that the user can read it before copying it. Nothing is sent."""
+        """Show the findings as a prompt for an AI assistant, for the user to review and copy. Nothing is sent."""
         snapshot = self.source.snapshot
         diagnosis = self.source.diagnosis
         if snapshot is not None:
-            with notify_errors(self.app, "The secrets to mask cannot be read"):
+            with notify_errors(self.app, "Cannot read the secrets to redact"):
                 secret_values = await read_secret_values(snapshot, self.source.kubeconfig)
                 self.app.push_screen(CopyDialog(("Prompt", write_prompt(snapshot, diagnosis, secret_values))))
 
@@ -70,7 +70,7 @@ class NetworkScreen(SourceScreen):
             actions.offer_menu(self.source.states[name], can_close=is_closable(snapshot.checks))
 
     def action_manage(self, verb: str, name: str | None = None) -> None:
-        """Begin an action on the selected network, or on the one of this name."""
+        """Start an action on the network called `name`, or on the selected network by default."""
         if not self.source.states:
             self.notify("No network has been found yet.")
         elif (actions := self._make_actions(name)) is not None:
@@ -79,7 +79,7 @@ class NetworkScreen(SourceScreen):
     def _make_actions(self, name: str | None) -> NetworkActions | None:
         from bevel_tui.ui.wizard.network_actions import NetworkActions
 
-        if self._setup is None or (network := self._selected_network(name)) is None:
+        if self._setup is None or (network := self._find_network(name)) is None:
             return None
         return NetworkActions(self.app, self._setup, network, simulated=self.source.overview.simulated)
 
@@ -87,17 +87,17 @@ class NetworkScreen(SourceScreen):
         if self.source.snapshot is not None:
             self.action_manage(verb, find_network_name(self.source.snapshot, cluster, namespace))
 
-    def _selected_network(self, name: str | None = None) -> Network | None:
+    def _find_network(self, name: str | None = None) -> Network | None:
         network = self.source.network(name or self.name_selected_network())
         if network is None:
-            self.notify("This network's inventory cannot be read.", severity="warning")
+            self.notify("Cannot read this network's inventory.", severity="warning")
         return network
 
     def action_test_paths(self) -> None:
-        """Test the connections between the clusters, after a question: the test starts pods."""
+        """Test the connections between the clusters, asking for confirmation first because the test starts pods."""
         if self.source.readonly:
             self.notify("The dashboard was started with --readonly and cannot start pods.", severity="warning")
-        elif self._tools is not None and (network := self._selected_network()) is not None:
+        elif self._tools is not None and (network := self._find_network()) is not None:
             text = f"This starts a short-lived pod in each cluster that hosts network {clean(network.name)}."
             test = DialogButton("t", "Test", partial(self._test_paths, self._tools, network))
             offer_answers(self.app, "Test the connections between the clusters?", text, NOT_NOW, test)
@@ -112,7 +112,7 @@ class NetworkScreen(SourceScreen):
         from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
 
         source = self.source
-        network = self._selected_network()
+        network = self._find_network()
         if network is not None:
             simulated = source.overview.simulated
             pods = not source.readonly
@@ -122,7 +122,7 @@ class NetworkScreen(SourceScreen):
         from bevel_tui.ui.dashboard.connection_screen import ConnectionScreen
 
         overview = self.source.overview
-        if self._tools is None or (network := self._selected_network()) is None:
+        if self._tools is None or (network := self._find_network()) is None:
             return
         gateways = {row.cluster: row.addresses for row in overview.clusters}
         screen = ConnectionScreen(
@@ -135,11 +135,13 @@ class NetworkScreen(SourceScreen):
 
         if self._tools is not None:
             snapshot = self.source.snapshot
-            self.app.push_screen(AdoptionScreen(self._tools, _known_places(snapshot) if snapshot is not None else ()))
+            self.app.push_screen(
+                AdoptionScreen(self._tools, _list_known_namespaces(snapshot) if snapshot is not None else ())
+            )
 
 
-def _known_places(snapshot: Snapshot) -> frozenset[tuple[str, str]]:
-    """(context, namespace) of all networks that the dashboard knows."""
+def _list_known_namespaces(snapshot: Snapshot) -> frozenset[tuple[str, str]]:
+    """Return the (context, namespace) pairs of all networks known to the dashboard."""
     contexts = {cluster.cluster: cluster.context for cluster in snapshot.clusters}
     return frozenset(
         (contexts.get(cluster, cluster), namespace)

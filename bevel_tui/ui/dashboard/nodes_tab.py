@@ -1,4 +1,4 @@
-"""The dashboard's tab Nodes: the table, the selected node in words, and on a wide terminal its log."""
+"""The dashboard's Nodes tab, with a node table, details of the selected node and, on wide terminals, its log."""
 
 from __future__ import annotations
 
@@ -24,27 +24,27 @@ from bevel_tui.views.dashboard.pod_usage import format_cpu, format_memory
 from bevel_tui.views.state_labels import Line, glyph, style
 from bevel_tui.views.text_width import Canvas, wrap
 
-_HELP = "A node works if its program answers. CPU and memory appear if the cluster has a metrics API."
-_NAME = "  Node"
-#: columns that are left out if there is no room, in this order
-_DISPENSABLE = ("Version", "Machine", "Peers", "Cluster", "Restarts", "CPU", "Memory", "Age", "Organization")
-#: cells of a terminal from which the log has room, and the share that it takes
-_LOG_FROM = 120
+_HELP = "A node is healthy if its process responds. CPU and memory are shown if the cluster has a metrics API."
+_NAME_COLUMN = "  Node"
+#: Columns to drop, in this order, when space is short
+_OPTIONAL_COLUMNS = ("Version", "Machine", "Peers", "Cluster", "Restarts", "CPU", "Memory", "Age", "Organization")
+#: The minimum terminal width for showing the log, and the fraction of the width that the log uses
+_MIN_WIDTH_FOR_LOG = 120
 _LOG_SHARE = 0.42
-#: lines of the log that are kept; more than any terminal shows
+#: The number of log lines to keep, which is more than any terminal can show
 _LOG_LINES = 100
-#: seconds for which the cursor must rest on a node before its log is requested
-_REST = 0.2
+#: Seconds that the cursor must stay on a node before its log is requested
+_LOG_DELAY = 0.2
 
 
 class NodesTab(Horizontal):
-    """The nodes of all networks, those with a problem first."""
+    """Lists the nodes of all networks, with unhealthy nodes first."""
 
     def __init__(self, source: SnapshotSource) -> None:
         super().__init__(id="nodes")
         self._source = source
         self.rows: dict[str | None, NodeRow] = {}
-        #: the pod whose log is followed, and its restarts. A restart ends the log
+        #: Identifies the pod whose log is followed. It includes the restart count because a restart ends the stream.
         self._followed: tuple[object, ...] = ()
         self._log: deque[str] = deque(maxlen=_LOG_LINES)
         self._has_new_lines = False
@@ -72,7 +72,7 @@ class NodesTab(Horizontal):
         self.rows = {row.key: row for row in rows if source.states[row.organization.place.network].has_nodes}
         width = self.app.size.width - 2
         log = self.query_one("#node-log")
-        log.display = self.app.size.width >= _LOG_FROM and any(row.pod for row in self.rows.values())
+        log.display = self.app.size.width >= _MIN_WIDTH_FOR_LOG and any(row.pod for row in self.rows.values())
         log.styles.width = log_width = int(width * _LOG_SHARE) if log.display else 0
         cells = {row.key: self._make_cells(row) for row in self.rows.values()}
         columns = _choose_columns(list(cells.values()), width - log_width - 1)
@@ -87,27 +87,27 @@ class NodesTab(Horizontal):
         name = plain_cell(f"{glyph(state)} {row.name}", "" if state == "ok" else "bold")
         name.stylize(style(state), 0, 1)
 
-        def figure(value: object, width: int, kind: str = "") -> Text:
+        def make_cell(value: object, width: int, kind: str = "") -> Text:
             text, kind = ("-", "dim") if value in (None, "") else (value, kind)
             return plain_cell(f"{text:>{width}}", kind)
 
         return {
-            _NAME: name,
+            _NAME_COLUMN: name,
             "Organization": plain_cell(place.organization),
             "Cluster": plain_cell(place.cluster, "dim"),
             "State": plain_cell(words, style(state)),
-            "Block": figure(row.height, 5),
-            "Peers": figure(row.peers, 5),
-            "Age": figure(row.age, 3, "dim"),
-            "CPU": figure(cpu, 10, "cyan"),
-            "Memory": figure(memory, 6),
-            "Restarts": figure(row.restarts or None, 8, "yellow"),
-            "Machine": figure(row.machine, 1, "dim"),
-            "Version": figure(row.version, 1, "dim"),
+            "Block": make_cell(row.height, 5),
+            "Peers": make_cell(row.peers, 5),
+            "Age": make_cell(row.age, 3, "dim"),
+            "CPU": make_cell(cpu, 10, "cyan"),
+            "Memory": make_cell(memory, 6),
+            "Restarts": make_cell(row.restarts or None, 8, "yellow"),
+            "Machine": make_cell(row.machine, 1, "dim"),
+            "Version": make_cell(row.version, 1, "dim"),
         }
 
     def _format_usage(self, row: NodeRow) -> tuple[str, str]:
-        """CPU and memory; empty if they are not known."""
+        """Return the formatted CPU and memory usage, or empty strings if the usage is unknown."""
         workload = row.workload
         usage = self._source.usage.find(workload.cluster, workload.namespace or "", row.pod) if workload else None
         return (format_cpu(usage.millicores), format_memory(usage.memory)) if usage else ("", "")
@@ -132,7 +132,7 @@ class NodesTab(Horizontal):
     # ------------------------------------------------------------ the log
 
     def follow_log(self) -> None:
-        """Follow the log of the selected node while it is visible, and no other."""
+        """Follow the selected node's log while the log pane is visible, and stop following any other log."""
         is_visible = self.display and self.query_one("#node-log").display and self.screen.is_current
         row = self.selected if is_visible else None
         followed = (row.key, row.pod, row.restarts, row.condition.words) if row is not None else ()
@@ -150,7 +150,7 @@ class NodesTab(Horizontal):
         watch = self._source.watch
         if watch is None or row.workload is None or not row.pod:
             return
-        await asyncio.sleep(_REST)
+        await asyncio.sleep(_LOG_DELAY)
         place = (row.workload.cluster, row.workload.namespace or "", row.pod, row.container)
         try:
             async with aclosing(watch.follow(*place, tail=_LOG_LINES, timestamps=True)) as lines:
@@ -162,7 +162,7 @@ class NodesTab(Horizontal):
             self._has_new_lines = True
 
     def _show_new_lines(self) -> None:
-        """Draw at a steady pace, because a node may write thousands of lines in a second."""
+        """Draw any new log lines. This runs on a timer because a node may log thousands of lines per second."""
         if not self._has_new_lines:
             return
         self._has_new_lines = False
@@ -170,26 +170,26 @@ class NodesTab(Horizontal):
         row = self.selected
         canvas = Canvas(box.room)
         room = max(1, box.content_region.height - 1)
-        title = canvas.fit((f"Log of {row.name}" if row is not None else "", "bold"))
+        title = canvas.fit((f"Logs: {row.name}" if row is not None else "", "bold"))
         lines = [line for entry in list(self._log)[-room:] for line in draw_message(entry, canvas)]
         box.show([title, *lines[-room:]])
 
 
 def _choose_columns(rows: list[dict[str, Text]], room: int) -> list[str]:
-    """The columns that have a value, and that fit."""
+    """Return the columns that are not empty and fit within `room`."""
     widths = {
         name: 2 + max(len(name), *(row[name].cell_len for row in rows))
         for name in (rows[0] if rows else ())
         if any(row[name].plain.strip() != "-" for row in rows)
     }
-    for name in _DISPENSABLE:
+    for name in _OPTIONAL_COLUMNS:
         if sum(widths.values()) > room:
             widths.pop(name, None)
     return list(widths)
 
 
 def _describe_node(row: NodeRow, cpu: str, memory: str, canvas: Canvas) -> list[Line]:
-    """What the table has no room for."""
+    """Render the node details that do not fit in the table."""
     state, words, reason = row.condition
     lines = wrap(canvas, (words.capitalize(), style(state)), f": {reason}", hang=0) if reason else []
     facts = {

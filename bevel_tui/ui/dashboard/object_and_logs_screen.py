@@ -1,4 +1,4 @@
-"""One Kubernetes object: YAML, state and events, and the logs of its containers."""
+"""The screen for a Kubernetes object, which shows its YAML, its state and events, and its container logs."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas, wrap
 from bevel_tui.views.time_formats import time_of_day
 
-#: kinds of objects that this screen can show
+#: The object kinds that this screen can display
 OBJECTS = frozenset(
     {
         "Pod", "Job", "StatefulSet", "Deployment", "DaemonSet", "ReplicaSet", "Service", "PersistentVolumeClaim",
@@ -46,7 +46,10 @@ _YAML_HELP = "The current state of the object in the cluster. Secret values are 
 
 
 class ObjectScreen(SourceScreen):
-    """Tabs with YAML, with state and events, and with logs if the object has containers. `tab` is the first one."""
+    """Shows an object in tabs for its YAML, its state and events, and its logs (if it has containers).
+
+    `tab` is the tab to open first.
+    """
 
     heading = "Object"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -74,10 +77,10 @@ class ObjectScreen(SourceScreen):
         with TabbedBox(id="below", classes="panel"), ContentSwitcher(id="tabs", initial="yaml"):
             yield with_help(Lines(id="yaml"), _YAML_HELP)
             yield with_help(Lines(id="events"), "Conditions, containers and events. Clusters keep events for an hour.")
-            yield with_help(LogBox(id="log"), "Live logs from all containers. / filters them.")
+            yield with_help(LogBox(id="log"), "Live logs from all containers. Press / to filter.")
 
     def on_mount(self) -> None:
-        self.redraw()  # the first tab depends on whether the object has logs
+        self.redraw()  # the initial tab depends on whether the object has logs
         subject = self.subject
         title = f"{subject.kind} {subject.name}"
         self.header.crumbs = tuple(part for part in (subject.cluster, subject.namespace, title) if part)
@@ -128,7 +131,7 @@ class ObjectScreen(SourceScreen):
         return bool(self._followed) or self._recorded is not None
 
     def _show_recorded_log(self, event: FindingRaised) -> None:
-        """Show what a deployment has recorded of a Job whose pod was deleted."""
+        """Show the log lines that were recorded during a deployment for a Job whose pod has since been deleted."""
         log = self.query_one(LogBox)
         source = (self.subject.name, "recorded")
         time = time_of_day(event.time, None)
@@ -160,13 +163,13 @@ class ObjectScreen(SourceScreen):
             count = itertools.count(1)
             async for line in watch.follow(*place, tail=200, timestamps=True):
                 log.receive(source, line)
-                if next(count) % 50 == 0:  # keys get a turn: a container may write thousands of lines at once
+                if next(count) % 50 == 0:  # keep the UI responsive during bursts of thousands of lines
                     await asyncio.sleep(0.01)
         except BevelError as error:
             log.receive(source, f"({error.message})")
 
     def action_previous(self) -> None:
-        """Switch between the current logs and those before the last restart."""
+        """Toggle between the current logs and the logs from before the last restart."""
         self.previous = not self.previous
         self.notify("Logs from before the last restart." if self.previous else "Logs from the running containers.")
         self.action_tab("logs")
@@ -192,7 +195,7 @@ class ObjectScreen(SourceScreen):
         self.app.search_commands(choices, placeholder="Choose a container")
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Offer the other tabs, and the keys for logs only if there are some."""
+        """Enable the keys for the inactive tabs, and the log keys only if the object has logs."""
         if action == "tab":
             return parameters != (self._tab,)
         if action == "stamps":
@@ -205,9 +208,11 @@ class ObjectScreen(SourceScreen):
 
     def action_tab(self, name: Tab) -> None:
         if name == "logs" and not self._has_logs:
-            is_job = self.subject.kind == "Job"
-            pod_text = "This Job's pod was deleted, and" if is_job else "This object has no containers;"
-            self.notify(f"{pod_text} no log was recorded on this machine. Press d to see the events.")
+            if self.subject.kind == "Job":
+                reason = "This Job's pod was deleted, and no log was recorded on this machine."
+            else:
+                reason = "This object has no containers, and no log was recorded on this machine."
+            self.notify(f"{reason} Press d to see the events.")
             return
         self.clear_filter()
         self._tab = name
@@ -218,7 +223,7 @@ class ObjectScreen(SourceScreen):
         self.set_focus(self.query_one(f"#{inside}"))
 
     def _show_tabs(self) -> None:
-        """Write the tab titles. Only objects with containers have logs."""
+        """Update the tab titles. The Logs tab is only shown if the object has logs."""
         names = ("YAML", "Describe", "Logs") if self._has_logs else ("YAML", "Describe")
         self.query_one("#below", TabbedBox).show_tabs(names, _TABS.index(self._tab))
 
@@ -230,7 +235,7 @@ class ObjectScreen(SourceScreen):
 
 
 def object_yaml(obj: MutableObject) -> str:
-    """The object as YAML, without `managedFields`. Values that others have set are masked, and control characters escaped."""
+    """Return an object as YAML without `managedFields`, masking values set by others and escaping control characters."""
     obj = mask_foreign_values(obj)
     get_mutable(obj, "metadata").pop("managedFields", None)
     return yaml.dump(obj, Dumper=getattr(yaml, "CSafeDumper", yaml.SafeDumper), sort_keys=False, width=110)

@@ -1,4 +1,4 @@
-"""An organization in one cluster: its releases, their objects, and its findings."""
+"""The screen that shows an organization's releases, objects and findings in one cluster."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ _RANKS = {kind: rank for rank, kind in enumerate(_WORKLOADS)}
 
 
 class PlaceScreen(SourceScreen):
-    """A tree of releases and objects. Enter opens an object."""
+    """Shows a tree of releases and their objects. Enter opens the selected object."""
 
     heading = "Organization"
     BINDINGS: ClassVar[list[BindingType]] = [*INSPECT]
@@ -42,10 +42,10 @@ class PlaceScreen(SourceScreen):
     def body(self) -> ComposeResult:
         yield with_help(
             Outline[ScreenSubject](id="releases", title="Releases and objects"),
-            "Space shows the objects of a release. Enter opens an object.\n\n"
+            "Press Space to expand a release, or Enter to open an object.\n\n"
             "Required objects that do not exist are marked `missing`.",
         )
-        findings = Findings(id="place-findings", title="Findings here")
+        findings = Findings(id="place-findings", title="Findings")
         yield with_help(findings, "Problems in these namespaces, with their root causes.")
 
     def on_mount(self) -> None:
@@ -65,13 +65,13 @@ class PlaceScreen(SourceScreen):
 
     def _fill_tree(self, rows: tuple[ReleaseRow, ...]) -> None:
         several = len(self.place.namespaces) > 1
-        width = max((len(_release_name(row, several)) for row in rows), default=0)
+        width = max((len(_format_release_name(row, several)) for row in rows), default=0)
         branches = []
         for row in rows:
             release = ScreenSubject(self.place.cluster, "Release", row.namespace, row.name or "")
             below = tuple(self._list_branches(row.objects))
-            label = _release_text(row, several, width)
-            label = label if below else Text("  ") + label  # in place of the mark that opens a row
+            label = _format_release(row, several, width)
+            label = label if below else Text("  ") + label  # align with rows that have an expand arrow
             branches.append(OutlineBranch(release, label, release, below, expanded=row.health.state != "ok"))
         self.query_one("#releases", Outline).fill(branches)
 
@@ -79,7 +79,7 @@ class PlaceScreen(SourceScreen):
         width = min(60, max((len(f"{obj.kind} {obj.name}") for obj in objects), default=0))
         for obj in objects:
             subject = ScreenSubject(self.place.cluster, obj.kind, obj.namespace, obj.name)
-            label = _row_text(obj.health.state, f"{obj.kind} {obj.name}", obj.health.note, width)
+            label = _format_row(obj.health.state, f"{obj.kind} {obj.name}", obj.health.note, width)
             yield OutlineBranch(subject, label, subject)
 
     def on_tree_node_selected(self, event: Tree.NodeSelected) -> None:  # type: ignore[type-arg]
@@ -90,7 +90,7 @@ class PlaceScreen(SourceScreen):
             self.app.push_screen(ObjectScreen(self.source, data))
 
     def selected_subject(self) -> ScreenSubject | None:
-        """The selected object. For a release, its first workload; for a finding, its object."""
+        """Return the selected object, the first workload of the selected release, or the selected finding's object."""
         findings = self.query_one(Findings)
         node = self.query_one("#releases", Tree).cursor_node
         if findings.has_focus and findings.selected is not None:
@@ -106,7 +106,8 @@ class PlaceScreen(SourceScreen):
         """Choose an action for the selected finding, object or release."""
         findings = self.query_one(Findings)
         node = self.query_one("#releases", Tree).cursor_node
-        about = findings.selected if findings.has_focus else node.data if node is not None else None
+        selected_object = node.data if node is not None else None
+        about = findings.selected if findings.has_focus else selected_object
         if about is not None:
             offer_actions(self, self.source, about)
 
@@ -114,8 +115,8 @@ class PlaceScreen(SourceScreen):
         return self.place.cluster, self.place.namespaces[0] if self.place.namespaces else None
 
 
-def _row_text(state: str, name: str, note: str, width: int, bold: bool = False) -> Text:
-    """One row: sign, name, state and note, in the columns of the deployment tree."""
+def _format_row(state: str, name: str, note: str, width: int, bold: bool = False) -> Text:
+    """Format a row as symbol, name, state and note, using the same columns as the deployment tree."""
     return Text.assemble(
         draw_sign(state),
         (f"{clean(name):<{width}}", "bold" if bold else ""),
@@ -125,14 +126,14 @@ def _row_text(state: str, name: str, note: str, width: int, bold: bool = False) 
     )
 
 
-def _release_name(row: ReleaseRow, several: bool) -> str:
-    name = row.name or "without release"
+def _format_release_name(row: ReleaseRow, several: bool) -> str:
+    name = row.name or "no release"
     return f"{row.namespace}/{name}" if several else name
 
 
-def _release_text(row: ReleaseRow, several: bool, width: int) -> Text:
+def _format_release(row: ReleaseRow, several: bool, width: int) -> Text:
     revision = f", revision {row.revision}" if row.revision > 1 else ""
     workload = next((obj for obj in row.objects if obj.kind in _WORKLOADS[:3]), None)
     pods = f" · {workload.kind} {workload.health.note}" if workload is not None else ""
     note = row.health.note + revision + pods
-    return _row_text(row.health.state, _release_name(row, several), note, width, bold=True)
+    return _format_row(row.health.state, _format_release_name(row, several), note, width, bold=True)

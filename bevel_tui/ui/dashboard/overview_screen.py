@@ -1,6 +1,6 @@
-"""The first screen of the dashboard: whether the ledger works, the drawing, and one of the tabs.
+"""The dashboard's main screen, which shows the ledger's health, the network map and a set of tabs.
 
-The screen lays out these parts, and sends each key to what is selected in them. The tabs are in `overview_tabs`.
+The screen lays out these widgets and routes each key to the current selection. The tabs are in `overview_tabs`.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ from bevel_tui.views.text_width import Canvas
 
 
 class _Selection(NamedTuple):
-    """What the keys of a row work on: `target` for actions, `subject` for logs and YAML, and `texts` for copying."""
+    """What the selected row refers to: `target` for actions, `subject` for logs and YAML, and `texts` for copying."""
 
     target: Finding | ScreenSubject | None = None
     subject: ScreenSubject | None = None
@@ -77,15 +77,15 @@ def _select_change(change: ChangeEntry) -> _Selection:
 
 
 class DashboardScreen(NetworkScreen):
-    """The overview. Enter opens the selected row."""
+    """The dashboard's main screen. Enter opens the selected row."""
 
     heading = "Dashboard"
     AUTO_FOCUS = ""
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("1", "tab('findings')", "Findings", id="dashboard.findings", show=False, tooltip="Findings: causes and remedies"),
-        Binding("2", "tab('checks')", "Checks", id="dashboard.tab-checks", show=False, tooltip="Checks: which host names answer"),
+        Binding("1", "tab('findings')", "Findings", id="dashboard.findings", show=False, tooltip="Findings: causes and fixes"),
+        Binding("2", "tab('checks')", "Checks", id="dashboard.tab-checks", show=False, tooltip="Checks: which hostnames respond"),
         Binding("3", "tab('nodes')", "Nodes", id="dashboard.nodes", show=False, tooltip="Nodes: state, block and log"),
-        Binding("4", "tab('timeline')", "Changes", id="dashboard.timeline", show=False, tooltip="Changes since you opened this"),
+        Binding("4", "tab('timeline')", "Changes", id="dashboard.timeline", show=False, tooltip="Changes during this session"),
         Binding("5", "tab('places')", "Clusters", id="dashboard.places", show=False, tooltip="Clusters, releases and objects"),
         Binding(NO_KEY, "tab('checks')", id="dashboard.matrix", show=False),
         *(replace(binding, show=binding.id in ("dashboard.act", "dashboard.logs")) for binding in INSPECT),
@@ -95,8 +95,8 @@ class DashboardScreen(NetworkScreen):
         Binding("o", "connect", "Connect", id="dashboard.connect", tooltip="Show endpoints and files for applications"),
         *VERBS,
         Binding(NO_KEY, "adopt", "Adopt", id="dashboard.adopt", show=False, tooltip="Adopt a network that another tool deployed"),
-        Binding(NO_KEY, "prompt", "Copy a prompt", id="dashboard.prompt", show=False, tooltip="Copy the findings for your own assistant"),
-        Binding("u", "filter", "Problems only", id="dashboard.filter", show=False, tooltip="In Checks: show all names, or only problems"),
+        Binding(NO_KEY, "prompt", "Copy a prompt", id="dashboard.prompt", show=False, tooltip="Copy the findings for an AI assistant"),
+        Binding("u", "filter", "Problems only", id="dashboard.filter", show=False, tooltip="In Checks, show all hosts or only problems"),
         Binding("ctrl+t", "test_paths", "Test links", id="dashboard.test", tooltip="Test the connections from a pod in each cluster"),
     ]  # fmt: skip
 
@@ -106,8 +106,8 @@ class DashboardScreen(NetworkScreen):
         super().__init__(source, tools)
         source.navigator = jump_targets
         source.retry = retry
-        #: what the keys in the footer depend on
-        self._offers: object = None
+        #: The state that determines the footer keys, stored to detect when they need a refresh
+        self._footer_state: object = None
 
     def body(self) -> ComposeResult:
         yield Lines(id="ledgers", can_focus=False)
@@ -123,7 +123,7 @@ class DashboardScreen(NetworkScreen):
         self.run_worker(self.source.follow_usage(), name="usage", group="source")
 
     def redraw(self) -> None:
-        """Draw the newest snapshot. If the dashboard could not start, show the error instead of findings."""
+        """Draw the latest snapshot, or show the error in the Findings tab if the dashboard could not start."""
         if self.source.problem is not None and self.source.snapshot is None:
             self.query_one(FindingsTab).draw()
         super().redraw()
@@ -139,15 +139,15 @@ class DashboardScreen(NetworkScreen):
         self._tabs.draw(snapshot)
         nodes = list(self.query_one(NodesTab).rows.values())
         self._show_states(snapshot, nodes)
-        if self._offers != (has_findings, self.source.states):
-            self._offers = (has_findings, self.source.states)
+        if self._footer_state != (has_findings, self.source.states):
+            self._footer_state = (has_findings, self.source.states)
             self.refresh_bindings()
         wanted = "nodes" if nodes and not has_findings else "findings"
         self._tabs.propose_tab(wanted, takes_focus=not isinstance(self.focused, NetworkMap | Input))
 
     def _draw_network(self, snapshot: Snapshot) -> None:
         height = self.app.size.height
-        low_room = 3 if self.source.diagnosis.findings else 5  # cause and remedy come first
+        low_room = 3 if self.source.diagnosis.findings else 5  # leave more room for the cause and fix
         drawing = describe_snapshot(snapshot, self.source.overview, self.source.diagnosis)
         self.query_one(NetworkMap).display = self.source.has_nodes or not self.source.states
         self.query_one(NetworkMap).show_drawing(drawing, low_room if height < 30 else height * 3 // 10)
@@ -173,16 +173,16 @@ class DashboardScreen(NetworkScreen):
     # ------------------------------------------------------------ tabs
 
     def action_tab(self, name: str) -> None:
-        """Show a tab and focus it. It stays when findings come or go."""
+        """Show and focus a tab. From then on, the tab no longer changes automatically as findings come and go."""
         self._tabs.choose_tab(name)
 
     def action_test_paths(self) -> None:
-        """Also show the tab in which the results appear."""
+        """Test the connections between the clusters and switch to the Checks tab, where the results appear."""
         super().action_test_paths()
         self.action_tab("checks")
 
     def action_filter(self) -> None:
-        """On the tab Checks, switch between all names and problems. On other tabs, open Checks."""
+        """Toggle between all hostnames and problems only in the Checks tab, or switch to that tab if it is hidden."""
         if self._tabs.current == "checks":
             self.query_one(ReachabilityPanel).toggle_problems()
         self.action_tab("checks")
@@ -190,7 +190,7 @@ class DashboardScreen(NetworkScreen):
     # ------------------------------------------------------------ the selection
 
     def _find_selected_row(self) -> ClusterRow | OrganizationRow | None:
-        """The place of the row that has the focus, else the part that is selected in the drawing."""
+        """Return the cluster or organization of the focused row, falling back to the selection in the network map."""
         nodes = self.query_one(NodesTab)
         places = self.query_one(ClustersTab)
         part = self.query_one(NetworkMap).selected
@@ -215,7 +215,11 @@ class DashboardScreen(NetworkScreen):
         return _Selection()
 
     def _select_host(self, row: HostRow) -> _Selection:
-        """The logs of a host name are those of its node. Its action is that of its cause, or else a new check."""
+        """Return the selection for a hostname row.
+
+        Logs come from the node behind the hostname. Actions apply to the root cause if there is one, and otherwise
+        rerun the check.
+        """
         diagnosis = self.source.diagnosis
         nodes = self.query_one(NodesTab).rows.values()
         workloads = (node.workload for node in nodes for each in node.endpoints if each.host == row.host != "")
@@ -225,12 +229,12 @@ class DashboardScreen(NetworkScreen):
         return _Selection(target, next(workloads, None), tuple(text for text in texts if text) or (row.answer,))
 
     def selected_finding(self) -> Finding | None:
-        """The selected finding, or the cause of the selected row's problem."""
+        """Return the selected finding, or the root cause of the selected row's problem."""
         target = self._read_selection().target
         return target if isinstance(target, Finding) else None
 
     def name_selected_network(self) -> str:
-        """The network of the selected row, else the first one."""
+        """Return the name of the selected row's network, falling back to the first network."""
         row = self._find_selected_row()
         if isinstance(row, ClusterRow) and row.organizations:
             row = row.organizations[0]
@@ -247,7 +251,7 @@ class DashboardScreen(NetworkScreen):
             return row.cluster, None
         return (row.place.cluster, row.place.namespaces[0] if row.place.namespaces else None) if row else None
 
-    # ------------------------------------------------------------ going deeper
+    # ------------------------------------------------------------ drilling down
 
     def on_network_map_selected(self) -> None:
         row = self._find_selected_row()
@@ -265,7 +269,7 @@ class DashboardScreen(NetworkScreen):
             self.app.push_screen(PlaceScreen(self.source, row.place))
 
     def on_data_table_row_selected(self) -> None:
-        """Open what the selected row is about. For a broken node, that is its cause."""
+        """Open the details of the selected row. For an unhealthy node, open the finding that explains the problem."""
         target, subject, _ = self._read_selection()
         change = self.query_one(ChangesTab).selected if self._tabs.current == "timeline" else None
         if self._tabs.current == "places":
@@ -284,7 +288,7 @@ class DashboardScreen(NetworkScreen):
             self.app.push_screen(FindingScreen(self.source, event.node.data))
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Offer the keys of a row only while one is selected. Ledgers and clusters have no logs."""
+        """Enable the row actions only while a row is selected, and hide the log keys for ledgers and clusters."""
         if action not in ("act", "inspect", "copy"):
             return super().check_action(action, parameters)
         if not self.is_mounted:
@@ -297,11 +301,11 @@ class DashboardScreen(NetworkScreen):
         return target is not None and super().check_action(action, parameters)
 
     def on_tree_node_highlighted(self) -> None:
-        """The keys depend on the object of the finding."""
+        """Refresh the footer, because the available keys depend on the highlighted finding's object."""
         self.refresh_bindings()
 
     def action_act(self) -> None:
-        """Choose an action for the selected row. Those of a cluster or an organization are about the network."""
+        """Choose an action for the selected row. For a cluster or an organization, show the network's actions."""
         target = self._read_selection().target
         group = self.query_one(Findings).selected_group if self._tabs.current == "findings" else ()
         fixes = list_common_fixes(self.source, group) if group and not find_managed_verb(group[0]) else []
@@ -312,10 +316,10 @@ class DashboardScreen(NetworkScreen):
         elif self.check_action("menu", ()):
             self.action_menu()
         else:
-            self.notify("This row has no actions.")
+            self.notify("No actions are available for this row.")
 
     def action_copy(self) -> None:
-        """Copy the names and addresses of the selected row, or the command of its finding."""
+        """Copy the selected row's names and addresses, or the command from its finding."""
         texts = self._read_selection().texts
         if texts:
             self.app.push_screen(CopyDialog(*((text, text) for text in texts)))
@@ -323,7 +327,7 @@ class DashboardScreen(NetworkScreen):
             super().action_copy()
 
     def places(self) -> Iterable[PaletteCommand]:
-        """The tabs and pages of the dashboard, then its clusters, organizations, findings and objects."""
+        """Yield "Go to" entries for the tabs and pages, then for clusters, organizations, findings and objects."""
         for tab, title in TABS.items():
             yield PaletteCommand(title, "tab", partial(self.action_tab, tab))
         for action, title in {"ledger": "Ledger", "connect": "Connection data", "adopt": "Adopt a network"}.items():

@@ -1,6 +1,6 @@
-"""The tabs of the dashboard's first screen, with the marks in their titles and the age of the checks below them.
+"""The tabs on the dashboard's main screen, with badges in their titles and the age of the checks below them.
 
-Until the user chooses a tab, the screen proposes one: the findings if there are any, and else the nodes.
+Until the user chooses a tab, the screen shows Findings if there are any, and Nodes otherwise.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from bevel_tui.views.finding_groups import group_by_cause
 from bevel_tui.views.state_labels import glyph
 from bevel_tui.views.time_formats import duration
 
-#: the id of each tab's widget, and its title
+#: Tab titles by widget ID
 TABS = {
     "findings": "Findings",
     "checks": "Checks",
@@ -32,12 +32,12 @@ TABS = {
 
 
 class OverviewTabs(TabbedBox):
-    """The panel below the drawing."""
+    """The tabbed panel below the network map."""
 
     def __init__(self, source: SnapshotSource) -> None:
         super().__init__(id="below", classes="panel")
         self._source = source
-        #: the id of the visible tab
+        #: The ID of the visible tab
         self.current = "findings"
         self._is_chosen = False
         self._titles_by_tab = dict(TABS)
@@ -71,25 +71,30 @@ class OverviewTabs(TabbedBox):
         self.show_tabs(list(self._titles_by_tab.values()), list(TABS).index(self.current))
 
     def draw_new_usage(self) -> None:
-        """Draw the nodes again if their CPU and memory have been read since the last call."""
+        """Redraw the Nodes tab if new CPU and memory metrics have arrived since the last call."""
         if self._usage_seen != self._source.usage_revision:
             self._usage_seen = self._source.usage_revision
             self.query_one(NodesTab).draw()
 
     def draw_footnote(self) -> None:
-        """Show the age of the checks. It grows in steps, because each change paints the whole panel."""
+        """Show the age of the checks, rounded down to 10 seconds because each update repaints the whole panel."""
         age = self._source.age_of_checks if self._source.has_nodes else None
-        text = "" if age is None else "checked just now" if age < 10 else f"checked {duration(age // 10 * 10)} ago"
+        if age is None:
+            text = ""
+        elif age < 10:
+            text = "checked just now"
+        else:
+            text = f"checked {duration(age // 10 * 10)} ago"
         if (self.border_subtitle or "") != text:
             self.border_subtitle = text
 
     def choose_tab(self, name: str) -> None:
-        """Show and focus the tab that the user wants."""
+        """Show and focus the tab that the user chose."""
         self._is_chosen = True
         self._open_tab(name, takes_focus=True)
 
     def propose_tab(self, name: str, *, takes_focus: bool) -> None:
-        """Show a tab unless the user has chosen one."""
+        """Switch to a tab automatically, unless the user has already chosen one."""
         wanted = self.current if self._is_chosen else name
         if wanted != self.current or self.screen.focused is None:
             self._open_tab(wanted, takes_focus=takes_focus)

@@ -1,7 +1,7 @@
-"""The data of the dashboard: the newest snapshot, its findings, and the changes since the dashboard was opened.
+"""The dashboard's data: the latest snapshot, its findings, and the changes since the dashboard was opened.
 
-It belongs to the application, so a new screen reads nothing again. Screens read `revision` several times a second
-and draw only after a change.
+All dashboard screens share one source, so opening a screen does not reload anything. Screens poll `revision` several
+times a second and only redraw when it has changed.
 """
 
 from __future__ import annotations
@@ -43,25 +43,25 @@ from bevel_tui.views.own_preset import read_verb, use_own_preset
 if TYPE_CHECKING:
     from bevel_tui.operations.watch.watch import Watching
 
-#: the most changes that are remembered
+#: The maximum number of changes to keep
 KEPT = 500
-#: seconds after which a screen tests for news
+#: How often screens poll for changes, in seconds
 REDRAW_PERIOD = 0.25
-#: seconds between two readings of CPU and memory; metrics-server has new ones no more often
+#: Seconds between CPU and memory queries. metrics-server does not update them any more often.
 _USAGE_PERIOD = 15.0
-#: for each kind of action: the kind of its object, and its name in a list
+#: Maps each kind of action to the kind of object it applies to and its label
 ACTION_KINDS = {
     "restart-pod": ("Pod", "Restart the pod"),
-    "rerun-job": ("Job", "Run the Job again"),
+    "rerun-job": ("Job", "Rerun the Job"),
     "retry-release": ("Release", "Reinstall the release"),
     "rollback": ("Release", "Roll back"),
     "put-back": ("Release", "Undo manual changes"),
-    "rerun-checks": ("Ledger", "Run the checks again"),
+    "rerun-checks": ("Ledger", "Rerun the checks"),
 }
 Tab = Literal["yaml", "events", "logs"]
-#: seconds for which the results of probe pods are shown. Nothing repeats them, and an old tick would mislead
+#: Seconds to show the results of probe pods. They are never refreshed, so an old success would be misleading.
 _POD_CHECK_LIFETIME = 300.0
-#: deploys the network of this name again, on a screen of its own
+#: Redeploys the named network on a separate screen
 Retry = Callable[[str], None]
 
 
@@ -71,7 +71,10 @@ def _load_preset(path: str, _modified: int) -> Network:
 
 
 def is_fix(action: Action, finding: Finding) -> bool:
-    """Every pod can be restarted and every release reinstalled, but that only helps if the remedy says so."""
+    """Return whether an action fixes a finding.
+
+    Any pod can be restarted and any release reinstalled, but this only counts as a fix if the remedy recommends it.
+    """
     if action.kind == "restart-pod":
         return finding.effect == "restarts"
     if action.kind == "retry-release":
@@ -80,17 +83,20 @@ def is_fix(action: Action, finding: Finding) -> bool:
 
 
 class Navigator(Protocol):
-    """Opens screens of the dashboard for other ones, which do not import them."""
+    """Lets dashboard screens open other screens without importing them."""
 
     def list_places(self, app: App[int], source: SnapshotSource) -> Iterable[PaletteCommand]:
-        """Return the places that `:` offers on a screen."""
+        """Return the entries for the "Go to" palette (`:`)."""
 
     def open_object(self, app: App[int], source: SnapshotSource, subject: objects.ScreenSubject, tab: Tab) -> bool:
-        """Show a tab of an object. Return False if the object has no screen."""
+        """Open an object's screen on the given tab. Return False if this kind of object cannot be displayed."""
 
 
 class SnapshotSource:
-    """Follows a watch. `run` opens and closes it; `act` carries out a confirmed action."""
+    """Keeps the dashboard's data up to date from a watch.
+
+    `run` opens and closes the watch, and `act` performs an action that the user has confirmed.
+    """
 
     def __init__(
         self,
@@ -103,19 +109,22 @@ class SnapshotSource:
         is_probing: bool = True,
         clock: Callable[[], float],
     ) -> None:
-        """`preset` is the file that the user has named; commands then use it. `network`: show only this one.
-        `is_probing`: the watch asks the nodes by itself."""
+        """Create a source that follows `watch`.
+
+        `preset` is the file that the user passed, which suggested commands then refer to. `network` limits the
+        dashboard to one network. `is_probing` indicates that the watch queries the nodes automatically.
+        """
         self._network = network
         self._preset = preset
         self._preset_option = f"--preset {quoted(preset)}" if preset else ""
         self.readonly = readonly
-        #: set by the dashboard's first screen
+        #: Set by the dashboard's main screen
         self.navigator: Navigator | None = None
-        #: begins an action of `NetworkActions` for the network that has this cluster and namespace; set by the first screen, too
+        #: Starts a `NetworkActions` action for the network in a given cluster and namespace. Set by the main screen.
         self.manage: Callable[[str, str, str | None], None] | None = None
-        #: whether the user's file has changes that are not deployed
+        #: Whether the user's preset file has changes that have not been deployed
         self.has_undeployed_edits = False
-        #: returns what a repair of the network of this name would do, one line for each effect
+        #: Returns the effects of repairing the named network, one per line
         self.preview: Callable[[str], Awaitable[list[str]]] | None = None
         #: None if the dashboard cannot deploy
         self.retry: Retry | None = None
@@ -128,48 +137,48 @@ class SnapshotSource:
         self.revision = self.usage_revision = 0
         self.problem: BevelError | None = None
         self.watch: Watching | None = None
-        #: results of pods that the user has started
+        #: Results from the probe pods that the user started
         self._pod_checks: tuple[CheckResult, ...] = ()
         self._pod_checks_expire = 0.0
         self._checked_at: float | None = None
         self._is_probing = is_probing
-        #: the networks that have been deployed since the dashboard was opened
+        #: The networks that have existed at some point since the dashboard was opened
         self._seen: set[str] = set()
         self._has_snapshot = asyncio.Event()
-        self._entering = watch
+        self._watch_context = watch
         self.kubeconfig = kubeconfig
         self._clock = clock
 
     async def run(self) -> None:
-        """Follow the clusters until cancelled. If the watch cannot start, `problem` holds the error."""
+        """Watch the clusters until cancelled. If the watch cannot start, store the error in `problem`."""
         try:
             await asyncio.to_thread(api.prepare)
-            async with self._entering as watch:
+            async with self._watch_context as watch:
                 self.watch = watch
                 async for observed in watch.snapshots():
-                    # the first diagnosis of a large network takes a second or two: handle keys first
+                    # Diagnosing a large network can take a second or two at first, so keep the UI responsive.
                     snapshot, diagnosis = await asyncio.to_thread(self._diagnose, self._with_pod_checks(observed))
                     if self._preset is not None:
-                        self.has_undeployed_edits = await asyncio.to_thread(self._compare_preset, watch.networks())
+                        self.has_undeployed_edits = await asyncio.to_thread(self._has_preset_changed, watch.networks())
                     self._store_snapshot(snapshot, diagnosis)
         except BevelError as error:
             self.problem = error
             self.revision += 1
 
     async def follow_usage(self) -> None:
-        """Read CPU and memory until cancelled. The metrics API cannot be watched."""
+        """Poll CPU and memory usage until cancelled, because the metrics API does not support watches."""
         await self._has_snapshot.wait()
         while self.watch is not None:
             places = [row.place for cluster in self.overview.clusters for row in cluster.organizations]
             keys = [(place.cluster, name) for place in places if place.organization for name in place.namespaces]
-            answers = await gather_all(self.watch.read_pod_metrics(*key) for key in keys)
-            for key, pod_metrics in zip(keys, answers, strict=True):
+            responses = await gather_all(self.watch.read_pod_metrics(*key) for key in keys)
+            for key, pod_metrics in zip(keys, responses, strict=True):
                 self.usage.record(*key, pod_metrics)
-            self.usage_revision += any(answers)
+            self.usage_revision += any(responses)
             await asyncio.sleep(_USAGE_PERIOD)
 
     def add_checks(self, results: Sequence[CheckResult]) -> None:
-        """Show these results of pods in the clusters until later ones replace them, or they expire."""
+        """Show the results from probe pods until they expire or newer results replace them."""
         self._pod_checks = tuple(results)
         self._pod_checks_expire = self._clock() + _POD_CHECK_LIFETIME
         if self.snapshot is not None:
@@ -186,8 +195,8 @@ class SnapshotSource:
         snapshot, diagnosis = select_network(snapshot, diagnosis, self._network)
         return snapshot, adapt_findings(diagnosis, snapshot, preset_option=self._preset_option)
 
-    def _compare_preset(self, networks: Sequence[Network]) -> bool:
-        """Whether the user's file differs from the network of its name. A file that is invalid now does."""
+    def _has_preset_changed(self, networks: Sequence[Network]) -> bool:
+        """Return whether the user's preset differs from the deployed network, or has become invalid."""
         if self._preset is None or not Path(self._preset).is_file():
             return False
         try:
@@ -216,23 +225,26 @@ class SnapshotSource:
 
     @property
     def age_of_checks(self) -> float | None:
-        """Seconds since the last result of a check; None before the first one. Objects are watched, and have no age."""
+        """Seconds since the last check result, or None if there is none yet. Watched objects are always current."""
         return None if self._checked_at is None else self._clock() - self._checked_at
 
     def network(self, name: str) -> Network | None:
-        """The network of this name, from its clusters or from a preset."""
+        """Return the network with this name, as read from its clusters or from a preset."""
         networks = self.watch.networks() if self.watch is not None else ()
         return next((network for network in networks if network.name == name), None)
 
     async def read_open_domains(self, cluster: str) -> list[DomainState]:
-        """The domains of a cluster whose DNS records are missing or wrong. Raises BevelError."""
+        """Return a cluster's domains whose DNS records are missing or wrong.
+
+        Raise BevelError if they cannot be read.
+        """
         networks = self.watch.networks() if self.watch is not None else ()
         options = RunOptions(kubeconfig=self.kubeconfig)
         states = await gather_all(api.domains(network, options) for network in networks if network.name in self.states)
         return [domain for domains in states for domain in domains if domain.cluster == cluster and not domain.ready]
 
     def actions(self, about: Subject) -> tuple[Action, ...]:
-        """The possible actions for a finding, or for an object of the newest snapshot. Those that fix a finding come first."""
+        """Return the actions available for a finding or an object in the latest snapshot, with fixes listed first."""
         if self.snapshot is None:
             return ()
         actions = api.actions(self.snapshot, about, kubeconfig=self.kubeconfig)
@@ -246,16 +258,16 @@ class SnapshotSource:
         )
 
     def advice(self, about: Subject) -> str | None:
-        """What to do about an object that another program applies. None if there is none."""
+        """Return advice for an object that is managed by Argo CD, or None for any other object."""
         place = (about.cluster, about.kind, about.namespace, about.name)
         return None if self.snapshot is None else advise_on_argocd(self.snapshot, *place)
 
     async def act(self, action: Action) -> ActionDone:
-        """Carry out a confirmed action. Errors of the cluster are part of the result and are not raised."""
+        """Perform a confirmed action. Cluster errors are returned in the result instead of being raised."""
         try:
             if action.kind == "rerun-checks" and self.watch is not None and not self.readonly:
                 await self.watch.probe(action.network)
-                result = ActionDone(ok=True, message="The checks were run again.")
+                result = ActionDone(ok=True, message="The checks were rerun.")
             else:
                 result = await api.act(action, kubeconfig=self.kubeconfig, readonly=self.readonly)
         except BevelError as error:

@@ -1,6 +1,6 @@
-"""A transaction that the user sends from the explorer, and its arrival in each cluster.
+"""A panel for sending a transaction from the ledger screen and watching it reach each cluster.
 
-The user types the same words as after `bevel-tui contract invoke`, so the screen teaches the command.
+The input has the same syntax as the arguments of `bevel-tui contract invoke`, so users learn the command as they go.
 """
 
 from __future__ import annotations
@@ -22,34 +22,34 @@ from bevel_tui.views.text_width import Canvas, wrap
 
 
 class TransactionPanel(Lines):
-    """Asks for a call, sends it and shows what happens. It is hidden until the first call."""
+    """Prompts for a contract call, sends it and shows the outcome. The panel is hidden until the first call."""
 
     DEFAULT_CSS = "TransactionPanel { display: none; }"
 
     def __init__(self, network: Network, kubeconfig: str | None, channel: str, options: str) -> None:
-        """`options` are those with which a command finds the network, with a leading space."""
+        """`options` are the command-line options that identify the network, with a leading space."""
         super().__init__(id="ledger-sent", title="Your transaction", can_focus=False)
-        self.border_subtitle = "y copies the command, Esc closes"
+        self.border_subtitle = "y Copy command   esc Close"
         self._network = network
         self._kubeconfig = kubeconfig
         self._channel = channel
         self._options = options
-        #: the headless command of the last call; empty before the first one
+        #: The CLI command equivalent to the last call, or an empty string before the first call
         self.command = ""
         self._typed = ""
         self._outcome: ContractResult | BevelError | None = None
 
     async def send_transaction(self) -> None:
-        """Ask for a call and make it. Run it in a worker."""
+        """Prompt for a contract call and send it. This must be run in a worker."""
         try:
             known = await contracts.list_contracts(self._network, kubeconfig=self._kubeconfig)
         except BevelError as error:
             show_error(self.app, error)
             return
-        placeholder = "empty: a test transaction that changes no data"
+        placeholder = "leave empty for a test that changes no data"
         text = _describe_contracts(known)
         question = DialogQuestion("Contract, function and arguments", self._typed, placeholder)
-        dialog = QuestionDialog("Send a transaction", text, [question], verb="sends", find_fault=_find_fault)
+        dialog = QuestionDialog("Send a transaction", text, [question], verb="Send", find_fault=_validate_call)
         answers = await self.app.push_screen_wait(dialog)
         if answers is None:
             return
@@ -57,7 +57,7 @@ class TransactionPanel(Lines):
         words = shlex.split(self._typed) or ["", ""]
         call = ContractCall(contract=words[0], function=words[1], arguments=tuple(words[2:]), channel=self._channel)
         is_query = _is_query(call, known)
-        self.command = self._write_command(words, is_query=is_query)
+        self.command = self._build_command(words, is_query=is_query)
         self._outcome = None
         self.display = True
         self.screen.refresh_bindings()
@@ -68,7 +68,7 @@ class TransactionPanel(Lines):
             self._outcome = error
             show_error(self.app, error)
 
-    def _write_command(self, words: Sequence[str], *, is_query: bool) -> str:
+    def _build_command(self, words: Sequence[str], *, is_query: bool) -> str:
         if not words[0]:
             return f"bevel-tui check --transaction{self._options}"
         options = self._options + (f" --channel {quoted(self._channel)}" if self._channel else "")
@@ -78,25 +78,25 @@ class TransactionPanel(Lines):
         return f"{command}{options} -- {call}" if has_dash else f"{command} {call}{options}"
 
     def draw(self, heights: Iterable[NodeHeight]) -> None:
-        """Show the state of the last call. `heights` tell which clusters have its block."""
+        """Show the status of the last call. `heights` is used to show which clusters have received its block."""
         if self.command:
             canvas = Canvas(self.room)
             command = text_width.command(canvas, self.command)
-            lines = self._list_outcome(canvas, heights)
+            lines = self._draw_outcome(canvas, heights)
             fits = len(command) <= 2 and all(sum(len(text) for text, _ in line) <= canvas.width for line in command)
             lines += command if fits else [canvas.fit((f"  {self.command}", "cyan"))]
             self.styles.height = len(lines) + 2
             self.show(lines)
 
-    def _list_outcome(self, canvas: Canvas, heights: Iterable[NodeHeight]) -> list[Line]:
+    def _draw_outcome(self, canvas: Canvas, heights: Iterable[NodeHeight]) -> list[Line]:
         outcome = self._outcome
         if outcome is None:
-            return [(("Sending, and waiting for the next block...", "dim"),)]
+            return [(("Sending and waiting for the next block...", "dim"),)]
         if isinstance(outcome, BevelError):
             return [canvas.fit(canvas.sign("failed"), outcome.message)]
         lines: list[Line] = []
         if outcome.block is not None:
-            spans = [(clean(f"Sent in {outcome.cluster}. Block {outcome.block} is in"), "")]
+            spans = [(clean(f"Sent via {outcome.cluster}. Block {outcome.block} is in"), "")]
             arrivals = ledger_explorer.count_arrivals(heights, outcome.channel, outcome.block)
             for cluster, (arrived, nodes) in arrivals.items():
                 state = "ok" if arrived else "running"
@@ -115,7 +115,7 @@ def _is_query(call: ContractCall, known: Sequence[Contract]) -> bool:
 
 def _describe_contracts(known: Sequence[Contract]) -> str:
     if not known:
-        return "This network has no contract yet. To deploy yours, run:\n  bevel-tui contract deploy PATH"
+        return "This network has no contracts yet. To deploy one, run:\n  bevel-tui contract deploy PATH"
     lines = ["You can call:"]
     for contract in known:
         calls = [" ".join([each.name, *(f"<{text}>" for text in each.parameters)]) for each in contract.functions]
@@ -123,9 +123,9 @@ def _describe_contracts(known: Sequence[Contract]) -> str:
     return "\n".join(lines)
 
 
-def _find_fault(answers: list[str]) -> str | None:
+def _validate_call(answers: list[str]) -> str | None:
     try:
         words = shlex.split(answers[0])
     except ValueError:
-        return "Close the quotation marks."
-    return "Type a contract and a function." if words and not (len(words) > 1 and words[0] and words[1]) else None
+        return "A closing quote is missing."
+    return "Enter a contract and a function." if words and not (len(words) > 1 and words[0] and words[1]) else None

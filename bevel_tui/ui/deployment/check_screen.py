@@ -1,4 +1,4 @@
-"""The details behind a row of the reachability table: each check with its evidence and the time of each phase."""
+"""The detail dialog for a row of the reachability table, which shows each check with its evidence and phase timings."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ from bevel_tui.views.problems import draw_problem, from_check
 from bevel_tui.views.state_labels import Line, clean, draw_sign
 from bevel_tui.views.text_width import Canvas, wrap
 
-_WIDEST = 110
+_MAX_WIDTH = 110
 
 
 class CheckScreen(ModalScreen[None]):
-    """A dialog with checks, problems first. Esc or a click beside it closes it."""
+    """A dialog that lists checks, with problems first. Pressing Esc or clicking outside closes it."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("escape,enter,q", "dismiss", "Close", id="check.close")]
 
@@ -34,22 +34,22 @@ class CheckScreen(ModalScreen[None]):
         self._title = title or checks[0].target
 
     def compose(self) -> ComposeResult:
-        width = min(_WIDEST, self.app.size.width - 4)
+        width = min(_MAX_WIDTH, self.app.size.width - 4)
         lines = [line for check in self.checks for line in draw_check(check, Canvas(width - 8))]
         with VerticalScroll(classes="dialog", id="check") as box:
             box.styles.width = width
             box.border_title = Content(clean(self._title))
-            box.border_subtitle = "Esc closes"
+            box.border_subtitle = "esc Close"
             yield Static(join_lines(lines))
 
     def on_click(self, event: events.Click) -> None:
-        """Close the dialog after a click beside it."""
+        """Close the dialog when the user clicks outside it."""
         if event.widget is self:
             self.dismiss()
 
 
 def draw_check(check: CheckResult, canvas: Canvas) -> list[Line]:
-    """The result of a check, and below it its id, where it ran, and its times."""
+    """Render the result of a check, followed by its ID, where it ran, and its timings."""
     if is_bad(check.status):
         lines = draw_problem(from_check(check), canvas)
     else:

@@ -1,7 +1,7 @@
-"""The reachability table as one widget: the origins, the rows, and the selected row in words.
+"""The reachability table, with a tab for each origin of the checks and details of the selected row.
 
-The titles and the words stay in place while the rows scroll. So the widget keeps its own position in the rows, and
-shows only the lines that fit.
+The column titles and the details stay fixed while the rows scroll, so the widget tracks its own scroll position and
+renders only the lines that fit.
 """
 
 from __future__ import annotations
@@ -23,11 +23,11 @@ from bevel_tui.views.state_labels import Line, Span
 from bevel_tui.views.text_filter import is_match
 from bevel_tui.views.text_width import Canvas, measure
 
-#: from this width on, the words stand beside a table of `_TABLE_WIDTH` cells
-_SIDE_BY_SIDE = 126
+#: The minimum width for showing the details beside the table, which is then `_TABLE_WIDTH` cells wide
+_MIN_SIDE_BY_SIDE_WIDTH = 126
 _TABLE_WIDTH = 84
-#: lines from which the words below the table list each link on the way to a name
-_TALL = 22
+#: The minimum height at which the details below the table list every hop on the path to a host
+_MIN_TALL_HEIGHT = 22
 
 
 def _count_hidden(**sides: Sequence[host_table.TableLine]) -> str:
@@ -36,16 +36,16 @@ def _count_hidden(**sides: Sequence[host_table.TableLine]) -> str:
 
 
 class ReachabilityPanel(Lines):
-    """Shows check results with one row for each host name. It selects the first failure until the user chooses."""
+    """Shows check results with one row per hostname. The first failure is selected until the user picks a row."""
 
     help_text = (
-        "\n\nLeft and Right choose where the checks ran. Enter shows all checks of a name.\n\n"
-        "Each row follows a connection: DNS, TCP, TLS, then the answer of the node. ✓ passed, ✗ failed, ! warning, "
-        "· not tested because an earlier stage failed. Route is the way from the gateway to the node's pods."
+        "\n\nUse Left and Right to switch where the checks ran from. Press Enter to see all checks for a hostname.\n\n"
+        "Each row shows the stages of a connection: DNS, TCP, TLS and the node's response. ✓ passed, ✗ failed, ! warning, "
+        "· not tested because an earlier stage failed. Route is the path from the gateway to the node's pods."
     )
     DEFAULT_CSS = "ReachabilityPanel { height: 1fr; overflow-y: hidden; }"
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("enter", "open", "Details", id="hosts.open", tooltip="Show all checks of the selected name"),
+        Binding("enter", "open", "Details", id="hosts.open", tooltip="Show all checks for this hostname"),
         Binding("left", "switch(-1)", "Previous origin", show=False, id="hosts.left"),
         Binding(
             "right",
@@ -68,9 +68,9 @@ class ReachabilityPanel(Lines):
         self.rows_by_origin: dict[str, list[HostRow]] = {}
         self._source: tuple[tuple[CheckResult, ...], bool] | None = None
         self._only_problems = False
-        #: clusters whose folded rows the user has opened
+        #: The clusters whose collapsed rows the user has expanded
         self._unfolded: set[str] = set()
-        #: the user's choices; None until there is one
+        #: The origin and row that the user selected, or None if they have not selected one yet
         self._origin: str | None = None
         self._key: tuple[str, ...] | None = None
         #: the first visible line of the table
@@ -78,44 +78,47 @@ class ReachabilityPanel(Lines):
         self._table_width = 0
         self._usable_keys: tuple[object, ...] = ()
         self._shown_key: tuple[str, ...] | None = None
-        #: the lines right of the table; they begin at the line of its titles
+        #: The lines to the right of the table, starting level with its column titles
         self._beside: list[Line] = []
-        #: for clicks: the row of each visible line, and the columns of each origin
+        #: For mouse clicks: the row on each visible line, and the columns that each origin tab covers
         self._row_at: dict[int, HostRow] = {}
         self._origin_at: dict[str, range] = {}
 
     def show_checks(
         self, checks: Sequence[CheckResult], *, is_running: bool = False, planned: Sequence[tuple[str, str]] = ()
     ) -> None:
-        """Show these results. `is_running`: more will arrive, for the `planned` pairs of a cluster and a host."""
+        """Show check results.
+
+        `is_running` means that more results will arrive for the (cluster, host) pairs in `planned`.
+        """
         if (tuple(checks), is_running) != self._source:
             self._source = (tuple(checks), is_running)
             self.rows_by_origin = list_rows_by_origin(checks, is_running=is_running, planned=planned)
             self._draw()
 
     def toggle_problems(self) -> None:
-        """Switch between all rows and those with a problem."""
+        """Toggle between showing all rows and only rows with problems."""
         self._only_problems = not self._only_problems
-        if self._only_problems and not self.rows:  # another origin may have some
+        if self._only_problems and not self.rows:  # another origin may have problems
             self._origin = None
         self._draw()
 
     def filter_by(self, pattern: str) -> str:
-        """Show only the rows that match."""
+        """Show only the rows that match `pattern`, and return a summary of how many matched."""
         self.pattern = pattern
         self._draw()
         return f"{len(self.rows)} of {len(self.rows_by_origin.get(self.origin, ()))}"
 
     @property
     def origin(self) -> str:
-        """Where the shown checks ran."""
+        """The origin of the displayed checks, which is either this machine or a cluster."""
         if self._origin is not None and self._origin in self.rows_by_origin:
             return self._origin
         return min(self.rows_by_origin, key=lambda origin: not self._has_failure(origin), default=HERE)
 
     @property
     def rows(self) -> list[HostRow]:
-        """The rows that the filters leave. Beside a failure, rows that are alike are folded."""
+        """The rows that pass the filters. If any row has failed, similar rows are collapsed into one."""
         rows = [
             row
             for row in self.rows_by_origin.get(self.origin, ())
@@ -131,13 +134,13 @@ class ReachabilityPanel(Lines):
         return min(self.rows, key=lambda row: row.key != self._key, default=None)
 
     @property
-    def _has_words_beside(self) -> bool:
-        """The remedy and the command of a failure need the whole width, so they are below the table."""
-        return self.room >= _SIDE_BY_SIDE and not (self.rows_by_origin and self._has_failure(self.origin))
+    def _has_details_beside(self) -> bool:
+        """Whether the details are shown beside the table. A failure's fix needs the full width, so it goes below."""
+        return self.room >= _MIN_SIDE_BY_SIDE_WIDTH and not (self.rows_by_origin and self._has_failure(self.origin))
 
     @property
     def _is_tall(self) -> bool:
-        return self.content_region.height >= _TALL
+        return self.content_region.height >= _MIN_TALL_HEIGHT
 
     def _has_failure(self, origin: str) -> bool:
         return host_table.judge_origin(self.rows_by_origin[origin]) == "failed"
@@ -161,24 +164,24 @@ class ReachabilityPanel(Lines):
             origins = [self._draw_origins(canvas), ()] if self.rows_by_origin else []
             self.show([*origins, canvas.fit((f" {self._explain_no_rows()}", "dim"))])
             return
-        if self._has_words_beside:
+        if self._has_details_beside:
             self._table_width = _TABLE_WIDTH
             table = self._draw_table(selected, canvas, canvas.height)
-            words = host_table.explain_path(selected, self.origin, Canvas(canvas.width - _TABLE_WIDTH - 4))
-            self._beside = [((" │ ", "dim"), *line) for line in [*words, *[()] * canvas.height][: canvas.height - 2]]
+            details = host_table.explain_path(selected, self.origin, Canvas(canvas.width - _TABLE_WIDTH - 4))
+            self._beside = [((" │ ", "dim"), *line) for line in [*details, *[()] * canvas.height][: canvas.height - 2]]
             self.show(table)
         else:
             self._table_width = canvas.width
             explain = host_table.explain_path if self._is_tall else host_table.explain_row
-            words = explain(selected, self.origin, Canvas(canvas.width - 1))
-            # a steady height keeps the rows from jumping when the selection moves
-            word_room = min(max(len(words), 4), max(1, canvas.height // 2 - 1))
-            table = self._draw_table(selected, canvas, canvas.height - word_room)
-            self.show([*table, *(((" ", ""), *line) for line in words[: canvas.height - len(table)])])
+            details = explain(selected, self.origin, Canvas(canvas.width - 1))
+            # A minimum height stops the rows from jumping when the selection moves.
+            details_height = min(max(len(details), 4), max(1, canvas.height // 2 - 1))
+            table = self._draw_table(selected, canvas, canvas.height - details_height)
+            self.show([*table, *(((" ", ""), *line) for line in details[: canvas.height - len(table)])])
         self.refresh()
 
     def _draw_table(self, selected: HostRow, canvas: Canvas, height: int) -> list[Line]:
-        """The origins, the titles, the rows around the selected one, and a rule that counts the others."""
+        """Render the origin tabs, the column titles, the rows around the selection, and a count of the hidden rows."""
         titles, *table = host_table.draw_table(self.rows, Canvas(self._table_width))
         lines = [self._draw_origins(canvas), *([()] if self._table_width < canvas.width else []), titles.line]
         room = max(1, min(len(table), height - len(lines) - 1))
@@ -196,14 +199,14 @@ class ReachabilityPanel(Lines):
 
     def _explain_no_rows(self) -> str:
         if self.pattern:
-            return "No host name matches the filter."
+            return "No hostnames match the filter."
         if self._only_problems and self.rows_by_origin:
             return f"No problems from {host_table.name_origin(self.origin)}."
         is_running = self._source is not None and self._source[1]
-        return "Host names appear here when their nodes have started." if is_running else "No host name was checked."
+        return "Hostnames appear here once their nodes have started." if is_running else "No hostnames were checked."
 
     def _draw_origins(self, canvas: Canvas) -> Line:
-        """The origins as tabs. If they do not fit, the line starts near the selected one."""
+        """Render the origins as tabs. If they do not all fit, drop leading tabs so that the selected one is visible."""
         is_brief = 30 * len(self.rows_by_origin) > canvas.width
         tabs = {
             name: host_table.draw_origin(name, rows, canvas, is_brief=is_brief)
@@ -224,12 +227,12 @@ class ReachabilityPanel(Lines):
             spans.append((f" {text} ", "match" if name == current else kind))
             self._origin_at[name] = range(start, start + cell_len(text) + 2)
         is_partial = any(row.answer == GATEWAY_ONLY for rows in self.rows_by_origin.values() for row in rows)
-        note = "  pods test only the gateways"
+        note = "  pods only test the gateways"
         has_room = measure(spans) + len(note) <= canvas.width
         return canvas.fit(*spans, (note if is_brief and is_partial and has_room else "", "dim"))
 
     def render_line(self, y: int) -> Strip:
-        """Draw one line. The selected row has the colours of the cursor."""
+        """Render one line, highlighting it if it is the selected row."""
         row = self._row_at.get(y)
         strip = super().render_line(y)
         if row is not None and row.key == self._shown_key:
@@ -242,7 +245,7 @@ class ReachabilityPanel(Lines):
     # ------------------------------------------------------------ keys and mouse
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Hide keys that do nothing. A filter leaves only matches, so the keys for the next match stay with the screen."""
+        """Hide keys that would have no effect, including "next match", because the filter hides all other rows."""
         if action == "open":
             row = self.selected
             return row is not None and bool(row.checks)
@@ -271,7 +274,7 @@ class ReachabilityPanel(Lines):
         self._draw()
 
     def action_open(self) -> None:
-        """Show all checks of the selected row, or the rows that it stands for."""
+        """Show all checks for the selected row, or expand the row if it is a collapsed group."""
         row = self.selected
         if row is not None and row.size > 1:
             self._unfolded.add(row.cluster)
@@ -281,7 +284,7 @@ class ReachabilityPanel(Lines):
             self.app.push_screen(CheckScreen(*row.checks, title=row.host))
 
     def on_click(self, event: events.Click) -> None:
-        """Select the clicked origin or row. A click on the selected row opens it."""
+        """Select the clicked origin or row. Clicking a row that is already selected opens it."""
         offset = event.get_content_offset(self)
         if offset is None:
             return

@@ -1,4 +1,4 @@
-"""The last screen of a deployment: whether the network can be reached, and how an application connects to it."""
+"""The final screens of a deployment, which show whether the network is reachable and how applications connect to it."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ from bevel_tui.views.text_width import Canvas, draw_headline, wrap
 _REDRAW_EVERY = 0.2
 _COPY = Binding("y", "copy", "Copy", id="reach.copy", tooltip="Copy endpoints, calls or suggested commands")
 _BADGES = {"ok": "Reachable", "running": "Running", "failed": "Failed"}
-#: by whether the ledger takes transactions: the dashboard has the same words for the same fault
+#: Badges by whether the ledger accepts transactions. The dashboard uses the same words for the same fault.
 _FAULT_BADGES = {"yes": ("warning", "Degraded"), "no": ("failed", "Down")}
 
 
@@ -42,10 +42,10 @@ def _count_started_nodes(view: RunView, canvas: Canvas) -> list[Line]:
     if view.finished is not None or not nodes:
         return []
     started = f"  {sum(step.state in DONE for step in nodes)} of {len(nodes)} nodes have started."
-    return wrap(canvas, (f"{started} Then a pod in each cluster repeats the checks.", "dim"))
+    return wrap(canvas, (f"{started} The checks will then be repeated from each cluster.", "dim"))
 
 
-def _offer_copies(app: App[int], session: Session) -> None:
+def _open_copy_dialog(app: App[int], session: Session) -> None:
     outside = [endpoint for endpoint in session.view.endpoints if endpoint.exposed]
     texts = {
         "Addresses": [endpoint.url for endpoint in outside],
@@ -56,7 +56,7 @@ def _offer_copies(app: App[int], session: Session) -> None:
 
 
 class ReachScreen(BaseScreen):
-    """Shows the checks of a session while they finish."""
+    """Shows a run's reachability checks as their results arrive."""
 
     heading = "Reachability"
     DEFAULT_CSS = """
@@ -66,11 +66,11 @@ class ReachScreen(BaseScreen):
     ReachScreen.-tall #answer { margin: 1 0; }
     """
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("r", "recheck", "Check again", id="reach.again", tooltip="Run all checks again, also from pods"),
-        Binding("o", "connect", "Connect", id="reach.connect", tooltip="Show how an application connects"),
+        Binding("r", "recheck", "Check again", id="reach.again", tooltip="Rerun all checks, including from pods"),
+        Binding("o", "connect", "Connect", id="reach.connect", tooltip="Show how to connect an application"),
         Binding("w", "watch", "Dashboard", id="reach.watch", tooltip="Watch the deployed network"),
         Binding("escape", "back", "Back", id="back", tooltip="Go back to the deployment"),
-        Binding("u", "problems", "Problems", id="reach.problems", tooltip="Show only problems, or all names"),
+        Binding("u", "problems", "Problems", id="reach.problems", tooltip="Show only problems, or all hosts"),
         Binding("v", "every", "All checks", id="reach.all", tooltip="List every check"),
         _COPY,
     ]
@@ -78,14 +78,14 @@ class ReachScreen(BaseScreen):
     def __init__(self, session: Session) -> None:
         super().__init__()
         self.session = session
-        #: the session whose checks are shown: the deployment, or the latest repetition of its checks
+        #: The session whose checks are shown: either the deployment or the latest rerun of its checks
         self._checked = session
         self._drawn: tuple[object, ...] = ()
         self._available: tuple[object, ...] = ()
 
     def body(self) -> ComposeResult:
         yield Lines(id="answer", can_focus=False)
-        yield ReachabilityPanel(id="hosts", title="Host names")
+        yield ReachabilityPanel(id="hosts", title="Hostnames")
 
     def on_mount(self) -> None:
         self.header.network, self.header.simulated = self.session.network, bool(self.session.view.simulated)
@@ -95,7 +95,7 @@ class ReachScreen(BaseScreen):
 
     @on(Lines.Resized)
     def redraw(self) -> None:
-        """Draw the current state, if it has changed."""
+        """Redraw the screen if the state has changed."""
         view = self._checked.view
         state = (id(view), view.revision, self.app.size)
         if not self.is_current or not self.is_mounted or state == self._drawn:
@@ -104,16 +104,16 @@ class ReachScreen(BaseScreen):
         planned = self.session.list_planned_hosts() if view.finished is None else ()
         self.query_one(ReachabilityPanel).show_checks(view.checks, is_running=view.finished is None, planned=planned)
         answer = self.query_one("#answer", Lines)
-        lines = self._draw_answer()
+        lines = self._draw_summary()
         answer.styles.height = len(lines)
         answer.show(lines)
         available = tuple(self.check_action(action, ()) for action in ("recheck", "copy", "watch", "every"))
-        if available != self._available:  # drawing the footer is slow
+        if available != self._available:  # redrawing the footer is slow
             self._available = available
             self.refresh_bindings()
 
-    def _draw_answer(self) -> list[Line]:
-        """The answer and the Ledger line. A large terminal also has room for the drawing of the network."""
+    def _draw_summary(self) -> list[Line]:
+        """Render the overall result and the Ledger line, plus the network map if the terminal is large enough."""
         view = self._checked.view
         canvas = Canvas(max(20, self.app.size.width - 2))
         rows_by_origin = self.query_one(ReachabilityPanel).rows_by_origin
@@ -124,7 +124,7 @@ class ReachScreen(BaseScreen):
             state, badge = _FAULT_BADGES.get(line.facts.get("answer", ""), (state, badge))
         has_failed = any(row.state == "failed" for rows in rows_by_origin.values() for row in rows)
         lines = draw_headline(canvas, state, sentence, badge=badge) + ledger_line(line, canvas, is_explained=has_failed)
-        for problem in list_run_problems(view)[:1]:  # the drawing marks its nodes
+        for problem in list_run_problems(view)[:1]:  # the map marks the affected nodes
             lines += draw_problem(problem, canvas, evidence=False)
         return lines + _count_started_nodes(view, canvas) + self._draw_links(canvas, has_failed=has_failed)
 
@@ -135,7 +135,7 @@ class ReachScreen(BaseScreen):
             drawing = describe_reachability(self.session.view, view.checks)
             return [(), *draw(drawing, Canvas(canvas.width, max(5, height // 7))).lines]
         if has_failed and not any("failed" in row.values() for row in cells(view.checks).values()):
-            return []  # ticks would contradict the answer
+            return []  # a grid of check marks would contradict the failed result
         paths = draw_paths(view.checks, canvas) if 2 < len(view.clusters) < height // 3 - 2 else []
         return [(), *paths] if paths else []
 
@@ -166,7 +166,7 @@ class ReachScreen(BaseScreen):
         self.redraw()
 
     def action_copy(self) -> None:
-        _offer_copies(self.app, self.session)
+        _open_copy_dialog(self.app, self.session)
 
     def action_connect(self) -> None:
         self.app.push_screen(EndpointsScreen(self.session))
@@ -178,11 +178,11 @@ class ReachScreen(BaseScreen):
 
     def commands(self) -> Iterable[PaletteCommand]:
         show_run = get_host(self.app).show_run
-        yield PaletteCommand("Show the steps", "The deployment's steps", lambda: show_run(self.session))
+        yield PaletteCommand("Show the steps", "Open the deployment screen", lambda: show_run(self.session))
 
 
 class EndpointsScreen(TextScreen):
-    """The endpoints of a deployed network with example calls, its files, and the next commands."""
+    """Shows a deployed network's endpoints with example calls, its files, and suggested next commands."""
 
     heading = "Connect an application"
     BINDINGS: ClassVar[list[BindingType]] = [_COPY]
@@ -200,4 +200,4 @@ class EndpointsScreen(TextScreen):
         return draw_connection_help(session.view, canvas, files=files, steps=steps, loopbacks=session.loopbacks)
 
     def action_copy(self) -> None:
-        _offer_copies(self.app, self.session)
+        _open_copy_dialog(self.app, self.session)

@@ -1,6 +1,6 @@
-"""The screen of a deployment: the drawing of the network or the tree of steps, problems, and the keys that control the run.
+"""The deployment screen, which shows the network map or the step tree, any problems, and keys to control the run.
 
-The run is a `Session` of the application. This screen reads it up to ten times a second.
+The run itself is a `Session` owned by the application, which this screen polls up to ten times a second.
 """
 
 from __future__ import annotations
@@ -44,20 +44,20 @@ from bevel_tui.views.run_parts import BAD, StepView
 from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas
 
-#: seconds between two drawings of the run
+#: Seconds between redraws
 REDRAW_EVERY = 0.1
 _TABS = ("step", "events", "logs")
-#: the actions that depend on the state of the run
+#: Actions whose availability depends on the state of the run
 _RUN_ACTIONS = ("pause", "extend", "cancel", "retry", "reach", "copy", "practise", "watch", "send")
-_NEEDS = (
-    "What the run needs from you, or its result. "
-    "DNS records can be copied in your provider's format, and the run continues when they exist."
+_NEEDS_HELP = (
+    "Shows what the run needs from you, or its result. "
+    "You can copy DNS records in your provider's format. The run continues once they exist."
 )
-_DETAIL = "Details of the selected row: 1 state, 2 events, 3 logs.\n\nJob logs remain available after Kubernetes deletes the pods."
+_DETAIL_HELP = "Details of the selected row: 1 state, 2 events, 3 logs.\n\nJob logs remain available after Kubernetes deletes the pods."
 
 
 class DeployScreen(BaseScreen):
-    """Shows a session. If it gets a `Deployment`, it starts one."""
+    """Shows the progress of a session. If given a `Deployment`, it starts a new session for it."""
 
     heading = "Deploy"
     DEFAULT_CSS = """
@@ -71,7 +71,7 @@ class DeployScreen(BaseScreen):
     DeployScreen.-needed #needs { display: block; }
     DeployScreen.-ended #activity, DeployScreen.-needed.-low #activity { display: none; }
 
-    /* the tree of steps stands beside the problems and the details; above them on a narrow terminal */
+    /* The step tree is beside the problems and details, or above them on a narrow terminal. */
     DeployScreen.-steps #map, DeployScreen.-steps #activity { display: none; }
     DeployScreen.-steps #tree { display: block; width: 11fr; margin-left: 1; }
     DeployScreen.-steps #side { width: 9fr; }
@@ -89,9 +89,9 @@ class DeployScreen(BaseScreen):
         Binding("ctrl+q", "app.quit", "Quit", show=False, id="quit", priority=True),
         Binding("t", "retry", "Retry", id="run.retry", tooltip="Retry the failed steps"),
         Binding("w", "watch", "Dashboard", id="run.watch", tooltip="Watch the deployed network"),
-        Binding("c", "cancel", "Cancel", id="run.cancel", tooltip="Stop the run. Keep or remove what it created"),
-        Binding("y", "copy", "Copy", id="run.copy", tooltip="Copy DNS records, remedies or the example call"),
-        Binding("i", "send", "Send", id="run.send", tooltip="Send a transaction, and watch it arrive in each cluster"),
+        Binding("c", "cancel", "Cancel", id="run.cancel", tooltip="Stop the run, and optionally roll it back"),
+        Binding("y", "copy", "Copy", id="run.copy", tooltip="Copy DNS records, fixes or the example call"),
+        Binding("i", "send", "Send", id="run.send", tooltip="Send a transaction and watch it reach each cluster"),
         Binding(
             "X",
             "practise",
@@ -99,13 +99,11 @@ class DeployScreen(BaseScreen):
             id="run.practise",
             tooltip="Break something in the simulated clusters, then repair it in the dashboard",
         ),
-        Binding("s", "steps", "Steps", id="run.steps", tooltip="Switch between the drawing and the list of all steps"),
-        Binding(
-            "r", "reach", "Reachability", id="run.reach", tooltip="Show which names can be reached, and from where"
-        ),
+        Binding("s", "steps", "Steps", id="run.steps", tooltip="Switch between the network map and the list of steps"),
+        Binding("r", "reach", "Reachability", id="run.reach", tooltip="Show which hosts are reachable, and from where"),
         Binding("p", "pause", "Pause", id="run.pause", tooltip="Pause or resume the run"),
         Binding("x", "extend", "More time", id="run.extend", tooltip="Extend the time limit for the step or the run"),
-        Binding("escape", "back", "Back", id="back", tooltip="Go back. The run continues"),
+        Binding("escape", "back", "Back", id="back", tooltip="Go back without stopping the run"),
         Binding("u", "tab('needs')", "Problems", show=False, id="panel.needs"),
         Binding("1,d", "tab('step')", "State", show=False, id="panel.step"),
         Binding("2,e", "tab('events')", "Events", show=False, id="panel.events"),
@@ -113,7 +111,7 @@ class DeployScreen(BaseScreen):
     ]
 
     def __init__(self, run: Session | Deployment, *, zone: tzinfo | None = None) -> None:
-        """`zone` is the time zone of times of day (None: the machine's)."""
+        """`zone` is the time zone for displayed times, and defaults to the local time zone."""
         super().__init__()
         self._run: Session | Deployment = run
         self._zone = zone
@@ -121,13 +119,17 @@ class DeployScreen(BaseScreen):
         self._chose_tab = False
         self._shows_steps = False
         self._drawn: tuple[object, ...] = ()
-        self._can: tuple[object, ...] = ()
-        self._rest = 0.0
+        self._footer_state: tuple[object, ...] = ()
+        self._next_redraw_at = 0.0
         self._known_runs = 0
 
     @property
     def is_outdated(self) -> bool:
-        """A rehearsal stays until its network is removed, because only this screen offers the next fault to practise."""
+        """Whether this run has ended and a later run for the same network has superseded it.
+
+        A successful run in the sandbox is only superseded by a removal, because only this screen can inject the next
+        practice fault.
+        """
         session = self.session
         later = [run for run in get_host(self.app).sessions[self._known_runs :] if run.network == session.network]
         if session.has_succeeded and session.deployment is not None and session.deployment.practise is not None:
@@ -147,20 +149,20 @@ class DeployScreen(BaseScreen):
         with Container(id="panels"):
             yield RunTree()
             with Vertical(id="side"):
-                yield with_help(Lines(id="needs"), f"\n\n{_NEEDS}")
-                yield with_help(Lines(id="activity"), "\n\nThe steps that run now, then those that come next.")
-                yield with_help(TabbedLines(id="detail", classes="panel"), _DETAIL)
+                yield with_help(Lines(id="needs"), f"\n\n{_NEEDS_HELP}")
+                yield with_help(Lines(id="activity"), "\n\nShows the running steps, followed by the upcoming ones.")
+                yield with_help(TabbedLines(id="detail", classes="panel"), _DETAIL_HELP)
 
     def on_mount(self) -> None:
         self.query_one(NetworkMap).focus()
         if self.session.deployment is not None and self.session.deployment.destroy:
             self.heading = "Destroy"
         self._known_runs = len(get_host(self.app).sessions)
-        self.set_interval(REDRAW_EVERY, self._redraw_in_time)
+        self.set_interval(REDRAW_EVERY, self._redraw_throttled)
         self.redraw()
 
     def on_screen_resume(self) -> None:
-        self._rest = 0.0
+        self._next_redraw_at = 0.0
         self.on_lines_resized()
 
     def on_lines_resized(self) -> None:
@@ -169,23 +171,21 @@ class DeployScreen(BaseScreen):
 
     # ------------------------------------------------------------ drawing
 
-    def _redraw_in_time(self) -> None:
-        """Draw, unless the last drawing was slow. Drawing takes at most a quarter of the time, so that keys respond
-        quickly.
-        """
-        began = monotonic()
-        if began < self._rest:
+    def _redraw_throttled(self) -> None:
+        """Redraw, limiting drawing to a quarter of the time so that the UI stays responsive when drawing is slow."""
+        started = monotonic()
+        if started < self._next_redraw_at:
             return
         self.redraw()
         if self.is_current:
-            self._rest = float("inf")
-            self.call_after_refresh(self._rest_after_drawing, began)
+            self._next_redraw_at = float("inf")
+            self.call_after_refresh(self._schedule_next_redraw, started)
 
-    def _rest_after_drawing(self, began: float) -> None:
-        self._rest = monotonic() + 3 * (monotonic() - began - 0.01)
+    def _schedule_next_redraw(self, started: float) -> None:
+        self._next_redraw_at = monotonic() + 3 * (monotonic() - started - 0.01)
 
     def redraw(self) -> None:
-        """Draw the run, if it has changed or a second has passed."""
+        """Redraw the run if it has changed or a second has passed."""
         if not self.is_current or not self.is_mounted:
             return
         view = self.session.view
@@ -213,35 +213,37 @@ class DeployScreen(BaseScreen):
             self._draw_step()
         else:
             self._draw_network(len(lines) + needed_lines)
-        has_answers = any(domain.servers for domain in view.list_awaited_domains())  # the hint depends on them
-        can = (has_answers, *(self.check_action(action, ()) for action in _RUN_ACTIONS))
-        if can != self._can:  # drawing the footer is slow: only do it after a change
-            self._can = can
+        has_dns_responses = any(domain.servers for domain in view.list_awaited_domains())  # the hint depends on this
+        footer_state = (has_dns_responses, *(self.check_action(action, ()) for action in _RUN_ACTIONS))
+        if footer_state != self._footer_state:  # redrawing the footer is slow, so only do it on a change
+            self._footer_state = footer_state
             self.refresh_bindings()
             self._update_hint()
 
     def _update_hint(self) -> None:
-        """The hint names the next key, if the run has one for the user."""
+        """Update the hint line to suggest the next key to press, if the run needs the user to act."""
         view = self.session.view
-        offers = {"retry": "After you have fixed the cause, press {} to retry."}
+        templates = {"retry": "Fix the cause, then press {} to retry."}
         if view.list_awaited_domains():
-            offers["copy"] = "Press {} to copy the records, also in the format of your DNS provider."
+            templates["copy"] = "Press {} to copy the records, optionally in your DNS provider's format."
             if write_sandbox_update(view):
-                offers["copy"] = "Press {} for a command that sets the records in the sandbox."
+                templates["copy"] = "Press {} for a command that sets the records in the sandbox."
         if view.finished is not None and view.finished.outcome not in ("ok", "unreachable") and self._from_wizard:
-            offers["back"] = "To resume, press {} and deploy again."
-        hints = [text.format(key) for action, text in offers.items() if (key := self.name_key(action))]
+            templates["back"] = "To resume, press {} and deploy again."
+        hints = [text.format(key) for action, text in templates.items() if (key := self.name_key(action))]
         with_help(self.query_one(NetworkMap), f"{''.join(hints[:1])}\n\n{NetworkMap.help_text}")
         self._show_hint(self.focused)
 
     def _draw_needs(self) -> int:
-        """Show what the user must do, or the result. Returns the number of lines that the drawing must leave free."""
+        """Show the required user actions or the result, and return the number of lines that they take up."""
         view = self.session.view
         needs = self.query_one("#needs", Lines)
-        width = needs.room if needs.size.width else self.app.size.width - 2  # the box has no width before it is shown
-        canvas = Canvas(width, 0 if self._shows_steps else self.app.size.height - 12)  # 0: without evidence
+        width = needs.room if needs.size.width else self.app.size.width - 2  # the box has no width until it is shown
+        canvas = Canvas(
+            width, 0 if self._shows_steps else self.app.size.height - 12
+        )  # a height of 0 omits the evidence
         problems = run_problems.draw_needs(view, canvas, get_host(self.app).clock())
-        result = run_panels.draw_result(view, canvas, example=self._write_example_call())
+        result = run_panels.draw_result(view, canvas, example=self._build_example_call())
         is_deployed = view.finished is not None and view.finished.outcome == "ok"
         lines = [*result, *problems] if is_deployed else [*problems, *result]
         self._lay_out_needs(len(lines), is_idle=view.finished is not None or bool(view.held))
@@ -256,8 +258,8 @@ class DeployScreen(BaseScreen):
         room = self.query_one("#side").size.height * 3 // (5 if self._shows_steps else 4)
         self.query_one("#needs").styles.height = None if is_sized_by_styles else min(line_count, room)
 
-    def _write_example_call(self) -> str:
-        """A call of the first endpoint that this machine can reach; empty if there is none."""
+    def _build_example_call(self) -> str:
+        """Return an example call to an endpoint that this machine can reach, or an empty string if there is none."""
         view = self.session.view
         loopbacks = self.session.loopbacks
         reachable = (e for e in view.endpoints if e.exposed and (e.url in loopbacks or not view.simulated))
@@ -266,17 +268,17 @@ class DeployScreen(BaseScreen):
             return ""
         if not endpoint.needs_token:
             return call(endpoint, view.platform, loopbacks)
-        # a call needs the files that this command writes
+        # Calling this endpoint requires the files that `bevel-tui connect` writes.
         kubeconfig = self.session.deployed[1].kubeconfig if self.session.deployed else None
         return f"bevel-tui connect {view.network}" + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
 
     def _draw_network(self, used_lines: int) -> None:
-        """The drawing gets the lines that the answer and the problems leave, but always enough for a small table."""
+        """Draw the network map in the remaining lines, always allowing at least enough for a small table."""
         view = self.session.view
         height = self.app.size.height
         free = height - 3 - used_lines - (3 if self.has_class("-tall") else 0)
-        most_lines = max(min(len(view.clusters) + 1, 5), min(free, height // 2))
-        self.query_one(NetworkMap).show_drawing(describe_run(view), most_lines)
+        max_lines = max(min(len(view.clusters) + 1, 5), min(free, height // 2))
+        self.query_one(NetworkMap).show_drawing(describe_run(view), max_lines)
         self.header.crumbs = ()
         self.session.control.watched = None
         activity = self.query_one("#activity", Lines)
@@ -296,13 +298,13 @@ class DeployScreen(BaseScreen):
         self.redraw()
 
     def on_network_map_opened(self, event: NetworkMap.Opened) -> None:
-        """Show the steps of a cluster or an organization."""
+        """Show the steps for the cluster or organization that was opened in the map."""
         cluster, organization, _ = event.part
         self._go_to(f"o/{cluster}/{organization}" if organization else f"c/{cluster}")
 
     @property
     def _from_wizard(self) -> bool:
-        """Whether the wizard is below this screen, so that the user can go back and change answers."""
+        """Whether this screen was opened from the wizard, so that the user can go back and change their answers."""
         stack = self.app.screen_stack
         return self in stack[1:] and hasattr(stack[stack.index(self) - 1], "draft")
 
@@ -314,7 +316,8 @@ class DeployScreen(BaseScreen):
         self.header.crumbs = crumbs = tuple(name for name in names if name)
         tab = self._tab if self._tab in _TABS else "step"
         detail.show_tabs(("State", "Events", "Logs"), _TABS.index(tab))
-        detail.border_subtitle = clean(name_place(step) if step is not None else crumbs[0] if crumbs else "")
+        first_crumb = crumbs[0] if crumbs else ""
+        detail.border_subtitle = clean(name_place(step) if step is not None else first_crumb)
         lines = self._detail_lines(step, tab, Canvas(detail.room, detail.content_region.height))
         detail.show(lines, (row and row.key, tab), tail=tab != "step")
         self.session.control.watched = step.id if step is not None and tab == "logs" else None
@@ -343,7 +346,7 @@ class DeployScreen(BaseScreen):
         self._chose_tab = name != "needs"
         self._show_steps(self._shows_steps or self._chose_tab)
 
-    # ------------------------------------------------------------ steering
+    # ------------------------------------------------------------ controlling the run
 
     def _selected_step(self) -> StepView | None:
         row = self.query_one(RunTree).chosen
@@ -356,20 +359,22 @@ class DeployScreen(BaseScreen):
             return False
         view = self.session.view
         if action == "copy":
-            return bool(self._list_problems() or list_open_domains(view) or self._write_example_call())
+            return bool(self._list_problems() or list_open_domains(view) or self._build_example_call())
         if action == "reach":
             return view.command != "destroy" and bool(view.steps)
-        return self._can_steer(action) if view.finished is None else self._can_go_on(action)
+        return self._is_available_during_run(action) if view.finished is None else self._is_available_after_run(action)
 
-    def _can_steer(self, action: str) -> bool:
+    def _is_available_during_run(self, action: str) -> bool:
         view = self.session.view
         if action == "cancel":
             return True
         if not self.session.running or view.interrupted:
             return False
-        return bool(view.list_steps(*BAD)) if action == "retry" else action in ("pause", "extend") and not view.held
+        if action == "retry":
+            return bool(view.list_steps(*BAD))
+        return action in ("pause", "extend") and not view.held
 
-    def _can_go_on(self, action: str) -> bool:
+    def _is_available_after_run(self, action: str) -> bool:
         session = self.session
         if action == "send":
             return session.deployed is not None and has_contracts(session.deployed[0])
@@ -384,10 +389,10 @@ class DeployScreen(BaseScreen):
             control.resume()
         else:
             control.pause()
-            self.notify("Running steps continue. Press p again to start new steps.", title="Paused")
+            self.notify("Running steps continue, but no new ones start. Press p to resume.", title="Paused")
 
     def action_retry(self) -> None:
-        """Retry the step that is selected in the tree if it has failed, else all failed steps."""
+        """Retry the selected step if it has failed, and otherwise retry all failed steps."""
         steps = self.session.view.list_steps(*BAD)
         selected = self._selected_step()
         if self._shows_steps and selected is not None and selected.state in BAD:
@@ -410,16 +415,16 @@ class DeployScreen(BaseScreen):
             self.session.control.extend(step_id, 60.0 * minutes)
             self.notify(f"Added {minutes} minutes for {subject}.")
 
-        ask_minutes(self.app, f"More time for {subject}.{advice}", extend, self.session.ended)
+        ask_minutes(self.app, f"Extend the time limit for {subject}.{advice}", extend, self.session.ended)
 
     def action_cancel(self) -> None:
         control = self.session.control
         view = self.session.view
         stop_now = self.session.stop_now
-        text = "Running steps finish first."
+        text = "Running steps will finish first."
         roll_back = partial(control.stop, rollback=True)
         answers = [
-            DialogButton("k", "Stop and keep everything; the next run resumes", control.stop),
+            DialogButton("k", "Stop and keep everything, to resume later", control.stop),
             DialogButton("r", "Stop and remove what this run created", roll_back, danger=True),
         ]
         if view.command == "destroy":
@@ -442,19 +447,19 @@ class DeployScreen(BaseScreen):
         texts = run_problems.list_record_texts(list_open_domains(self.session.view))
         update = write_sandbox_update(self.session.view)
         if update:
-            texts.insert(0, ("Command that creates the records in the sandbox", update))
-        example = self._write_example_call()
+            texts.insert(0, ("Command to create the records in the sandbox", update))
+        example = self._build_example_call()
         if example:
             texts.append(("Example call", example))
         problems = self._list_problems()
         if problems:
-            texts.append(("Problems and remedies", "\n\n".join(format_problem(p, evidence=True) for p in problems)))
+            texts.append(("Problems and fixes", "\n\n".join(format_problem(p, evidence=True) for p in problems)))
         if texts:
             self.app.push_screen(CopyDialog(*texts))
 
     @work(exclusive=True)
     async def action_practise(self) -> None:
-        """Break something in the simulated clusters."""
+        """Inject a fault into the simulated clusters for the user to diagnose."""
         deployment = self.session.deployment
         if deployment is not None and deployment.practise is not None:
             with notify_errors(self.app):
@@ -466,7 +471,7 @@ class DeployScreen(BaseScreen):
         return next((screen for screen in screens if getattr(screen, "heading", "") == "Dashboard"), None)
 
     def action_watch(self) -> None:
-        """Return to the dashboard from which the run began, or else open one."""
+        """Return to the dashboard that started the run, or open a new dashboard."""
         deployment = self.session.deployment
         self.session.is_past = True
         dashboard = self._find_dashboard()
@@ -476,15 +481,15 @@ class DeployScreen(BaseScreen):
             deployment.watch(self.app)
 
     def action_send(self) -> None:
-        """Open the explorer with the question for a transaction."""
+        """Open the ledger screen and prompt for a transaction to send."""
         get_host(self.app).offer_transaction(self.session)
 
     def action_reach(self) -> None:
-        """Open the checks and the summary."""
+        """Open the reachability screen."""
         self.app.push_screen(ReachScreen(self.session))
 
     def places(self) -> Iterable[PaletteCommand]:
-        """The steps, and the pages of the run."""
+        """Yield "Go to" entries for the run's pages, panels and steps."""
         yield PaletteCommand("Reachability", "page checks endpoints", self.action_reach)
         for tab, title in (("needs", "Problems"), ("step", "State"), ("events", "Events"), ("logs", "Logs")):
             yield PaletteCommand(title, "panel", partial(self.action_tab, tab))
@@ -493,7 +498,7 @@ class DeployScreen(BaseScreen):
             yield PaletteCommand(step.label, words, partial(self._go_to, f"s/{step.id}"))
 
     def commands(self) -> Iterable[PaletteCommand]:
-        """Palette commands that select a step by its name."""
+        """Yield a palette command for jumping to each step."""
         for step in self.session.view.steps.values():
             title = f"Go to {step.cluster}/{step.label}"
             yield PaletteCommand(title, f"{step.kind}, {step.state}", partial(self._go_to, f"s/{step.id}"))

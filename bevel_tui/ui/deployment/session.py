@@ -1,11 +1,11 @@
-"""A run that the application keeps. It collects the events in one `RunView`, whichever screen is open.
+"""Runs that are owned by the application and collect their events in a `RunView`, regardless of which screen is open.
 
-Screens read `view` several times a second, and draw if `view.revision` has changed. So they stay fast with thousands
-of events. The user's commands go through `control`.
+Screens poll `view` several times a second and only redraw when `view.revision` has changed, which keeps them fast even
+with thousands of events. User commands are sent through `control`.
 
     session = Deployment(network=network, options=options, preset="my.yaml").session(app.clock)
     app.sessions.append(session)
-    app.push_screen(DeployScreen(session))        # leaving it and coming back loses nothing
+    app.push_screen(DeployScreen(session))        # the screen can be closed and reopened at any time
 """
 
 from __future__ import annotations
@@ -39,23 +39,28 @@ if TYPE_CHECKING:
     from bevel_tui.clusters.stop_pause_retry import RunControl
     from bevel_tui.network.model import Network
 
-#: events that are handled before the event loop gets a turn, so that keys respond quickly
-_BATCH = 100
-#: seconds that a run has to stop when the application quits
-_PATIENCE = 3.0
-#: turns a Network into the one to deploy and its kubeconfig, for as long as the context is open (simulated clusters)
+#: How many events to process before yielding to the event loop, to keep the UI responsive
+_BATCH_SIZE = 100
+#: Seconds to wait for a run to stop when the application quits
+_STOP_TIMEOUT = 3.0
+#: Provides simulated clusters for a network while its context is open, yielding the network to deploy and a kubeconfig
 Clusters = Callable[["Network"], AbstractAsyncContextManager["tuple[Network, str | None]"]]
-#: starts the clusters of a Network, reports that as steps, and returns the Network to deploy
+#: Starts a network's clusters, reports the progress as steps, and returns the network to deploy
 StartClusters = Callable[["Network", Callable[[AnyEvent], None]], Awaitable["Network"]]
 
 
 @dataclasses.dataclass(frozen=True, slots=True, kw_only=True)
 class Deployment:
-    """What is deployed, and how. `preset` is the file or name that says the same to the command line; `clusters`
-    puts other clusters in place of those named (the command line wires the sandbox in by it); they stay until the
-    session is closed. `flags` are the command line's further options for the preset. `rehearsal`: the clusters are
-    simulated and end with this program. `check`: only ask the reachability checks. `destroy`: remove the network. `practise` gets the application,
-    breaks something in simulated clusters and shows the dashboard. `watch` only shows the dashboard."""
+    """Describes what to deploy and how.
+
+    - `preset` is the file or preset name for the equivalent command, and `flags` are that command's other options.
+    - `clusters` substitutes other clusters for the ones in the network, which is how the CLI plugs in the sandbox. They
+      stay up until the session is closed.
+    - `rehearsal` means that the clusters are simulated and stop when this process exits.
+    - `check` only runs the reachability checks, and `destroy` removes the network.
+    - `practise` injects a fault into the simulated clusters and opens the dashboard, while `watch` only opens the
+      dashboard. Both are called with the application.
+    """
 
     network: Network
     options: RunOptions
@@ -66,20 +71,24 @@ class Deployment:
     rehearsal: bool = False
     check: bool = False
     destroy: bool = False
-    #: whether the preset that the clusters store is deployed. Of `network`, only its name and contexts count
+    #: Whether to deploy the preset stored in the clusters. If so, only the name and contexts of `network` are used.
     is_stored: bool = False
     practise: Callable[[App[int]], Awaitable[None]] | None = None
     watch: Callable[[App[int]], None] | None = None
 
     def session(self, clock: Callable[[], float]) -> Session:
-        """Start the run."""
+        """Start the run and return its session."""
         used: list[tuple[Network, RunOptions]] = []
         return Session(partial(self.events, used=used), clock=clock, deployment=self, used=used)
 
     async def events(
         self, control: RunControl, stack: AsyncExitStack, used: list[tuple[Network, RunOptions]]
     ) -> AsyncGenerator[AnyEvent, None]:
-        """Yield the events of the run. `stack` keeps its clusters; `used` gets the network and the options of the run."""
+        """Yield the events of the run.
+
+        `stack` keeps any substituted clusters alive. The network and options that the run actually uses are appended to
+        `used`.
+        """
         network = self.network
         options = self.options
         if self.start_clusters is not None:
@@ -109,7 +118,7 @@ async def _read_stored(network: Network, kubeconfig: str | None) -> Network:
     if deployed is None:
         raise BevelError(
             Code.USAGE,
-            f"No cluster that responds stores the preset of network {network.name}. Nothing was changed.",
+            f"None of the reachable clusters has a stored preset for network {network.name}. Nothing was changed.",
             remedy="In the dashboard, choose Manage and then Edit to see what your preset would change, and deploy it from there.",
         )
     return deployed
@@ -123,8 +132,10 @@ def _list_hosts(network: Network) -> list[tuple[str, str]]:
 
 
 class Session:
-    """One run. `begin` gets the `RunControl` and a stack, and returns the stream of events. The stack closes with the
-    session.
+    """A single run and its state.
+
+    `begin` is called with the `RunControl` and an exit stack, and returns the event stream. The stack is closed when
+    the session is closed.
     """
 
     def __init__(
@@ -140,11 +151,11 @@ class Session:
         self.view = RunView()
         self.control = RunControl()
         self.deployment = deployment
-        #: the folder with the report, after the run has ended
+        #: The folder that contains the report, once the run has ended
         self.report: Path | None = None
-        #: where this machine reaches the endpoints of simulated clusters, by their URLs
+        #: Maps each endpoint URL in a simulated cluster to the local address at which it can be reached
         self.loopbacks: dict[str, str] = {}
-        #: whether the user has gone on to the dashboard or to another run. The result may then be true no longer
+        #: Whether the user has moved on to the dashboard or another run, so that the result may be out of date
         self.is_past = False
         self._used = used if used is not None else []
         self._planned_hosts: list[tuple[str, str]] | None = None
@@ -154,17 +165,17 @@ class Session:
 
     @property
     def running(self) -> bool:
-        """Whether the run can still send events."""
+        """Whether the run is still active and may produce more events."""
         return not self._task.done()
 
     @property
     def network(self) -> str:
-        """The name of the network, also before the first event."""
+        """The name of the network, which is available even before the first event."""
         return self.view.network or (self.deployment.network.name if self.deployment is not None else "")
 
     @property
     def title(self) -> str:
-        """The run as a noun, such as ``deployment of demo``."""
+        """A noun phrase for the run, such as ``deployment of demo``."""
         noun = {"deploy": "deployment", "destroy": "removal"}.get(self.view.command, self.view.command)
         return f"{noun} of {self.network or 'a network'}"
 
@@ -175,26 +186,29 @@ class Session:
 
     @property
     def deployed(self) -> tuple[Network, RunOptions] | None:
-        """The network and the options with which a deployment has succeeded."""
+        """The network and options of a successful deployment, or None if this run is not one."""
         return self._used[-1] if self.view.command == "deploy" and self.has_succeeded and self._used else None
 
     def stop_now(self) -> None:
-        """Stop without waiting for the running steps, as after a second Ctrl+C."""
+        """Stop the run without waiting for the running steps, like a second Ctrl+C."""
         self.control.stop()
         self.control.stop()
 
     def list_planned_hosts(self) -> list[tuple[str, str]]:
-        """The names that this machine will check, as (cluster, host). Names that depend on an address are left out."""
+        """Return the (cluster, host) pairs that this machine will check, except hostnames derived from an address."""
         if self.deployment is None or not self.view.steps or (self.deployment.is_stored and not self._used):
             return []
         if self._planned_hosts is None:
             self._planned_hosts = []
-            with suppress(BevelError):  # the run reports it
+            with suppress(BevelError):  # the run itself reports this error
                 self._planned_hosts = _list_hosts(self._used[-1][0] if self._used else self.deployment.network)
         return self._planned_hosts
 
     def checked_again(self) -> Session:
-        """Start a run that repeats the reachability checks. Raises ValueError if this session was no deployment."""
+        """Start a new session that reruns the reachability checks.
+
+        Raise ValueError if this session has no deployment.
+        """
         if self.deployment is None:
             raise ValueError("the run has not reported what it deployed")
         network, options = self._used[-1] if self._used else (self.deployment.network, self.deployment.options)
@@ -203,7 +217,7 @@ class Session:
         return dataclasses.replace(repetition, clusters=None, start_clusters=None).session(self._clock)
 
     def next_steps(self) -> tuple[NextStep, ...]:
-        """Commands to run next, after the run has ended. They work in a shell."""
+        """Return the shell commands to suggest after the run has ended."""
         deployment = self.deployment
         if deployment is None or deployment.check or deployment.destroy:
             return ()
@@ -219,15 +233,15 @@ class Session:
         )
 
     async def ended(self) -> None:
-        """Wait until the last event is in the view. Never raises for the result of the run."""
+        """Wait until the run's last event has been applied to the view. A failed run does not raise an exception."""
         await asyncio.wait([self._task])
 
     async def close(self) -> None:
-        """Stop the run within two seconds and close the stack."""
+        """Stop the run within two seconds and release its resources."""
         if self.running:
             self.control.cancel.request()
             self.control.cancel.request()
-            await asyncio.wait([self._task], timeout=_PATIENCE)
+            await asyncio.wait([self._task], timeout=_STOP_TIMEOUT)
             self._task.cancel()
             await self.ended()
         await self._stack.aclose()
@@ -248,7 +262,7 @@ class Session:
                 if event.type == "run-finished" and event.endpoints and self.view.simulated and self._used:
                     await self._read_loopbacks(event)
                 self.view.apply(event)
-                if next(count) % _BATCH == 0:
+                if next(count) % _BATCH_SIZE == 0:
                     await asyncio.sleep(0)
         except BevelError as error:
             code = error.exit_code
@@ -270,23 +284,23 @@ class Session:
 
 
 def get_host(app: App[int]) -> RunHost:
-    """The application, as the owner of the runs."""
+    """Return the application as a `RunHost`."""
     return cast("RunHost", app)
 
 
 class RunHost(Protocol):
-    """The application, for screens that start or show runs."""
+    """The part of the application's interface that screens use to start and show runs."""
 
-    #: runs that screens have started. They continue when their screen closes
+    #: The runs started from any screen. A run continues after its screen is closed.
     sessions: list[Session]
-    #: seconds since the epoch
+    #: Returns seconds since the epoch
     clock: Callable[[], float]
 
     def begin(self, deployment: Deployment) -> Session:
-        """Start a run that outlives its screen."""
+        """Start a run that continues even if its screen is closed."""
 
     def show_run(self, session: Session) -> None:
-        """Show the deployment screen of a run: the open one if it exists, else a new one."""
+        """Show the deployment screen for a run, reusing the screen if it is already open."""
 
     def offer_transaction(self, session: Session) -> None:
-        """Show the ledger that a run has deployed, with the question for a transaction."""
+        """Open the ledger screen for the network that a run deployed, and prompt for a transaction to send."""

@@ -1,6 +1,7 @@
-"""A frame around one question of the wizard. The question is its title, and the frame lights up while it has the focus.
+"""Cards, which frame one wizard question each and are highlighted while they have focus.
 
-On a low terminal, only the upper edge is drawn, so a card needs no more lines than a heading.
+The question is the card's title. On a short terminal only the top border is drawn, so a card takes no more space than a
+heading.
 """
 
 from __future__ import annotations
@@ -14,22 +15,23 @@ from textual.widget import Widget
 from bevel_tui.network.wizard.fields import Field
 from bevel_tui.network.wizard.questions import FieldGroup
 
-#: the most rows between which a tall terminal leaves an empty line
-_MOST_SPACED_ROWS = 6
+#: On a tall terminal, cards with up to this many rows have blank lines between the rows.
+_MAX_SPACED_ROWS = 6
 
 
 class Card(VerticalGroup):
-    """The rows that answer one question."""
+    """A titled frame around the fields for one question."""
 
     def __init__(self, title: Content | str, *rows: Widget, id: str | None = None) -> None:
-        super().__init__(*rows, id=id, classes="-spaced" if len(rows) <= _MOST_SPACED_ROWS else "")
+        super().__init__(*rows, id=id, classes="-spaced" if len(rows) <= _MAX_SPACED_ROWS else "")
         self.border_title = Content(title) if isinstance(title, str) else title
 
 
 def deal_cards(groups: Iterable[FieldGroup]) -> list[tuple[Content, list[Field]]]:
-    """The title and the fields of each card.
+    """Group fields into cards, and return the title and fields of each card.
 
-    A question shares its card with the fields that follow it in its group. Neighbouring fields without any heading share one.
+    A question shares its card with the fields that follow it in the same group. Adjacent groups without a heading share
+    a card.
     """
     cards: list[tuple[Content, list[Field]]] = []
     has_heading = True

@@ -1,7 +1,7 @@
-"""A choice among values, each with a label in the user's words.
+"""Widgets for choosing one of several values, each shown with a user-friendly label.
 
-`ListedChoice` has a line for each value, with its help. `Choice` has all labels on one line; if they do not fit, it shows
-only the chosen one, and Enter opens the list.
+`ListedChoice` shows one value per line, with its help text. `Choice` shows all labels on one line. If they do not fit,
+it shows only the selected value, and Enter opens a list.
 """
 
 from __future__ import annotations
@@ -26,13 +26,13 @@ from bevel_tui.network.wizard.labels import Label
 from bevel_tui.ui.widgets.dialog import link_keys, show_dialog
 from bevel_tui.ui.widgets.options import DescribedOptions
 
-#: cells for the label of a value, so that the help of all choices of a step begins in one column
+#: The width of a value's label, which keeps the help texts of all choices in a step aligned
 _LABEL_WIDTH = 26
 _CURSOR = "$block-cursor-foreground on $block-cursor-background"
 
 
 def move_focus(widget: Widget, by: int) -> None:
-    """Focus the widget above or below the focused one. Unlike Tab, this stops at the ends."""
+    """Move the focus forward or back by `by` widgets. Unlike Tab, this does not wrap around."""
     chain = widget.screen.focus_chain
     focused = widget.screen.focused
     index = chain.index(focused) + by if focused in chain else -1
@@ -41,25 +41,28 @@ def move_focus(widget: Widget, by: int) -> None:
 
 
 class Choice(Widget, can_focus=True):
-    """A choice among `choices`. `value` may be none of them: nothing is chosen, or the preset has an invalid value."""
+    """A single-line selector for one of `choices`.
+
+    `value` is not in `choices` if nothing is selected or the preset has an invalid value.
+    """
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("left", "step(-1)", "Previous", show=False, id="choice.previous"),
         Binding("right,space", "step(1)", "Next choice", show=False, id="choice.next"),
         Binding("enter", "open", "List", show=False, id="choice.open"),
-        Binding("backspace,delete", "clear", "Nothing", show=False, id="choice.clear"),
+        Binding("backspace,delete", "clear", "Clear", show=False, id="choice.clear"),
     ]
 
     @dataclass
     class Changed(Message):
-        """The user chose a value; None removes the answer."""
+        """Posted when the user selects a value. `value` is None if they cleared the answer."""
 
         choice: Choice
         value: str | None
 
     @dataclass
     class Accepted(Message):
-        """The user pressed Enter to keep the value."""
+        """Posted when the user presses Enter to keep the current value."""
 
         choice: Choice
 
@@ -81,13 +84,13 @@ class Choice(Widget, can_focus=True):
         self._last_key = ""
 
     def show(self, value: str) -> None:
-        """Show another value without posting a message."""
+        """Set the displayed value without posting `Changed`."""
         if value != self.value:
             self.value = value
             self.refresh()
 
     def render(self) -> Content:
-        """Draw all values, or only the chosen one."""
+        """Render all values if they fit, and otherwise only the selected one."""
         chosen_style = f"bold {_CURSOR}" if self.has_focus else "bold"
         line = Content("")
         self._spans = []
@@ -105,7 +108,7 @@ class Choice(Widget, can_focus=True):
         return Content.styled(f"{self.describe(self.value).title or 'Choose'} ▾", chosen_style)
 
     def on_key(self, event: events.Key) -> None:
-        """Space confirms the value to which Left or Right has led. Only otherwise does it choose the next one."""
+        """Treat Space right after Left or Right as a confirmation, instead of advancing to the next value."""
         if event.key == "space" and self._last_key in ("left", "right"):
             event.stop()
         self._last_key = event.key
@@ -119,20 +122,20 @@ class Choice(Widget, can_focus=True):
             self.action_open()
 
     def action_step(self, by: int) -> None:
-        """Choose the previous or next value; after the last comes the first."""
+        """Select the previous or next value, wrapping around at the ends."""
         index = self.choices.index(self.value) + by if self.value in self.choices else 0
         if self.choices:
             self._choose_value(self.choices[index % len(self.choices)])
 
     def action_open(self) -> None:
-        """Open the list if not all values are visible; otherwise accept the value."""
+        """Accept the current value, or open the list if not all values are visible."""
         if self._spans:
             self.post_message(self.Accepted(self))
         else:
             show_dialog(self.app, ChoiceList(self.choices, self.value, describe=self.describe), self._choose_value)
 
     def action_clear(self) -> None:
-        """Remove the answer, so that the default applies."""
+        """Clear an optional answer so that the default applies."""
         if self._optional and self.value:
             self.show("")
             self.post_message(self.Changed(self, None))
@@ -144,9 +147,10 @@ class Choice(Widget, can_focus=True):
 
 
 class ListedChoice(Choice):
-    """Up and Down move a cursor without choosing, so that the user can pass through a form and change nothing.
+    """A selector with one value per line.
 
-    `headings` has the line above each value that begins a group.
+    Up and Down move the cursor without selecting, so the user can move through a form without changing anything.
+    `headings` maps the first value of each group to the heading shown above it.
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -165,17 +169,17 @@ class ListedChoice(Choice):
     ) -> None:
         super().__init__(choices, value, describe=describe, id=id)
         self._headings = headings or {}
-        #: the value under the cursor, while it is not the chosen one
-        self._pointed: str | None = None
+        #: The value under the cursor, or None if the cursor is on the selected value
+        self._highlighted: str | None = None
 
     @property
     def _cursor(self) -> str:
-        if self._pointed is not None:
-            return self._pointed
+        if self._highlighted is not None:
+            return self._highlighted
         return self.value if self.value in self.choices else self.choices[0]
 
     def _list_lines(self) -> list[tuple[str | None, Content]]:
-        """Each line with its value. A heading has none."""
+        """Return (value, content) for each line. The value is None for a heading."""
         lines: list[tuple[str | None, Content]] = []
         for choice in self.choices:
             if choice in self._headings:
@@ -196,18 +200,18 @@ class ListedChoice(Choice):
         return Content("\n").join(line for _, line in self._list_lines())
 
     def action_move(self, by: int) -> None:
-        """Point at the value above or below. At the ends of the list, go to the neighbouring field."""
+        """Move the cursor up or down, or move to the adjacent field at either end of the list."""
         index = self.choices.index(self._cursor) + by
         if 0 <= index < len(self.choices):
-            self._pointed = self.choices[index]
+            self._highlighted = self.choices[index]
             self.screen.scroll_to_widget(self, animate=False)
             self.refresh()
         else:
             move_focus(self, by)
 
     def on_blur(self) -> None:
-        """Return the cursor to the chosen value."""
-        self._pointed = None
+        """Move the cursor back to the selected value."""
+        self._highlighted = None
 
     def on_click(self, event: events.Click) -> None:
         event.prevent_default()
@@ -216,24 +220,24 @@ class ListedChoice(Choice):
                 self._choose_value(choice)
 
     def action_step(self, by: int) -> None:
-        """Choose the value under the cursor, and never another one."""
+        """Select the value under the cursor, ignoring the direction."""
         self._choose_value(self._cursor)
 
     def action_open(self) -> None:
-        """Choose the value under the cursor. If it is chosen already, accept it."""
+        """Select the value under the cursor, or accept it if it is already selected."""
         if self._cursor != self.value:
             self._choose_value(self._cursor)
         else:
             self.post_message(self.Accepted(self))
 
     def _choose_value(self, value: str) -> None:
-        self._pointed = None
+        self._highlighted = None
         self.refresh()
         super()._choose_value(value)
 
 
 class ChoiceList(ModalScreen[str | None]):
-    """The list of all values. Returns the chosen one, or None for Esc."""
+    """A dialog that lists all values. Its result is the selected value, or None if the user presses Esc."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("escape", "dismiss(None)", "Back", id="choice.back")]
 

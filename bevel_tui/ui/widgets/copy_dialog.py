@@ -1,4 +1,4 @@
-"""A dialog for copying: a list of texts on the left, the selected text on the right."""
+"""The copy dialog, with a list of texts on the left and a preview of the selected text on the right."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from bevel_tui.ui.widgets.options import DescribedOptions
 
 
 class CopyDialog(ModalScreen[None]):
-    """Copies with OSC 52, which works over SSH if the terminal allows it."""
+    """Lets the user pick a text to copy. It uses OSC 52, which also works over SSH if the terminal supports it."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape", "dismiss", "Close", id="copy.close"),
@@ -28,7 +28,7 @@ class CopyDialog(ModalScreen[None]):
     ]
 
     def __init__(self, *texts: tuple[str, str]) -> None:
-        """Each text comes after its title."""
+        """Each argument is a (title, text) pair."""
         super().__init__()
         self._texts = texts
 
@@ -53,17 +53,17 @@ class CopyDialog(ModalScreen[None]):
         self.app.copy_to_clipboard(text)
         self.dismiss()
         self.app.notify(
-            f"{title} copied. If you cannot paste it, your terminal does not support copying. Open the dialog again to save it to a file."
+            f"{title} copied. If pasting fails, your terminal does not allow clipboard access. Reopen the dialog and save to a file instead."
         )
 
     def action_save(self) -> None:
-        """Save the text to the current folder, for terminals that refuse OSC 52."""
+        """Save the selected text to a file in the current folder, for terminals that do not support OSC 52."""
         title, text = self._texts[self.query_one(OptionList).highlighted or 0]
         path = Path(f"{re.sub(r'[^A-Za-z0-9.-]+', '-', title).strip('-')}.txt")
         try:
             path.write_text(text + "\n", encoding="utf-8")
         except OSError as error:
-            self.app.notify(f"{path} cannot be written: {error.strerror}", severity="error")
+            self.app.notify(f"Cannot write {path}: {error.strerror}", severity="error")
             return
         self.dismiss()
         self.app.notify(f"Saved as {path.resolve()}")

@@ -1,6 +1,6 @@
-"""Questions that are answered with one key or click, or with a few typed answers. Esc never changes anything.
+"""Dialogs that the user answers with a single key or click, or by filling in a few fields.
 
-All dialogs name their keys in their border with `link_keys`.
+Esc always closes a dialog without changing anything. Every dialog lists its keys in its border, using `link_keys`.
 """
 
 from __future__ import annotations
@@ -28,7 +28,10 @@ _Until = Callable[[], Awaitable[object]]
 
 
 class DialogButton(NamedTuple):
-    """One answer. `key` chooses it, and `then` is called after the dialog has closed. `danger` marks answers that lose something."""
+    """A button in a dialog.
+
+    `key` is its shortcut, and `then` is called after the dialog closes. `danger` marks a destructive choice.
+    """
 
     key: str
     label: str
@@ -41,7 +44,10 @@ CLOSE = DialogButton("c", "Close")
 
 
 class _TextDialog(ModalScreen[Result | None]):
-    """A text that scrolls while the answers below it stay visible. The border names `keys`, and Page Down as `more_key`."""
+    """A dialog with scrollable text above a fixed set of answers.
+
+    The border lists `keys`, plus Page Down (labelled `more_key`) if the text does not fit.
+    """
 
     def __init__(self, title: str, text: str | Content, keys: Sequence[tuple[str, str]], more_key: str) -> None:
         super().__init__()
@@ -62,9 +68,9 @@ class _TextDialog(ModalScreen[Result | None]):
         raise NotImplementedError
 
     def on_mount(self) -> None:
-        self.call_after_refresh(self._mention_more)
+        self.call_after_refresh(self._show_scroll_hint)
 
-    def _mention_more(self) -> None:
+    def _show_scroll_hint(self) -> None:
         if self.query_one(".told").max_scroll_y:
             self.query_one(".dialog").border_subtitle = link_keys(("pagedown", self._more_key), *self._keys)
 
@@ -74,9 +80,10 @@ class _TextDialog(ModalScreen[Result | None]):
 
 
 class Dialog(_TextDialog[DialogButton]):
-    """Asks `text` and returns the answer, or None for Esc. The first answer has the focus.
+    """A dialog with buttons. Its result is the chosen button, or None if the user presses Esc.
 
-    `until` ends when the question has no subject any more, such as a run that has ended. The dialog then closes as with Esc.
+    The first button has focus. `until` should return once the question is obsolete, for example because the run has
+    ended. The dialog then closes as if Esc had been pressed.
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -109,12 +116,15 @@ class Dialog(_TextDialog[DialogButton]):
         self.on_screen_resume()
 
     def on_screen_resume(self) -> None:
-        """Close an obsolete question. Textual can only close the screen on top."""
+        """Close the dialog if it is obsolete.
+
+        This has to wait until it is on top, as Textual can only close that screen.
+        """
         if self._is_obsolete and self.is_active:
             self.dismiss(None)
 
     def on_key(self, event: events.Key) -> None:
-        """Choose the answer of this letter. The screen below must not get the key as well."""
+        """Choose the button with this shortcut, and stop the key from reaching the screen below."""
         for answer in self._answers:
             if event.character and event.character.lower() == answer.key.lower():
                 event.stop()
@@ -125,7 +135,7 @@ class Dialog(_TextDialog[DialogButton]):
 
 
 def show_dialog(app: App[int], dialog: ModalScreen[Result | None], then: Callable[[Result], object]) -> None:
-    """Show a dialog, and call `then` with its answer unless the user leaves it with Esc."""
+    """Show a dialog and call `then` with its result, unless the user cancels it with Esc."""
 
     def answered(answer: Result | None) -> None:
         if answer is not None:
@@ -135,21 +145,21 @@ def show_dialog(app: App[int], dialog: ModalScreen[Result | None], then: Callabl
 
 
 def offer_answers(app: App[int], title: str, text: str, *answers: DialogButton, until: _Until | None = None) -> Dialog:
-    """Show a `Dialog`, and carry out the chosen answer."""
+    """Show a `Dialog` and run the callback of the chosen button."""
     dialog = Dialog(title, text, answers, until=until)
     show_dialog(app, dialog, lambda answer: answer.then())
     return dialog
 
 
 def ask_minutes(app: App[int], text: str, then: Callable[[int], object], until: _Until) -> None:
-    """Ask for a number of minutes by which a run or step may take longer. `until` waits for the end of the run."""
+    """Ask how many minutes to add to the time limit of a run or step. `until` should return when the run ends."""
     answers = (DialogButton(str(count)[0], f"{count} minutes", partial(then, count)) for count in (5, 15, 60))
     offer_answers(app, "More time", text, *answers, until=until)
 
 
 @contextmanager
 def show_waiting(app: App[int], text: str) -> Iterator[None]:
-    """Show a message for as long as the block runs."""
+    """Show a notification while the `with` block runs."""
     app.notify(text, timeout=3600)
     try:
         yield
@@ -159,7 +169,7 @@ def show_waiting(app: App[int], text: str) -> Iterator[None]:
 
 @contextmanager
 def show_errors(app: App[int]) -> Iterator[None]:
-    """A BevelError ends the block, and appears in a dialog with its remedy."""
+    """Catch a BevelError from the `with` block and show it in a dialog with its remedy."""
     try:
         yield
     except BevelError as error:
@@ -168,7 +178,7 @@ def show_errors(app: App[int]) -> Iterator[None]:
 
 @contextmanager
 def notify_errors(app: App[int], title: str = "") -> Iterator[None]:
-    """Like `show_errors`, with a message that needs no answer."""
+    """Catch a BevelError from the `with` block and show it as a notification."""
     try:
         yield
     except BevelError as error:
@@ -176,12 +186,12 @@ def notify_errors(app: App[int], title: str = "") -> Iterator[None]:
 
 
 def show_error(app: App[int], error: BevelError) -> None:
-    """Show an error with its remedy."""
+    """Show an error and its remedy in a dialog."""
     offer_answers(app, "Error", format_error(error), DialogButton("o", "OK"))
 
 
 class DialogQuestion(NamedTuple):
-    """`default` is the text with which the field begins. The answer to a `secret` question is not shown."""
+    """A text field in a dialog. `default` is its initial text, and the input is masked if `secret` is set."""
 
     label: str
     default: str = ""
@@ -190,8 +200,10 @@ class DialogQuestion(NamedTuple):
 
 
 class QuestionDialog(_TextDialog[list[str]]):
-    """Returns the answers, or None for Esc. `find_fault` gets them first, and returns why they are not accepted, or None.
-    `verb` names what Enter does.
+    """A dialog with text fields. Its result is the list of answers, or None if the user presses Esc.
+
+    `find_fault` validates the answers and returns an error message, or None if they are valid. `verb` is the label for
+    the Enter key.
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -211,7 +223,7 @@ class QuestionDialog(_TextDialog[list[str]]):
         verb: str,
         find_fault: Callable[[list[str]], str | None],
     ) -> None:
-        super().__init__(title, text, [("enter", verb), ("escape", "goes back")], "scrolls")
+        super().__init__(title, text, [("enter", verb), ("escape", "Back")], "More")
         self._questions = questions
         self._find_fault = find_fault
 
@@ -222,7 +234,7 @@ class QuestionDialog(_TextDialog[list[str]]):
         yield Static("", id="fault")
 
     def on_input_submitted(self, event: Input.Submitted) -> None:
-        """Go to the next field. After the last one, return the answers if they are accepted."""
+        """Move to the next field. After the last field, close the dialog if the answers are valid."""
         fields = list(self.query(Input))
         if event.input is not fields[-1]:
             self.focus_next()
@@ -235,13 +247,13 @@ class QuestionDialog(_TextDialog[list[str]]):
             self.query_one("#fault", Static).update(Content.styled(f"✗ {fault}", "$error"))
 
 
-def require(complaint: str) -> Callable[[list[str]], str | None]:
-    """A `find_fault` that only refuses an empty first answer."""
-    return lambda answers: None if answers[0] else complaint
+def require(message: str) -> Callable[[list[str]], str | None]:
+    """Return a `find_fault` validator that reports `message` if the first answer is empty."""
+    return lambda answers: None if answers[0] else message
 
 
 def ask_consent(title: str, text: str | Content, names: Sequence[str], *, verb: str) -> QuestionDialog:
-    """Ask the user to type the names of what will be lost."""
+    """Return a dialog in which the user confirms a destructive action by typing the names of what will be lost."""
     wanted = " ".join(names)
 
     def find_fault(answers: list[str]) -> str | None:
@@ -252,7 +264,7 @@ def ask_consent(title: str, text: str | Content, names: Sequence[str], *, verb: 
 
 
 def link_keys(*keys: tuple[str, str]) -> Content:
-    """A line for a border, from pairs of a key and what it does. A click works like the key, so no dialog needs the keyboard."""
+    """Return clickable key hints for a border from (key, label) pairs, so that dialogs also work with the mouse."""
     return Content("   ").join(
         Content.assemble((_KEY_NAMES.get(key, key), "bold $primary"), (f" {action}", "$foreground")).stylize(
             Style.from_meta({"@click": f"app.press_key({key!r})"})
@@ -262,7 +274,7 @@ def link_keys(*keys: tuple[str, str]) -> Content:
 
 
 def link_actions(*actions: tuple[str, str]) -> Content:
-    """One line for pairs of an action of the screen and its label. These also work while a text field has the focus."""
+    """Return a line of links from (screen action, label) pairs. The links also work while a text field has focus."""
     return Content("   ").join(
         Content.styled(label, "$primary").stylize(Style.from_meta({"@click": f"screen.{action}"}))
         for action, label in actions

@@ -1,5 +1,7 @@
-"""The line of keys, drawn by one widget. Textual's footer makes a widget for each key whenever the focus moves, which
-is slow, and it cuts the last key if there is no room.
+"""The footer that lists the available keys, rendered as a single widget.
+
+Textual's own footer is slow because it creates a widget per key whenever the focus moves, and it truncates the last key
+when space is short.
 """
 
 from __future__ import annotations
@@ -15,17 +17,17 @@ from textual.widget import Widget
 
 from bevel_tui.key_bindings import NO_KEY
 
-#: actions that are left out first if there is no room: all screens have them or they are rare, and F1 lists them
-_GIVE_WAY = ("jump", "shell", "adopt", "go", "review", "again", "move", "prompt", "filter", "checks")
-#: the action that leads on comes first and is highlighted
-_MAIN = "next"
-#: every footer has room for these actions
-_KEPT = ("back", "help", "quit")
-#: actions of many screens follow the screen's own ones, always in this order
-_LAST = ("checks", "shell", "open_filter", "go", "jump", *_KEPT)
+#: Actions to drop first when space is short. They are either rare or common to all screens, and F1 still lists them.
+_DROPPED_FIRST = ("jump", "shell", "adopt", "go", "review", "again", "move", "prompt", "filter", "checks")
+#: The primary action, which is listed first and highlighted
+_PRIMARY_ACTION = "next"
+#: Actions that are dropped last
+_DROPPED_LAST = ("back", "help", "quit")
+#: Common actions, which always follow the screen's own actions in this order
+_LAST = ("checks", "shell", "open_filter", "go", "jump", *_DROPPED_LAST)
 _PALETTE = "command_palette"
-#: below this width, the keys of the screen need the room of the palette's key
-_PALETTE_FROM = 100
+#: The minimum width for showing the palette key. Below it, the screen's own keys need the space.
+_MIN_WIDTH_FOR_PALETTE = 100
 
 
 class _Key(NamedTuple):
@@ -42,25 +44,25 @@ class _Key(NamedTuple):
 
 
 def _sort_bindings(screen: Screen[object]) -> list[ActiveBinding]:
-    """First the keys of the focused widget, then those of the screen as it declares them, then those of the application."""
+    """Return the active bindings in footer order: the focused widget's, the screen's, then the application's."""
     declared = [binding for base in reversed(type(screen).__mro__) for binding in vars(base).get("BINDINGS", ())]
     ids = [binding.id for binding in declared]
 
-    def place(active: ActiveBinding) -> int:
+    def rank(active: ActiveBinding) -> int:
         action = active.binding.action.rpartition(".")[2]
-        if action == _MAIN:
+        if action == _PRIMARY_ACTION:
             return -2
-        if action in _LAST:  # of two keys for one action, the footer shows the first
+        if action in _LAST:  # if an action has two keys, the footer shows the first
             return len(ids) + 1 + _LAST.index(action) + (active.binding.key == "ctrl+q")
         if active.node is screen:
             return ids.index(active.binding.id)
         return len(ids) if active.node is screen.app else -1
 
-    return sorted(screen.active_bindings.values(), key=place)
+    return sorted(screen.active_bindings.values(), key=rank)
 
 
 class KeyFooter(Widget):
-    """Shows the keys that work now, and the palette's key on the right. A click works like the key."""
+    """Shows the currently available keys, with the palette key on the right. Clicking a key triggers it."""
 
     ALLOW_SELECT = False
     DEFAULT_CSS = """
@@ -72,7 +74,7 @@ class KeyFooter(Widget):
         self._keys: tuple[_Key, ...] = ()
         self._palette: _Key | None = None
         self._under_mouse: _Key | None = None
-        #: the columns of each key
+        #: The columns that each key occupies
         self._spans: list[tuple[range, _Key]] = []
 
     def on_mount(self) -> None:
@@ -80,7 +82,7 @@ class KeyFooter(Widget):
         self._update_keys(self.screen)
 
     def _update_keys(self, screen: Screen[object]) -> None:
-        """Draw again, if a key, its name or its availability has changed."""
+        """Redraw the footer if any key, label or availability has changed."""
         if not self.app.app_focus or not self.is_attached:
             return
         keys: dict[str, _Key] = {}
@@ -88,31 +90,31 @@ class KeyFooter(Widget):
             action = binding.action.rpartition(".")[2]
             if binding.key != NO_KEY and (binding.show or action == _PALETTE):
                 name = self.app.get_key_display(binding)
-                words = binding.description
-                keys.setdefault(action, _Key(binding.key, name, words, action, enabled, tooltip or words))
+                label = binding.description
+                keys.setdefault(action, _Key(binding.key, name, label, action, enabled, tooltip or label))
         palette = keys.pop(_PALETTE, None)
         if (tuple(keys.values()), palette) != (self._keys, self._palette):
             self._keys = tuple(keys.values())
             self._palette = palette
             self.refresh()
 
-    def _fitting_keys(self, room: int) -> list[_Key]:
+    def _select_fitting_keys(self, room: int) -> list[_Key]:
         fitting = list(self._keys)
         last_first = self._keys[::-1]
-        rare = [key for name in _GIVE_WAY for key in self._keys if key.action.partition("(")[0] == name]
-        for key in dict.fromkeys((*rare, *sorted(last_first, key=lambda key: key.action in _KEPT))):
+        rare = [key for name in _DROPPED_FIRST for key in self._keys if key.action.partition("(")[0] == name]
+        for key in dict.fromkeys((*rare, *sorted(last_first, key=lambda key: key.action in _DROPPED_LAST))):
             if sum(each.width for each in fitting) > room:
                 fitting.remove(key)
         return fitting
 
     def render(self) -> Content:
-        palette = self._palette if self.size.width >= _PALETTE_FROM else None
+        palette = self._palette if self.size.width >= _MIN_WIDTH_FOR_PALETTE else None
         right = palette.width if palette is not None else 0
         room = self.size.width - right
         parts: list[Content] = []
         self._spans = []
         column = 0
-        for key in self._fitting_keys(room):
+        for key in self._select_fitting_keys(room):
             parts.append(self._draw_key(key, " "))
             self._spans.append((range(column, column + key.width), key))
             column += key.width
@@ -123,7 +125,7 @@ class KeyFooter(Widget):
 
     def _draw_key(self, key: _Key, separator: str) -> Content:
         key_text = Content.assemble((key.shown, "bold $footer-key-foreground"), f" {key.words} ")
-        if key.action == _MAIN and key.enabled:
+        if key.action == _PRIMARY_ACTION and key.enabled:
             marked = "bold $block-cursor-foreground on $block-cursor-background"
             key_text = Content.styled(f"{key.shown} {key.words} ", marked)
         elif not key.enabled:

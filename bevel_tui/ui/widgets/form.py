@@ -1,7 +1,7 @@
-"""A form made from field declarations: a label, a control, and errors below it while the user types.
+"""Forms generated from field declarations, with a label, a control and live validation for each field.
 
-The declarations come from the Network's models (`network.wizard.fields`). Answers go directly into the draft. If a proposal
-depends on another answer, the field follows it until the user gives an answer of their own.
+The declarations come from the Network models (`network.wizard.fields`), and answers are written directly to the draft.
+A suggested value that depends on another answer keeps updating until the user enters a value of their own.
 """
 
 from __future__ import annotations
@@ -30,39 +30,41 @@ from bevel_tui.ui.widgets.card import Card, deal_cards
 from bevel_tui.ui.widgets.choice import Choice, ListedChoice, move_focus
 from bevel_tui.views.state_labels import glyph, style
 
-#: cells for a label, as in wizard.tcss
+#: The label width in cells, which must match wizard.tcss
 _LABEL_WIDTH = 28
-#: without a first paragraph, the line above the keys stays empty
-CHOICE_HELP = "\n\nClick an answer, or move to it and press Space or Enter. Enter on the chosen answer continues."
-#: how to fill in a field of each kind
+#: The first paragraph is empty so that nothing appears in the hint line.
+CHOICE_HELP = (
+    "\n\nClick an option, or move to it and press Space or Enter. Press Enter on the selected option to continue."
+)
+#: Input instructions for each kind of field
 _INSTRUCTIONS = {
-    "secret": "Presets contain no secrets. Type env:NAME for an environment variable, or file:/path for a file. "
+    "secret": "Secrets are not stored in presets. Type env:NAME for an environment variable, or file:/path for a file. "
     "bevel-tui reads the secret from that source during deployment.",
     "list": "Separate multiple values with commas.",
     "map": "Type key=value. Separate multiple pairs with commas.",
 }
-#: a state of `state_labels`, and a text
+#: A (state, text) pair, where the state is from `state_labels`
 Note = tuple[str, str]
 _PLACEHOLDERS = {
     "secret": "env:NAME or file:/path",
-    "list": "values, separated by commas",
+    "list": "comma-separated values",
     "map": "key=value, key=value",
 }
 
 
 class More(Widget, can_focus=True):
-    """Shows and hides advanced settings."""
+    """A toggle that shows or hides the advanced settings."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("enter,space,left,right", "more", show=False, id="form.toggle")]
 
     class Toggled(Message):
-        """The user wants to see more or fewer settings."""
+        """Posted when the user toggles the advanced settings."""
 
     def __init__(self, count: int, opened: bool) -> None:
         super().__init__()
         self.count = count
         self.opened = opened
-        with_help(self, "The defaults of these settings suit most test networks.")
+        with_help(self, "The defaults for these settings are fine for most test networks.")
 
     def render(self) -> Content:
         label = "Hide advanced settings" if self.opened else f"Advanced settings ({self.count})"
@@ -75,7 +77,7 @@ class More(Widget, can_focus=True):
 
 
 class TypedField(Input):
-    """A text field on one line. A proposal is its placeholder; Right or End turns it into text."""
+    """A single-line text field. A suggested value appears as the placeholder, and Right or End accepts it for editing."""
 
     def __init__(self, answered: Callable[[str], None], id: str) -> None:
         super().__init__("", compact=True, id=id)
@@ -84,17 +86,17 @@ class TypedField(Input):
         self.proposal = ""
 
     def update_node_styles(self, animate: bool = True) -> None:
-        """Wait until the field is mounted. Mounting applies all styles anyway."""
+        """Skip style updates until the field is mounted, because mounting applies all styles anyway."""
         if self.is_attached:
             super().update_node_styles(animate)
 
     def watch_value(self, value: str) -> None:
-        """Pass on the text at once, so that the answers are always current."""
+        """Report each edit immediately, so that the draft is always up to date."""
         if not self._quiet:
             self._answered(value)
 
     def put(self, value: str) -> None:
-        """Show an answer that was given elsewhere."""
+        """Set the text without reporting it as user input."""
         if value != self.value:
             self._quiet = True
             with self.prevent(Input.Changed):
@@ -104,12 +106,12 @@ class TypedField(Input):
                 self.select_all()
 
     def propose(self, proposal: str, example: str) -> None:
-        """Set the placeholder: the proposal, or an example if there is none."""
+        """Set the placeholder to the suggested value, or to the example if there is no suggestion."""
         self.proposal = proposal
         self.placeholder = proposal or example
         self.set_class(bool(proposal), "-proposed")
 
-    def _take_over(self) -> bool:
+    def _accept_suggestion(self) -> bool:
         if self.value or not self.proposal:
             return False
         self.value = self.proposal
@@ -117,26 +119,28 @@ class TypedField(Input):
         return True
 
     def action_cursor_right(self, select: bool = False) -> None:
-        """Move right. In an empty field, turn the proposal into text."""
-        if not self._take_over():
+        """Move the cursor right, or fill in the suggested value if the field is empty."""
+        if not self._accept_suggestion():
             super().action_cursor_right(select)
 
     def action_end(self, select: bool = False) -> None:
-        """Move to the end. In an empty field, turn the proposal into text."""
-        if not self._take_over():
+        """Move the cursor to the end, or fill in the suggested value if the field is empty."""
+        if not self._accept_suggestion():
             super().action_end(select)
 
 
 class FieldRow(Widget):
-    """One field. It draws its label itself and creates the widget for errors only when needed, because a form has many
-    fields. `answered` gets the row and the typed text.
+    """One row of a form. `answered` is called with the row and the text whenever the user types.
+
+    Forms can have many fields, so to save widgets the row draws its own label and only creates the error widget when
+    needed.
     """
 
     def __init__(self, field: Field, draft: Draft, answered: Callable[[FieldRow, str], None]) -> None:
         super().__init__(classes="field -listed" if field.question else f"field -{field.kind}")
         self.field = field
         self._draft = draft
-        self._complaint: tuple[PresetProblem | None, Note | None, str] = (None, None, "")
+        self._shown_feedback: tuple[PresetProblem | None, Note | None, str] = (None, None, "")
         self._problem: Static | None = None
         self.control: TypedField | Choice
         name = f"field-{field.id}"
@@ -157,54 +161,59 @@ class FieldRow(Widget):
             yield self._problem
 
     def render(self) -> Content:
-        """Draw the label to the left of the control. A question has none, because it is the title of its card."""
+        """Render the label to the left of the control. A question has no label because it is its card's title."""
         if self.field.question:
             return Content("")
         is_wrong = self.has_class("-wrong")
         label = Content(f"  {self.field.label}").truncate(_LABEL_WIDTH - 1, ellipsis=True)
-        label = label.stylize("bold $error" if is_wrong else "bold" if self.has_focus_within else "$foreground")
+        if is_wrong:
+            label_style, edge_colour = "bold $error", "$error"
+        elif self.has_focus_within:
+            label_style, edge_colour = "bold", "$primary"
+        else:
+            label_style, edge_colour = "$foreground", "$text-muted"
+        label = label.stylize(label_style)
         if not isinstance(self.control, TypedField):
             return label
-        # the edge shows the field in themes that do not fill it
-        edge_colour = "$error" if is_wrong else "$primary" if self.has_focus_within else "$text-muted"
+        # The edge keeps the field visible in themes that give it no background.
         return label + Content.styled("▕".rjust(_LABEL_WIDTH + 1 - label.cell_length), edge_colour)
 
     def on_click(self) -> None:
-        """Focus the control after a click on its label."""
+        """Focus the control when its label is clicked."""
         self.screen.set_focus(self.control)
 
     @on(events.DescendantFocus)
     @on(events.DescendantBlur)
     def _follow_focus(self) -> None:
-        """The label is bold while the field has the focus."""
+        """Redraw the label, which is bold while the field has focus."""
         self.refresh()
 
     def shown(self) -> str:
-        """The user's answer as text."""
+        """Return the user's answer as text."""
         return self.field.show(self._draft.find_answer(self.field.path))
 
     def _fill(self, control: TypedField) -> None:
         answer = self.shown()
-        example = f"such as {self.field.example}" if self.field.example else _PLACEHOLDERS.get(self.field.kind, "")
+        example = f"e.g. {self.field.example}" if self.field.example else _PLACEHOLDERS.get(self.field.kind, "")
         control.propose("" if answer else self._draft.show(self.field), example)
         if not control.has_focus:
             control.put(answer)
 
     @property
-    def _explain_choice(self) -> str:
-        """The help of the chosen value, unless the control shows it."""
+    def _choice_help(self) -> str:
+        """The help text for the selected value, or an empty string if the control already shows it."""
         is_inline = isinstance(self.control, Choice) and not self.field.question
         return self.field.describe(self.control.value).help if is_inline else ""
 
     def follow(self) -> None:
-        """Show the current answer. Text that the user is typing stays."""
+        """Update the control from the draft, without overwriting text that the user is typing."""
         if isinstance(self.control, Choice):
             self.control.show(self._draft.show(self.field))
         else:
             self._fill(self.control)
 
     def rebind(self, field: Field) -> None:
-        """Use the row for a field of the same kind, such as the same field of another organization."""
+        """Reuse the row for another field of the same kind, such as the same setting in another organization."""
         moved = field.path != self.field.path
         self.field = field
         with_help(self, help_text(field))
@@ -215,20 +224,21 @@ class FieldRow(Widget):
         self.follow()
 
     def complain(self, problems: Sequence[PresetProblem], note: Note | None = None) -> None:
-        """Show the first problem below the field. Without problems, show the note or the
-        meaning of the chosen value.
+        """Show the first problem below the field.
+
+        If there is none, show the note or the help for the selected value.
         """
         first_problem: PresetProblem | None = next(iter(problems), None)
-        if (first_problem, note, self._explain_choice) == self._complaint:
+        if (first_problem, note, self._choice_help) == self._shown_feedback:
             return
-        self._complaint = (first_problem, note, self._explain_choice)
+        self._shown_feedback = (first_problem, note, self._choice_help)
         if first_problem is not None:
             self._show_message(draw_complaint(first_problem))
         elif note is not None:
             state, note_text = note
             self._show_message(Content.styled(f"{glyph(state)} {note_text}", theme_style(style(state))))
-        elif self._explain_choice:
-            self._show_message(Content.styled(self._explain_choice, "$text-muted"))
+        elif self._choice_help:
+            self._show_message(Content.styled(self._choice_help, "$text-muted"))
         elif self._problem is not None:
             self._problem.display = False
         is_wrong = first_problem is not None and first_problem.severity == "error"
@@ -246,13 +256,13 @@ class FieldRow(Widget):
 
 
 def draw_complaint(problem: PresetProblem, place: str = "") -> Content:
-    """An error or a warning about an answer, after its sign and `place`."""
+    """Render an error or warning about an answer, prefixed with its symbol and `place`."""
     text = f"{glyph(problem.severity)} {place}{problem.message}"
     return Content.styled(text, "$error" if problem.severity == "error" else "$warning")
 
 
 def _resume_typing(widget: Widget) -> None:
-    """Return the focus to a field that was made again while the user typed in it. Nothing is selected."""
+    """Restore the focus to a field that was recreated while the user was typing, without selecting its text."""
     if isinstance(widget, TypedField):
         widget.select_on_focus = False
         widget.cursor_position = len(widget.value)
@@ -261,7 +271,7 @@ def _resume_typing(widget: Widget) -> None:
 
 
 def help_text(field: Field) -> str:
-    """The help of a field: its description and how to fill it in."""
+    """Return a field's help text, including its description and input instructions."""
     paragraphs = [field.help or field.label]
     if field.question:
         values = "\n".join(f"{field.describe(choice).title}: {choice}" for choice in field.choices)
@@ -279,7 +289,7 @@ def help_text(field: Field) -> str:
 
 
 class Form(VerticalScroll, can_focus=False):
-    """Fields in groups, over a draft. `skip` are paths that the screen handles itself."""
+    """A form that edits a draft through groups of fields. `skip` lists the paths that the screen handles itself."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("up", "move(-1)", show=False, id="form.up"),
@@ -288,12 +298,12 @@ class Form(VerticalScroll, can_focus=False):
 
     @dataclass
     class Changed(Message):
-        """An answer has changed."""
+        """Posted when an answer changes."""
 
         path: YamlPath
 
     class Completed(Message):
-        """The user pressed Enter in the last field."""
+        """Posted when the user presses Enter in the last field."""
 
     def __init__(self, draft: Draft, groups: Sequence[FieldGroup] = (), *, skip: Collection[YamlPath] = ()) -> None:
         super().__init__(id="form")
@@ -301,13 +311,13 @@ class Form(VerticalScroll, can_focus=False):
         self._skip = skip
         self._groups = tuple(groups)
         self._opened = False
-        #: the id of the widget that had the focus before the advanced settings appeared
-        self._former_focus: str | None = None
+        #: The ID of the widget that had focus before the advanced settings were expanded
+        self._previous_focus: str | None = None
         self._shown: object = None
-        self._showing = asyncio.Lock()
-        #: fields that the user has changed or left; before Next is pressed, only these show errors
+        self._rebuild_lock = asyncio.Lock()
+        #: Fields that the user has edited. Other unanswered fields do not report a missing value until Next is pressed.
         self._touched: set[YamlPath] = set()
-        #: advanced fields that are shown because they have had an answer. They stay while the user empties them
+        #: Advanced fields that are shown because they had an answer. They stay visible if the user clears them.
         self._revealed: set[YamlPath] = set()
         self._notes: dict[YamlPath, Note] = {}
         self.strict = False
@@ -315,23 +325,23 @@ class Form(VerticalScroll, can_focus=False):
     # ------------------------------------------------------------ building
 
     def compose(self) -> ComposeResult:
-        """Create the first fields with the screen. Mounting them later would lay out the screen twice."""
+        """Create the initial fields together with the screen, because mounting them later would cause a second layout."""
         self._shown = self._form_shape()
         yield from self._make_widgets()
 
     def on_mount(self) -> None:
-        """Show existing errors."""
+        """Show any errors in the existing answers."""
         self.call_after_refresh(self.refresh_bindings)
         self.judge()
 
     async def show(self, groups: Sequence[FieldGroup]) -> None:
-        """Show these groups. Rows are reused if the fields are of the same kinds as before."""
-        async with self._showing:
+        """Show the given field groups, reusing the existing rows if the fields are of the same kinds as before."""
+        async with self._rebuild_lock:
             self._groups = tuple(groups)
             shape = self._form_shape()
             if shape == self._shown:
                 rows = iter(self.query(FieldRow))
-                for card, (title, fields) in zip(self.query(Card), self._deal_cards(), strict=True):
+                for card, (title, fields) in zip(self.query(Card), self._group_into_cards(), strict=True):
                     card.border_title = title
                     for field in fields:
                         next(rows).rebind(field)
@@ -353,7 +363,7 @@ class Form(VerticalScroll, can_focus=False):
     def _make_widgets(self) -> list[Widget]:
         widgets: list[Widget] = [
             Card(title, *(FieldRow(field, self._draft, self._answer) for field in fields))
-            for title, fields in self._deal_cards()
+            for title, fields in self._group_into_cards()
         ]
         shown = {*self._skip, *self._revealed}
         hidden = [f for group in self._groups for f in group.fields if f.advanced and f.path not in shown]
@@ -361,7 +371,7 @@ class Form(VerticalScroll, can_focus=False):
             widgets.append(More(len(hidden), self._opened))
         return widgets
 
-    def _deal_cards(self) -> list[tuple[Content, list[Field]]]:
+    def _group_into_cards(self) -> list[tuple[Content, list[Field]]]:
         return deal_cards(replace(group, fields=tuple(self._visible_fields(group))) for group in self._groups)
 
     def _visible_fields(self, group: FieldGroup) -> list[Field]:
@@ -370,12 +380,12 @@ class Form(VerticalScroll, can_focus=False):
         return [f for f in fields if self._opened or not f.advanced or f.path in self._revealed]
 
     def _form_shape(self) -> object:
-        """Decides whether rows can be reused: the kinds and labels of the visible fields."""
-        return [[(f.kind, f.label, f.question and f.choices) for f in fields] for _, fields in self._deal_cards()]
+        """Return the kinds and labels of the visible fields. Rows can be reused as long as this does not change."""
+        return [[(f.kind, f.label, f.question and f.choices) for f in fields] for _, fields in self._group_into_cards()]
 
     async def toggle(self) -> None:
-        """Show the advanced settings and go to the first one, or hide them and go back."""
-        async with self._showing:
+        """Expand the advanced settings and focus the first one, or collapse them and restore the previous focus."""
+        async with self._rebuild_lock:
             earlier_paths = {row.field.path for row in self.query(FieldRow)}
             focused = self.screen.focused
             self._opened = not self._opened
@@ -383,11 +393,11 @@ class Form(VerticalScroll, can_focus=False):
         self.judge()
         new_rows = [row for row in self.query(FieldRow) if row.field.path not in earlier_paths]
         if new_rows:
-            self._former_focus = focused.id if focused is not None else None
+            self._previous_focus = focused.id if focused is not None else None
             self.screen.set_focus(new_rows[0].control, scroll_visible=False)
             self.call_after_refresh(self.scroll_to_widget, new_rows[0], top=True, animate=False)
         elif focused is None or self.screen.focused is None or self.screen.focused.id != focused.id:
-            for widget in self.screen.query(f"#{self._former_focus}") if self._former_focus else self.query(More):
+            for widget in self.screen.query(f"#{self._previous_focus}") if self._previous_focus else self.query(More):
                 _resume_typing(widget)
 
     async def on_more_toggled(self, event: More.Toggled) -> None:
@@ -397,7 +407,7 @@ class Form(VerticalScroll, can_focus=False):
     # ------------------------------------------------------------ answering
 
     def on_input_changed(self, event: Input.Changed) -> None:
-        """Stop the event: the answer is already in the draft."""
+        """Stop the event from bubbling, because the answer is already in the draft."""
         event.stop()
 
     def on_choice_changed(self, event: Choice.Changed) -> None:
@@ -421,7 +431,7 @@ class Form(VerticalScroll, can_focus=False):
         self.go_on(event.choice.query_ancestor(FieldRow))
 
     def go_on(self, row: FieldRow) -> None:
-        """Focus the next field. After the last one, the screen decides."""
+        """Focus the field after `row`, or post `Completed` if it is the last one."""
         rows = list(self.query(FieldRow))
         next_index = rows.index(row) + 1
         if next_index < len(rows):
@@ -430,20 +440,20 @@ class Form(VerticalScroll, can_focus=False):
             self.post_message(self.Completed())
 
     def action_move(self, by: int) -> None:
-        """Focus the field above or below. Above the first one is the list or table of the screen."""
+        """Focus the previous or next field. Moving up from the first field focuses the screen's list or table."""
         move_focus(self, by)
 
     def on_descendant_blur(self, event: events.DescendantBlur) -> None:
-        """Check a field when the user leaves it. An empty field shows its proposal again."""
+        """Validate a field when the user leaves it, and restore its suggested value if it is empty."""
         row = next((node for node in event.widget.ancestors if isinstance(node, FieldRow)), None)
-        if row is not None and self._is_begun(row.field.path):
+        if row is not None and self._is_touched(row.field.path):
             row.follow()
             self.judge()
 
-    # ------------------------------------------------------------ judging
+    # ------------------------------------------------------------ validation
 
     def judge(self) -> None:
-        """Show all answers, and their errors."""
+        """Validate the draft, and update every row with its answer and errors."""
         judgement = self._draft.judge()
         for row in self.query(FieldRow):
             row.follow()
@@ -452,21 +462,21 @@ class Form(VerticalScroll, can_focus=False):
 
     def _problems_at(self, judgement: Judgement, path: YamlPath) -> list[PresetProblem]:
         problems = sorted(judgement.at(path), key=lambda p: p.severity != "error")
-        return problems if self.strict or self._is_begun(path) else [p for p in problems if "missing" not in p.code]
+        return problems if self.strict or self._is_touched(path) else [p for p in problems if "missing" not in p.code]
 
-    def _is_begun(self, path: YamlPath) -> bool:
+    def _is_touched(self, path: YamlPath) -> bool:
         return path in self._touched or self._draft.find_answer(path) is not None
 
-    def note(self, path: YamlPath, state: str, words: str) -> None:
+    def note(self, path: YamlPath, state: str, text: str) -> None:
         """Show a note below a field until its answer changes."""
-        self._notes[path] = (state, words)
+        self._notes[path] = (state, text)
 
     def wrong(self) -> FieldRow | None:
-        """The first field with an error."""
+        """Return the first row that has an error, or None."""
         return next((row for row in self.query(FieldRow) if row.has_class("-wrong")), None)
 
     def focus_first(self, path: YamlPath | None = None) -> None:
-        """Focus the field with this path, or the first one."""
+        """Focus the field at `path`, or the first field by default."""
         for row in self.query(FieldRow):
             if path is None or row.field.path == path:
                 self.screen.set_focus(row.control)

@@ -1,4 +1,4 @@
-"""The first line of every screen: its name, cluster and namespace, the network, and whether clusters are simulated."""
+"""The header on every screen, which shows the screen's name, breadcrumbs, the network and a "simulated" badge."""
 
 from __future__ import annotations
 
@@ -11,17 +11,17 @@ from bevel_tui.views.state_labels import clean
 
 
 class Header(Widget):
-    """The header. `crumbs` go from general to specific (cluster, namespace). They are shortened first."""
+    """The header line. `crumbs` go from general to specific, and are truncated first when space is short."""
 
     heading: reactive[str] = reactive("")
     crumbs: reactive[tuple[str, ...]] = reactive(())
     network: reactive[str] = reactive("")
-    #: a warning about the network, in a few words
+    #: A short warning about the network
     note: reactive[str] = reactive("")
     simulated: reactive[bool] = reactive(False)
 
     def render(self) -> Content:
-        """Draw title, crumbs, network and the mark `simulated` in the available width."""
+        """Fit the title, breadcrumbs, network name and "simulated" badge into the available width."""
         width = self.size.width
         mark = " simulated " if self.simulated else ""
         network = clean(self.network)

@@ -1,6 +1,7 @@
-"""Scrolling lines with styles. Only visible lines are drawn, so that two thousand are as fast as twenty. `/` searches.
+"""A scrollable, searchable view of styled lines. Only visible lines are rendered, so long texts stay fast.
 
-A line is a tuple of (text, style), as `views` create them. The theme colours the styles of `views.state_labels`.
+A line is a tuple of (text, style) spans, as produced by `views`. The styles come from `views.state_labels` and are
+coloured by the theme.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ from textual.strip import Strip
 from bevel_tui.views.state_labels import Line, strip_styles
 from bevel_tui.views.text_filter import is_match, mark_matches
 
-#: styles of `views.state_labels` and of the cursor, and their component classes
+#: Maps the styles in `views.state_labels` and the cursor styles to component classes
 _CLASSES = {
     "": "lines--plain",
     "dim": "lines--dim",
@@ -35,7 +36,7 @@ _CLASSES = {
 
 
 class Lines(ScrollView, can_focus=True):
-    """Shows lines that were wrapped to its width (`room`). It only scrolls vertically."""
+    """Shows lines that the caller has wrapped to the widget's width (`room`). It only scrolls vertically."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("n", "match(1)", "Next match", show=False, id="lines.next"),
@@ -60,7 +61,7 @@ class Lines(ScrollView, can_focus=True):
     def __init__(
         self, *, id: str | None = None, classes: str | None = None, title: str = "", can_focus: bool = True
     ) -> None:
-        """With a `title`, the lines are in a panel."""
+        """If `title` is given, the lines are shown in a bordered panel."""
         super().__init__(id=id, classes="panel" if title else classes)
         self.can_focus = can_focus
         self.pattern = ""
@@ -69,23 +70,23 @@ class Lines(ScrollView, can_focus=True):
         self._match: int | None = None
         self._shown: Sequence[Line] = ()
         self._about: object = None
-        self._styles_known: dict[str, Style] = {}
+        self._style_cache: dict[str, Style] = {}
 
     @property
     def room(self) -> int:
-        """Width of a line in cells. The scrollbar's column is never used."""
+        """The usable line width in cells, which always excludes the scrollbar's column."""
         return max(1, self.content_region.width - 1)
 
     @property
     def line_count(self) -> int:
-        """How many lines there are to scroll through."""
+        """The total number of lines."""
         return len(self._shown)
 
     def show(self, lines: Sequence[Line], about: object = None, *, tail: bool = False) -> None:
-        """Show these lines; unchanged lines are not drawn again.
+        """Show the given lines, skipping the redraw if nothing has changed.
 
-        If `about` changes, the view starts at the top, or with `tail` at the end. With `tail` it follows new lines
-        until the user scrolls up.
+        `about` identifies the content. When it changes, the view scrolls to the top, or to the end if `tail` is set.
+        With `tail`, the view also follows new lines until the user scrolls up.
         """
         new = about != self._about
         self._about = about
@@ -101,8 +102,8 @@ class Lines(ScrollView, can_focus=True):
         self.refresh()
 
     def notify_style_update(self) -> None:
-        """Forget the styles of the previous theme."""
-        self._styles_known.clear()
+        """Clear the cached styles of the previous theme."""
+        self._style_cache.clear()
         super().notify_style_update()
 
     def render_line(self, y: int) -> Strip:
@@ -111,7 +112,7 @@ class Lines(ScrollView, can_focus=True):
         return self.strip(mark_matches(line, self.pattern) if self.pattern else line)
 
     def strip(self, line: Line, over: Style | None = None) -> Strip:
-        """A line in the theme's colours, as wide as the widget. `over` is added to the style of all its text."""
+        """Render a line in the theme's colours at the widget's full width, with `over` applied on top of its styles."""
         base = self.style_of("base")
         segments = [Segment(text, base + self.style_of(kind) + over) for text, kind in line]
         return Strip(segments).adjust_cell_length(self.scrollable_content_region.width, base + over)
@@ -119,7 +120,7 @@ class Lines(ScrollView, can_focus=True):
     # ------------------------------------------------------------ searching
 
     def filter_by(self, pattern: str) -> str:
-        """Mark the matches of the pattern, and go to the first one from the top of the view."""
+        """Highlight the matches of `pattern`, and go to the first match at or below the top of the view."""
         self.pattern = pattern
         self._match = None
         self.refresh()
@@ -140,23 +141,23 @@ class Lines(ScrollView, can_focus=True):
         return f"line {matching.index(number) + 1} of {len(matching)}, n next, N previous"
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Leave n and N to the screen until something is searched."""
+        """Let the screen handle n and N unless a search is active."""
         if action == "match":
             return bool(self.pattern)
         return super().check_action(action, parameters)
 
     def action_match(self, direction: int) -> None:
-        """Go to the next (1) or previous (-1) line that matches."""
+        """Go to the next (1) or previous (-1) matching line."""
         matching = self._matching_lines()
         if matching:
             index = matching.index(self._match) + direction if self._match in matching else 0
             self._go_to_match(matching[index % len(matching)])
 
     def style_of(self, kind: str) -> Style:
-        """The theme's style for a style of `views.state_labels`."""
-        if kind not in self._styles_known:  # a lookup goes through all parents, which is too slow for each line
-            self._styles_known[kind] = self._look_up_style(kind)
-        return self._styles_known[kind]
+        """Return the theme style that corresponds to a style from `views.state_labels`."""
+        if kind not in self._style_cache:  # a lookup walks all ancestors, which is too slow per line
+            self._style_cache[kind] = self._look_up_style(kind)
+        return self._style_cache[kind]
 
     def _look_up_style(self, kind: str) -> Style:
         if kind.startswith("reverse "):
@@ -168,11 +169,13 @@ class Lines(ScrollView, can_focus=True):
         return self.get_component_rich_style(_CLASSES.get(kind, "lines--plain"), partial=True)
 
     def choose_cursor_style(self, *, has_failed: bool) -> Style:
-        """The colours of the selected row. They replace the row's own, so a failure gets a cursor in its colour."""
-        return self.style_of("cursor-blurred" if not self.has_focus else "cursor-failed" if has_failed else "cursor")
+        """Return the style of the selected row. It hides the row's own colours, so failed rows get a distinct style."""
+        if not self.has_focus:
+            return self.style_of("cursor-blurred")
+        return self.style_of("cursor-failed" if has_failed else "cursor")
 
     def _muted_style(self) -> Style:
-        """The theme's muted colour. Most themes define it as a shade of the background."""
+        """Return the style for muted text. Most themes derive it from the background instead of naming a colour."""
         theme_colours = self.app.theme_variables
         muted = theme_colours.get("text-muted", "auto")
         if muted.startswith("auto"):
@@ -182,7 +185,7 @@ class Lines(ScrollView, can_focus=True):
         return Style(color=Color.parse(muted).rich_color)
 
     class Resized(Message):
-        """The width has changed, so the lines must be wrapped again."""
+        """Posted when the widget is resized, so that its lines can be rewrapped."""
 
     def on_resize(self) -> None:
         self.post_message(self.Resized())

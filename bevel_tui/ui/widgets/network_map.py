@@ -1,4 +1,4 @@
-"""The widget that shows the drawing of a network. Arrow keys select a cluster or an organization; Enter or a click opens it."""
+"""The network map widget. Arrow keys select a cluster or an organization, and Enter or a click opens it."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from bevel_tui.views.text_width import Canvas
 
 
 class NetworkMap(Lines):
-    """Shows a `Drawing` in at most the given number of lines."""
+    """Shows a `Drawing` of a network within a maximum number of lines."""
 
     help_text = (
-        "Select a cluster or an organization with the arrow keys. Enter opens it.\n\n"
-        "Each sign is a node: ○ planned, ◐ starting, ● ready. The lower edge of a box names the cluster's gateway and domain. "
-        "✗ marks the cause of a fault, and ◌ what suffers from it. A link or a gateway has ✓ if it passed a recent test."
+        "Select a cluster or an organization with the arrow keys, and press Enter to open it.\n\n"
+        "Each symbol is a node: ○ planned, ◐ starting, ● ready. A box's bottom border shows the cluster's gateway and domain. "
+        "✗ marks the cause of a fault, and ◌ marks what it affects. A ✓ on a link or gateway means that it passed a recent test."
     )
     DEFAULT_CSS = "NetworkMap { height: 1; padding: 0 0 0 1; overflow-y: hidden; background: $background; }"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -35,11 +35,11 @@ class NetworkMap(Lines):
     ]
 
     class Selected(Message):
-        """The user has selected another part."""
+        """Posted when the user selects a different cluster or organization."""
 
     @dataclass
     class Opened(Message):
-        """The user wants to see a part."""
+        """Posted when the user opens a cluster or an organization."""
 
         part: DrawingPart
 
@@ -53,14 +53,14 @@ class NetworkMap(Lines):
 
     @property
     def selected(self) -> DrawingPart | None:
-        """The selected part: the first cluster until the user chooses another one."""
+        """The selected cluster or organization, which defaults to the first cluster."""
         places = self._picture.places
         if self._chosen is not None and DrawingPart(self._chosen.cluster) in places:
             return self._chosen
         return next(iter(places), None)
 
     def show_drawing(self, drawing: Drawing, most_lines: int) -> None:
-        """Show the drawing. An unchanged one is not laid out again."""
+        """Show a drawing in at most `most_lines` lines, skipping the layout if nothing has changed."""
         self._drawing = drawing
         self._most_lines = max(1, most_lines)
         self._draw()
@@ -96,7 +96,7 @@ class NetworkMap(Lines):
         self._draw(has_focus=False)
 
     def filter_by(self, pattern: str) -> str:
-        """Select the first part whose name matches."""
+        """Select the first cluster or organization whose name matches `pattern`."""
         parts = [part for part in self._picture.places if is_match(part.organization or part.cluster, pattern)]
         if pattern and parts:
             self._select(parts[0])

@@ -1,4 +1,4 @@
-"""A list of options whose selected entry is readable in every theme, and entries that keep their indent when they wrap."""
+"""An option list whose selection is readable in every theme, and list entries that stay indented when wrapped."""
 
 from __future__ import annotations
 
@@ -23,38 +23,36 @@ class OptionEntry(Visual):
 
     def __init__(self, title: Content, words: Content, indent: int = 2) -> None:
         self._title = title
-        self._words = words
+        self._description = words
         self._indent = indent
-        #: the last width, and the text for it. A list asks for the same width several times per layout
+        #: Caches the wrapped text for the last width, which a list requests several times per layout
         self._wrapped: tuple[int, Content] | None = None
 
     @property
     def text(self) -> str:
-        """The entry without styles, on one line."""
-        return " ".join(self._whole(10_000).plain.split())
+        """The entry as a single line of plain text."""
+        return " ".join(self._wrap_to_width(10_000).plain.split())
 
-    def _whole(self, width: int) -> Content:
+    def _wrap_to_width(self, width: int) -> Content:
         if self._wrapped is None or self._wrapped[0] != width:
             margin = Content(" " * self._indent)
-            below = [margin + line for line in self._words.wrap(max(1, width - self._indent))]
+            below = [margin + line for line in self._description.wrap(max(1, width - self._indent))]
             self._wrapped = width, Content("\n").join([self._title, *below])
         return self._wrapped[1]
 
     def render_strips(self, width: int, height: int | None, style: Style, options: RenderOptions) -> list[Strip]:
-        return self._whole(width).render_strips(width, height, style, options)
+        return self._wrap_to_width(width).render_strips(width, height, style, options)
 
     def get_optimal_width(self, rules: RulesMap, container_width: int) -> int:
-        longest = max(self._title.cell_length, self._words.cell_length + self._indent)
+        longest = max(self._title.cell_length, self._description.cell_length + self._indent)
         return min(container_width, longest)
 
     def get_height(self, rules: RulesMap, width: int) -> int:
-        return self._whole(width).get_height(rules, width)
+        return self._wrap_to_width(width).get_height(rules, width)
 
 
 class DescribedOptions(OptionList):
-    """An OptionList. The selected entry is drawn in one colour: the entries' own colours would be hard to read on the
-    cursor.
-    """
+    """An OptionList that draws the selected entry in a single colour, so that it stays readable on the cursor."""
 
     DEFAULT_CSS = """
     DescribedOptions > .option-list--option-highlighted {
@@ -67,7 +65,7 @@ class DescribedOptions(OptionList):
     }
     """
 
-    #: the size of the content when the list was first drawn
+    #: The content size when the list was first rendered
     _first_size: Size | None = None
     _was_resized = False
 
@@ -77,19 +75,19 @@ class DescribedOptions(OptionList):
         return super().render_lines(crop)
 
     def on_resize(self, event: events.Resize) -> None:
-        """Keep the drawn entries if the first resize only reports the size in which they were drawn."""
+        """Skip re-rendering on the first resize if the entries were already rendered at that size."""
         if not self._was_resized and self._first_size == self.scrollable_content_region.size:
             event.prevent_default()
         self._was_resized = True
 
     def action_page_up(self) -> None:
-        """Textual selects nothing if the page begins with a heading."""
+        """Page up, working around Textual clearing the selection when the page starts with a heading."""
         super().action_page_up()  # type: ignore[no-untyped-call]
         if self.highlighted is None:
             self.action_first()
 
     def filter_by(self, pattern: str) -> str:
-        """Go to the first entry that matches. The list stays whole, because it is short."""
+        """Move to the first entry that matches `pattern`. No entries are hidden, because these lists are short."""
         matching = [
             number
             for number, option in enumerate(self.options)
@@ -101,12 +99,12 @@ class DescribedOptions(OptionList):
         return f"{len(matching)} of {self.option_count}"
 
     def update_node_styles(self, animate: bool = True) -> None:
-        """Wait until the list is mounted. Mounting applies all styles anyway."""
+        """Skip style updates until the list is mounted, because mounting applies all styles anyway."""
         if self.is_attached:
             super().update_node_styles(animate)
 
     def render_line(self, y: int) -> Strip:
-        """Draw a line. The selected entry has the cursor's colours."""
+        """Render one line, using the cursor's colours for the selected entry."""
         strip = super().render_line(y)
         bar = self.get_component_rich_style("option-list--option-highlighted")
         if bar.bgcolor is None or not any(s.style and s.style.bgcolor == bar.bgcolor for s in strip):
@@ -115,14 +113,14 @@ class DescribedOptions(OptionList):
 
 
 class FactList(OptionEntry):
-    """Labels and texts in two columns. `heading` stands at the top unless it is empty."""
+    """A two-column list of labels and values, with an optional heading."""
 
     def __init__(self, facts: Sequence[tuple[str, str]], heading: Content | None = None) -> None:
         column = max((len(label) for label, _ in facts), default=0) + 2
         super().__init__(heading or Content(""), Content(""), column)
         self._facts = tuple(facts)
 
-    def _whole(self, width: int) -> Content:
+    def _wrap_to_width(self, width: int) -> Content:
         lines = [self._title] if self._title.plain else []
         for label, text in self._facts:
             first, *following = Content(text).wrap(max(1, width - self._indent)) or [Content("")]
@@ -131,5 +129,5 @@ class FactList(OptionEntry):
         return Content("\n").join(lines)
 
     def get_optimal_width(self, rules: RulesMap, container_width: int) -> int:
-        """Take the whole width; texts wrap to it."""
+        """Use the container's full width, because the values wrap to fit."""
         return container_width

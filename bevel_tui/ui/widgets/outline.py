@@ -1,4 +1,4 @@
-"""The dashboard's trees. They look like the tree of a deployment: the same marks and indents, no guide lines."""
+"""The dashboard's tree widget, which matches the deployment tree: same arrows and indentation, and no guide lines."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ T = TypeVar("T")
 
 @dataclass(frozen=True, slots=True)
 class OutlineBranch(Generic[T]):
-    """A row and the rows below it. `key` identifies it in later updates; `expanded` is its state at first."""
+    """A tree row and its children. `key` identifies the row across updates, and `expanded` is its initial state."""
 
     key: Hashable
     label: Text
@@ -28,13 +28,13 @@ class OutlineBranch(Generic[T]):
 
 
 class Outline(Tree[T]):
-    """A tree without a visible root. Space opens and closes a row, Enter selects it, `/` filters."""
+    """A tree without a visible root. Space expands or collapses a row, Enter selects it, and `/` filters."""
 
     ICON_NODE = "▸ "
     ICON_NODE_EXPANDED = "▾ "
 
     def __init__(self, *, id: str, title: str = "") -> None:
-        """With a `title`, the tree is a panel."""
+        """If `title` is given, the tree is shown in a bordered panel."""
         super().__init__(id, id=id, classes="panel" if title else None)
         self.border_title = title or None
         self.show_root = False
@@ -46,7 +46,7 @@ class Outline(Tree[T]):
         self._keys: dict[int, Hashable] = {}
 
     def fill(self, branches: Sequence[OutlineBranch[T]]) -> None:
-        """Show these rows. The cursor stays on its row, and rows stay open or closed."""
+        """Replace the rows, preserving the cursor position and which rows are expanded."""
         self._branches = tuple(branches)
         open_states = {self._keys[node.id]: node.is_expanded for node in self._list_nodes()}
         current = self._keys.get(self.cursor_node.id) if self.cursor_node is not None else None
@@ -65,7 +65,7 @@ class Outline(Tree[T]):
             self.move_cursor(next(iter(nodes.values()), None))
 
     def render_label(self, node: TreeNode[T], base_style: Style, style: Style) -> Text:
-        """Draw a row. In the selected one no text is dim, because it would be hard to read."""
+        """Render a row's label. Dim text is disabled in the selected row, where it would be hard to read."""
         label = super().render_label(node, base_style, style)
         if node is self.cursor_node:
             label.stylize("not dim")
@@ -75,26 +75,26 @@ class Outline(Tree[T]):
         is_open = bool(branch.below) and open_states.get(branch.key, branch.expanded)
         node = parent.add(branch.label, branch.data, expand=is_open, allow_expand=bool(branch.below))
         self._keys[node.id] = branch.key
-        for lower_branch in branch.below:
-            self._add_branch(node, lower_branch, open_states)
+        for child_branch in branch.below:
+            self._add_branch(node, child_branch, open_states)
 
     def _list_nodes(self) -> Iterator[TreeNode[T]]:
-        """All rows from top to bottom, those of closed rows included."""
-        waiting = list(reversed(self.root.children))
-        while waiting:
-            node = waiting.pop()
+        """Yield all nodes from top to bottom, including the children of collapsed nodes."""
+        stack = list(reversed(self.root.children))
+        while stack:
+            node = stack.pop()
             yield node
-            waiting.extend(reversed(node.children))
+            stack.extend(reversed(node.children))
 
     def filter_by(self, pattern: str) -> str:
-        """Show only rows that match, with the rows above and below them."""
+        """Show only the rows that match `pattern`, together with their ancestors and descendants."""
         self._pattern = pattern
         self.fill(self._branches)
-        return f"{len(self._keys)} of {_count(self._branches)}"
+        return f"{len(self._keys)} of {_count_rows(self._branches)}"
 
 
 def _keep_matching(branches: tuple[OutlineBranch[T], ...], pattern: str) -> list[OutlineBranch[T]]:
-    """The branches that match or contain a match. These are open."""
+    """Return the branches that match or contain a match, expanding those that contain one."""
     if not pattern:
         return list(branches)
     kept_branches = []
@@ -107,5 +107,5 @@ def _keep_matching(branches: tuple[OutlineBranch[T], ...], pattern: str) -> list
     return kept_branches
 
 
-def _count(branches: tuple[OutlineBranch[T], ...]) -> int:
-    return sum(1 + _count(branch.below) for branch in branches)
+def _count_rows(branches: tuple[OutlineBranch[T], ...]) -> int:
+    return sum(1 + _count_rows(branch.below) for branch in branches)

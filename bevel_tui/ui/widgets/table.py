@@ -1,7 +1,7 @@
-"""The tables of all screens. The cursor selects whole rows, and stays on its row when the content changes.
+"""The table widget used by all screens. Its cursor selects whole rows and stays on its row when the content changes.
 
-Each column gets its width when its cells are set. If Textual measured the columns later, it would show old lines first.
-Text from clusters cannot style its cell.
+Column widths are set together with the cells, because Textual would otherwise measure them later and briefly show stale
+lines. Cells are never parsed as markup, so text from clusters cannot affect their style.
 """
 
 from __future__ import annotations
@@ -22,26 +22,26 @@ from textual.widgets import DataTable
 from bevel_tui.views.state_labels import clean, glyph, style, word
 from bevel_tui.views.text_filter import is_match
 
-#: the key of a row and its cells. A row with the key `a/b` is below the row `a`
+#: A row's key and cells. The row with key `a/b` is a child of the row with key `a`.
 Row = tuple[str, tuple[Text, ...]]
 
-_CLEAR = Style(dim=False)
+_NOT_DIM = Style(dim=False)
 
 
 def plain_cell(text: object, kind: str = "") -> Text:
-    """A cell of plain text."""
+    """Return a cell that shows `text` as sanitized plain text."""
     return Text(clean(str(text)), kind, no_wrap=True)
 
 
 def state_cell(name: str) -> Text:
-    """Sign and word of a state."""
+    """Return a cell that shows a state's symbol and label."""
     return Text(f"{glyph(name)} {word(name)}", style(name), no_wrap=True)
 
 
 class Table(DataTable[Text]):
-    """A table with rows of styled text. `/` filters the rows that `fill` has set. With a `title`, it is a panel.
+    """A table of styled text, shown in a bordered panel if `title` is given. `/` filters the rows set by `fill`.
 
-    `refill` is for screens that set rows without `fill`: it is called after a change of `pattern`.
+    Screens that add rows without `fill` can set `refill`, which is called whenever `pattern` changes.
     """
 
     DEFAULT_CSS = "Table { overflow-x: hidden; scrollbar-size-vertical: 1; }"
@@ -63,20 +63,20 @@ class Table(DataTable[Text]):
         self._inverted = False
         self._room = 0
         self._all_rows: tuple[Row, ...] | None = None
-        #: the number and the key of the selected row before `set_columns` has emptied the table
-        self._former_cursor: tuple[int, str | None] | None = None
+        #: The index and key of the row that was selected before the table was cleared
+        self._saved_cursor: tuple[int, str | None] | None = None
 
     def render_line(self, y: int) -> Strip:
-        """Draw a line. In the selected row no text is dim, because it would be hard to read."""
+        """Render one line. Dim text is disabled in the selected row, where it would be hard to read."""
         strip = super().render_line(y)
         bar = self.get_component_rich_style("datatable--cursor").bgcolor
         if not any(s.style and s.style.dim and s.style.bgcolor == bar for s in strip):
             return strip
-        return Strip(Segment.apply_style(strip, post_style=_CLEAR), strip.cell_length)
+        return Strip(Segment.apply_style(strip, post_style=_NOT_DIM), strip.cell_length)
 
     @property
     def selected_key(self) -> str | None:
-        """The key of the row with the cursor. None in an empty table."""
+        """The key of the row under the cursor, or None if the table is empty."""
         rows = self.ordered_rows
         return rows[self.cursor_row].key.value if 0 <= self.cursor_row < len(rows) else None
 
@@ -87,15 +87,18 @@ class Table(DataTable[Text]):
     # ------------------------------------------------------------ rows
 
     def set_columns(self, labels: Sequence[str]) -> None:
-        """Use these columns from the next `fill` on. With other columns than before, the order starts anew."""
+        """Set the columns for subsequent calls to `fill`. Changing the columns resets the sort column."""
         if [column.label.plain.rstrip(" ↑↓") for column in self.ordered_columns] != list(labels):
-            self._sorted_column, self._former_cursor = None, (self.cursor_row, self.selected_key)
+            self._sorted_column = None
+            self._saved_cursor = (self.cursor_row, self.selected_key)
             self.clear(columns=True)
             self.add_columns(*map(plain_cell, labels))
 
     def fill(self, rows: Iterable[Row]) -> None:
-        """Show these rows, filtered and sorted as the user wants. The cursor stays on its row. On the first row it stays
-        at the top, so that a new urgent row is selected.
+        """Replace the rows, applying the user's filter and sort order.
+
+        The cursor follows its row, except that a cursor on the first row stays at the top so that a new urgent row is
+        selected.
         """
         self._all_rows = tuple(rows)
         self._show_rows(self._sort_rows(_keep_matching(self._all_rows, self.pattern)))
@@ -103,7 +106,7 @@ class Table(DataTable[Text]):
 
     @on(DataTable.RowHighlighted)
     def _mark_failure(self) -> None:
-        """The cursor's colours replace those of its row, so a failure gets a cursor in its colour."""
+        """Use the error colour for the cursor when it is on a failed row, because it hides the row's own colours."""
         is_on_row = 0 <= self.cursor_row < self.row_count
         cells = self.get_row_at(self.cursor_row) if is_on_row else ()
         self.set_class(any(str(cell).startswith(glyph("failed")) for cell in cells), "-on-failure")
@@ -113,7 +116,10 @@ class Table(DataTable[Text]):
             self.fill(self._all_rows)
 
     def _measure_room(self) -> int:
-        """The cells for the texts of all columns, without their margins and the scrollbar. Negative before the first layout."""
+        """Return the width available for cell text, excluding padding and the scrollbar.
+
+        It is negative before layout.
+        """
         return self.content_region.width - 1 - 2 * len(self.columns)
 
     def _show_rows(self, rows: Sequence[Row]) -> None:
@@ -121,7 +127,7 @@ class Table(DataTable[Text]):
         self._room = self._measure_room()
         table = [[column.label for column in columns], *(cells for _, cells in rows)]
         widths = _fit_columns(table, self._room)
-        rows = [(key, tuple(map(_cut_cell, cells, widths))) for key, cells in rows]
+        rows = [(key, tuple(map(_truncate_cell, cells, widths))) for key, cells in rows]
         has_same_keys = [row.key.value for row in self.ordered_rows] == [key for key, _ in rows]
         if has_same_keys and widths == [column.width for column in columns]:
             self._update_cells(rows)
@@ -138,8 +144,9 @@ class Table(DataTable[Text]):
                     self.update_cell(key, column.key, cell)
 
     def _replace_rows(self, rows: Sequence[Row]) -> None:
-        cursor_row, current = self._former_cursor or (self.cursor_row, self.selected_key)
-        self._former_cursor, top = None, self.scroll_offset.y
+        cursor_row, current = self._saved_cursor or (self.cursor_row, self.selected_key)
+        self._saved_cursor = None
+        top = self.scroll_offset.y
         self.clear()
         for key, cells in rows:
             self.add_row(*cells, key=key)
@@ -149,7 +156,7 @@ class Table(DataTable[Text]):
             self.scroll_to(y=top, animate=False)
 
     def filter_by(self, pattern: str) -> str:
-        """Show only rows that match, and the rows above them."""
+        """Show only the rows that match `pattern`, together with their ancestors."""
         self.pattern = pattern
         if self.refill is not None:
             self.refill()
@@ -157,16 +164,16 @@ class Table(DataTable[Text]):
             self.fill(self._all_rows or ())
         return f"{self.row_count} rows" if self._all_rows is None else f"{self.row_count} of {len(self._all_rows)}"
 
-    # ------------------------------------------------------------ order
+    # ------------------------------------------------------------ sorting
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Offer sorting only in tables whose order has no meaning of its own."""
+        """Enable sorting only in sortable tables, because in the others the order is meaningful."""
         if action in ("sort", "invert"):
             return self._sortable
         return super().check_action(action, parameters)
 
     def action_sort(self) -> None:
-        """Sort by the next column. After the last one, the original order returns."""
+        """Sort by the next column, or restore the original order after the last column."""
         following = 0 if self._sorted_column is None else self._sorted_column + 1
         self._sort_by(following if following < len(self.columns) else None, inverted=False)
 
@@ -174,7 +181,7 @@ class Table(DataTable[Text]):
         self._sort_by(self._sorted_column, inverted=not self._inverted)
 
     def on_data_table_header_selected(self, event: DataTable.HeaderSelected) -> None:
-        """Sort by the clicked column; a second click inverts the order."""
+        """Sort by the clicked column, or reverse the order on a second click."""
         if self._sortable:
             same = event.column_index == self._sorted_column
             self._sort_by(event.column_index, inverted=same and not self._inverted)
@@ -185,8 +192,8 @@ class Table(DataTable[Text]):
         for number, column in enumerate(self.ordered_columns):
             label = column.label.plain.rstrip(" ↑↓")
             column.label = Text(f"{label} {'↓' if inverted else '↑'}" if number == column_number else label)
-        self._former_cursor = (self.cursor_row, self.selected_key)
-        self.clear()  # otherwise Textual would keep the old titles
+        self._saved_cursor = (self.cursor_row, self.selected_key)
+        self.clear()  # otherwise Textual would keep the old column titles
         self.fill(self._all_rows or ())
 
     def _sort_rows(self, rows: tuple[Row, ...]) -> tuple[Row, ...]:
@@ -197,14 +204,14 @@ class Table(DataTable[Text]):
 
 
 def _fit_columns(table: Sequence[Sequence[Text]], room: int) -> list[int]:
-    """The width of each column. If they need more than `room` cells, the widest ones give way."""
+    """Return the width of each column, shrinking the widest columns until they all fit in `room` cells."""
     widths = [max(cell.cell_len for cell in column) for column in zip(*table, strict=True)]
     while 0 < room < sum(widths):
         widths[widths.index(max(widths))] -= 1
     return widths
 
 
-def _cut_cell(cell: Text, width: int) -> Text:
+def _truncate_cell(cell: Text, width: int) -> Text:
     if cell.cell_len > width:
         cell = cell.copy()
         cell.truncate(width, overflow="ellipsis")
@@ -212,7 +219,7 @@ def _cut_cell(cell: Text, width: int) -> Text:
 
 
 def _keep_matching(rows: tuple[Row, ...], pattern: str) -> tuple[Row, ...]:
-    """The rows that match, and those above them in the hierarchy of their keys."""
+    """Return the rows that match `pattern`, together with their ancestors in the key hierarchy."""
     if not pattern:
         return rows
     keys = {key for key, cells in rows if is_match(" ".join((key, *(cell.plain for cell in cells))), pattern)}
@@ -220,5 +227,5 @@ def _keep_matching(rows: tuple[Row, ...], pattern: str) -> tuple[Row, ...]:
 
 
 def _natural_key(text: str) -> list[tuple[bool, int, str]]:
-    """Sorts `node-2` before `node-10`."""
+    """Return a natural sort key, which puts `node-2` before `node-10`."""
     return [(part.isdigit(), int(part) if part.isdigit() else 0, part.lower()) for part in re.split(r"([0-9]+)", text)]

@@ -1,4 +1,4 @@
-"""Tabs in the border of a panel: ` 1 State   2 Events `. A number key or a click selects a tab."""
+"""Tabs drawn in a panel's border, such as ` 1 State   2 Events `, which are selected with a number key or a click."""
 
 from __future__ import annotations
 
@@ -14,24 +14,24 @@ from textual.widget import Widget
 
 from bevel_tui.ui.widgets.lines import Lines
 
-#: cells between the corner of the border and the first title
+#: The offset of the first title from the border's corner, in cells
 _START = 3
 
 
 @dataclass
 class TabChosen(Message):
-    """A tab was clicked; `index` counts from 0."""
+    """Posted when a tab is clicked. `index` is zero-based."""
 
     index: int
 
 
 class _Tabs(Widget):
-    """Adds tabs to a widget. Must be the last base class, because Textual takes styles from the first one."""
+    """A mixin that adds tabs to a widget. List it as the last base class, as Textual inherits styles from the first."""
 
     _titles: tuple[str, ...] = ()
 
     def show_tabs(self, names: Sequence[str], active: int) -> None:
-        """Write the tab titles into the border."""
+        """Draw the tab titles in the border, highlighting the tab at index `active`."""
         self._titles = tuple(f" {number} {name} " for number, name in enumerate(names, start=1))
         parts = [
             Content.styled(title, "bold reverse" if index == active else "$error" if "✗" in title else "$text-muted")
@@ -52,12 +52,12 @@ class _Tabs(Widget):
 
 
 class TabbedLines(Lines, _Tabs):
-    """Lines with tabs."""
+    """A `Lines` widget with tabs in its border."""
 
 
 class TabbedScroll(VerticalScroll, _Tabs):
-    """A scrolling container with tabs."""
+    """A scrolling container with tabs in its border."""
 
 
 class TabbedBox(Vertical, _Tabs):
-    """A container with tabs."""
+    """A container with tabs in its border."""

@@ -1,1 +1,1 @@
-"""The wizard's screens, one module each."""
+"""The screens of the setup wizard, with one module per screen."""

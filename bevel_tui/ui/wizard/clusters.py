@@ -1,4 +1,4 @@
-"""The step Clusters: where they come from, their contexts, and the name of each selected cluster."""
+"""The wizard's Clusters step, for choosing where the network runs, selecting contexts and naming the clusters."""
 
 from __future__ import annotations
 
@@ -36,48 +36,51 @@ from bevel_tui.ui.wizard.step import StepScreen
 from bevel_tui.views.problems import format_error
 from bevel_tui.views.text_filter import is_match
 
-#: seconds for which answers are collected before they are drawn
-_TOGETHER = 0.05
-#: the widths of a step and of the preview with the margins, as in wizard.tcss
+#: Seconds to batch survey results before drawing them
+_BATCH_SECONDS = 0.05
+#: The widths of a step and of the preview including margins, which must match wizard.tcss
 _PAGE = 150
 _PREVIEW = 41
 _SOURCES = {"own": START_ENTRIES["new"], "local": START_ENTRIES["local"], "simulated": START_ENTRIES["sandbox"]}
 
 
 class SourceChoice(Choice):
-    """Where the clusters come from."""
+    """The selector for using the user's own clusters, local clusters or simulated ones."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("down", "screen.focus_contexts", show=False, id="form.down")]
 
 
 class ContextTable(Table):
-    """The contexts. A click on a box ticks it, and so does a click on the row of the cursor. No click leaves the step."""
+    """The table of kubeconfig contexts.
+
+    Clicking a checkbox or the row under the cursor toggles that context. Clicks never advance to the next step.
+    """
 
     class Ticked(Message):
-        """The user wants to select or deselect the context under the cursor."""
+        """Posted when the user clicks to select or deselect the context under the cursor."""
 
     def action_cursor_up(self) -> None:
-        """From the first row, go to the choice above the table."""
+        """Move the cursor up, or focus the selector above the table when on the first row."""
         if self.cursor_row > 0:
             super().action_cursor_up()
         else:
             move_focus(self, -1)
 
     def on_click(self, event: events.Click) -> None:
-        """Move the cursor to the clicked row, and tick it."""
+        """Move the cursor to the clicked row, and toggle the row if its checkbox was clicked or it had the cursor."""
         event.prevent_default()
         event.stop()
         row = event.style.meta.get("row", -1)
         column = event.style.meta.get("column", -1)
         if 0 <= row < self.row_count:
-            is_tick = row == self.cursor_row or column in (0, 1)  # the name is the label of the box
+            is_tick = row == self.cursor_row or column in (0, 1)  # the name acts as the checkbox's label
             self.move_cursor(row=row)
             if is_tick:
                 self.post_message(self.Ticked())
 
 
 class ClustersScreen(StepScreen):
-    """A table of contexts, with details and fields of the one under the cursor."""
+    """Shows a table of contexts, with details and settings for the context under the cursor."""
 
     section_id = "clusters"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -90,15 +93,15 @@ class ClustersScreen(StepScreen):
 
     def __init__(self, setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> None:
         super().__init__(setup, editing=editing, focus=focus)
-        self._news: set[str] = set()
+        self._updated_contexts: set[str] = set()
         #: the visible columns and their widths
         self._widths: dict[str, int] = {}
-        #: contexts at the end of the table, because they do not answer
-        self._sunk: set[str] = set()
+        #: Unreachable contexts, which are moved to the end of the table
+        self._unreachable: set[str] = set()
         self._switching = asyncio.Lock()
 
     def _list_sources(self) -> list[str]:
-        """A running network stays in its clusters."""
+        """Return the available cluster sources. There are none for a deployed network, because it cannot be moved."""
         hooks = self.setup.hooks
         if self.draft.find_answer(("name",)) in self.setup.deployed:
             return []
@@ -114,7 +117,7 @@ class ClustersScreen(StepScreen):
         with Vertical(id="split"):
             yield with_help(
                 ContextTable(id="contexts", title=Content.styled(self.section.sentence, "bold")),
-                "\n\nClick a cluster, or press Space, to select it.\n\n"
+                "\n\nClick a cluster or press Space to select it.\n\n"
                 "bevel-tui reads all contexts in your kubeconfig in parallel. It changes nothing in the clusters and never "
                 "writes kubeconfig files.",
             )
@@ -126,33 +129,33 @@ class ClustersScreen(StepScreen):
         self.set_focus(self.table)
 
     def _load_contexts(self) -> None:
-        refused = _NOTHING
+        empty_message = _NO_CLUSTERS
         try:
             if self.setup.source != "local":
-                self._learn_contexts()
+                self._read_contexts()
         except BevelError as error:
-            refused = Content(format_error(error))
+            empty_message = Content(format_error(error))
         self.setup.add_unknown()
         if len(self.setup.rows) == 1 and not self.draft.contexts:
             self.setup.preselect(list(self.setup.rows))
-        self._sunk = self._find_dead_contexts()
+        self._unreachable = self._find_dead_contexts()
         self._fill_table(self._choose_columns())
         if self.draft.contexts:
             self.select_entry(self._focus if self._focus is not None and len(self._focus) > 1 else ("clusters", 0))
         if not self.table.row_count:
             self.query_one("#side").border_title = None
-            self.query_one("#about", Static).update(refused)
+            self.query_one("#about", Static).update(empty_message)
         self.call_after_refresh(self._survey_if_needed)
 
-    def _learn_contexts(self) -> None:
-        """Keep what an earlier survey has found out about the same servers."""
+    def _read_contexts(self) -> None:
+        """Load the kubeconfig's contexts, keeping completed survey results for servers that have not changed."""
         for row in api.contexts(self.setup.kubeconfig):
             earlier_row = self.setup.rows.get(row.context)
             if earlier_row is None or earlier_row.server != row.server or not earlier_row.complete:
                 self.setup.learn(row)
 
     def select_entry(self, root: YamlPath) -> None:
-        """Put the cursor on the context of a cluster."""
+        """Move the cursor to the context of the cluster at the preset path `root`."""
         context = self.draft.contexts[int(root[1])]
         order = self._context_order()
         if context in order:
@@ -164,15 +167,15 @@ class ClustersScreen(StepScreen):
         with self.prevent(DataTable.RowHighlighted):
             order = self._context_order()
             current = self.current
-            # a cursor that nobody has moved stays at the top
+            # If the user has not moved the cursor, keep it at the top.
             is_followed = current in order and (table.cursor_row > 0 or current in self.draft.contexts)
             table.clear(columns=True)
-            for name, width in columns.items():  # Textual would measure later, and draw cut cells until then
+            for name, width in columns.items():  # without widths, Textual would briefly show truncated cells
                 table.add_column(name, key=name, width=width)
             for context in order:
-                table.add_row(*self._cells_of(context), key=context)
+                table.add_row(*self._make_cells(context), key=context)
             table.move_cursor(row=order.index(str(current)) if is_followed else 0)
-        table.styles.max_height = max(5, len(self.setup.rows) + 3)  # the titles and the frame
+        table.styles.max_height = max(5, len(self.setup.rows) + 3)  # 3 lines for the column titles and the border
 
     def _find_dead_contexts(self) -> set[str]:
         return {name for name, row in self.setup.rows.items() if row.state == "dead"} - set(self.draft.contexts)
@@ -183,7 +186,7 @@ class ClustersScreen(StepScreen):
 
     def _choose_columns(self) -> dict[str, int]:
         width = min(self.app.size.width, _PAGE)
-        room = width - 6 - (_PREVIEW if width >= BESIDE_FROM else 0)  # without the border and the scrollbar
+        room = width - 6 - (_PREVIEW if width >= BESIDE_FROM else 0)  # minus the border and the scrollbar
         return column_widths(room, self.setup.rows.values())
 
     def on_resize(self) -> None:
@@ -197,15 +200,15 @@ class ClustersScreen(StepScreen):
             self.survey()
 
     def _context_order(self) -> list[str]:
-        """The contexts that have a row: all, or those that match the filter."""
+        """Return the contexts that match the filter, in display order."""
         pattern = self.table.pattern
         rows = self.setup.rows.values()
         matching = [row.context for row in rows if is_match(f"{row.context} {row.server} {row.provider}", pattern)]
-        return sorted(matching, key=self._sunk.__contains__)
+        return sorted(matching, key=self._unreachable.__contains__)
 
     @property
     def table(self) -> Table:
-        """The contexts."""
+        """The table of contexts."""
         return self.query_one("#contexts", Table)
 
     # ------------------------------------------------------------ the source
@@ -216,17 +219,17 @@ class ClustersScreen(StepScreen):
 
     @work(group="source")
     async def _switch_source(self, choice: SourceChoice) -> None:
-        """Follow the choice. The user may change it again while the simulated clusters start."""
+        """Switch to the selected cluster source. The user may change it again while simulated clusters are starting."""
         async with self._switching:
             source = cast("Source", choice.value)
             if source == self.setup.source:
                 return
             self.workers.cancel_group(self, "survey")
-            self._news.clear()
+            self._updated_contexts.clear()
             with show_errors(self.app), show_waiting(self.app, "Starting the simulated clusters..."):
                 await self.setup.choose_source(source)
             if choice.value == source:
-                choice.show(self.setup.source)  # it differs after an error
+                choice.show(self.setup.source)  # reverts the selection if switching failed
             self._load_contexts()
             await self.answered(())
 
@@ -238,7 +241,7 @@ class ClustersScreen(StepScreen):
         self.set_focus(self.table)
 
     def on_screen_resume(self) -> None:
-        """Follow the review, which can switch to simulated or local clusters."""
+        """Update the source selector, because the review step may have switched to simulated or local clusters."""
         for choice in self.query(SourceChoice):
             if choice.value != self.setup.source and not self._switching.locked():
                 choice.show(self.setup.source)
@@ -248,44 +251,49 @@ class ClustersScreen(StepScreen):
 
     @work(exclusive=True, group="survey")
     async def survey(self, *names: str) -> None:
-        """Ask the clusters, and show each answer when it arrives."""
+        """Query the named clusters (all by default) and show each result as it arrives."""
         try:
             async with aclosing(api.look(self.setup.kubeconfig, names or None)) as rows:
                 async for row in rows:
                     self.setup.learn(row)
-                    if not self._news:
-                        self.set_timer(_TOGETHER, self._show_answers)
-                    self._news.add(row.context)
+                    if not self._updated_contexts:
+                        self.set_timer(_BATCH_SECONDS, self._show_survey_results)
+                    self._updated_contexts.add(row.context)
         except BevelError as error:
             self.notify(error.message, severity="error")
-        self._show_answers()
+        self._show_survey_results()
 
-    def _show_answers(self) -> None:
-        """Draw the answers that have arrived since the last call, so that hundreds of rows cause no delay."""
+    def _show_survey_results(self) -> None:
+        """Draw the survey results that arrived since the last call.
+
+        Batching keeps the UI fast with hundreds of rows.
+        """
         if not self.query("#contexts"):  # the wizard is closing
             return
-        news = self._news
-        self._news = set()
+        updated = self._updated_contexts
+        self._updated_contexts = set()
         columns = self._choose_columns()
-        sunk = self._sunk
-        self._sunk = self._find_dead_contexts()
-        if columns != self._widths or sunk != self._sunk:
+        previously_unreachable = self._unreachable
+        self._unreachable = self._find_dead_contexts()
+        if columns != self._widths or previously_unreachable != self._unreachable:
             self._fill_table(columns)
             self.call_later(self._show_fields)
-        self._update_rows(news)
-        if self.current in news:
+        self._update_rows(updated)
+        if self.current in updated:
             self._show_context()
-        if any(self.setup.rows[context].complete and context in self.draft.contexts for context in news):
+        if any(self.setup.rows[context].complete and context in self.draft.contexts for context in updated):
             self.call_later(self.answered, ())
 
     def _update_rows(self, contexts: Iterable[str]) -> None:
         table = self.table
         for context in (context for context in contexts if context in table.rows):
-            for name, old_cell, cell in zip(self._widths, table.get_row(context), self._cells_of(context), strict=True):
+            for name, old_cell, cell in zip(
+                self._widths, table.get_row(context), self._make_cells(context), strict=True
+            ):
                 if cell != old_cell:
                     table.update_cell(context, name, cell)
 
-    def _cells_of(self, context: str) -> tuple[Text, ...]:
+    def _make_cells(self, context: str) -> tuple[Text, ...]:
         return context_cells(self.setup.rows[context], self._widths, used=context in self.draft.contexts)
 
     # ------------------------------------------------------------ the row under the cursor
@@ -296,14 +304,14 @@ class ClustersScreen(StepScreen):
         return self.table.selected_key
 
     async def on_data_table_row_selected(self, _event: DataTable.RowSelected) -> None:
-        """Go to the next step. If no cluster is selected yet, select this one."""
+        """Go to the next step, or select the cluster under the cursor if none is selected yet."""
         if self.draft.clusters:
             self.action_next()
         else:
             await self.action_use()
 
     async def on_form_completed(self, event: Form.Completed) -> None:  # type: ignore[override]
-        """Go to the next selected cluster; after the last one, to the next step."""
+        """Go to the next selected cluster, or to the next step after the last cluster."""
         event.stop()
         index = self._cluster_index()
         if index is None or index + 1 >= len(self.draft.contexts):
@@ -325,7 +333,7 @@ class ClustersScreen(StepScreen):
         form = self.query_one(Form)
         await form.show([replace(groups[index], title="")] if index is not None else ())
         form.display = index is not None
-        self.table.call_after_refresh(self.table.show_cursor_row)  # the details may have taken the cursor's line
+        self.table.call_after_refresh(self.table.show_cursor_row)  # the details may now cover the cursor's row
 
     def _cluster_index(self) -> int | None:
         return self.draft.contexts.index(self.current) if self.current in self.draft.contexts else None
@@ -338,16 +346,16 @@ class ClustersScreen(StepScreen):
             self.refresh_bindings()
 
     async def answered(self, path: YamlPath) -> None:
-        """Update marks, details and fields."""
+        """Update the checkboxes, details and fields after an answer has changed."""
         table = self.table
         for context in self._context_order():
             if context in table.rows:
-                table.update_cell(context, "Use", self._cells_of(context)[0])
+                table.update_cell(context, "Use", self._make_cells(context)[0])
         await self._show_fields()
         self.show_answers()
 
     def show_answers(self) -> None:
-        """Show below the table how many clusters are selected."""
+        """Show the number of selected clusters below the table."""
         super().show_answers()
         if self.table.row_count:
             self.table.border_subtitle = f"{len(self.draft.contexts)} of {len(self.setup.rows)} selected"
@@ -364,9 +372,9 @@ class ClustersScreen(StepScreen):
         if current in picked:
             picked.remove(current)
         else:
-            twin = next((name for name in row.same_as if name in picked), None)
-            if twin is not None:
-                self.notify(f"{current} and {twin} are the same cluster.", severity="warning")
+            duplicate = next((name for name in row.same_as if name in picked), None)
+            if duplicate is not None:
+                self.notify(f"{current} and {duplicate} are the same cluster.", severity="warning")
                 return
             if row.state == "dead":
                 self.notify(f"{current} is selected, but it must be reachable when you deploy.", severity="warning")
@@ -375,7 +383,7 @@ class ClustersScreen(StepScreen):
         await self.answered(())
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Show the key for logging in only if a login is needed."""
+        """Show the "Log in" key only if the context under the cursor needs a login."""
         if action == "login":
             row = self.setup.rows.get(self.current or "") if self.is_mounted and self.query("#contexts") else None
             return row is not None and (row.state == "login" or (row.state == "dead" and row.has_plugin))
@@ -383,7 +391,7 @@ class ClustersScreen(StepScreen):
 
     @work(exclusive=True, group="login")
     async def action_login(self) -> None:
-        """Wait for the login, then ask the cluster. The screen stays usable meanwhile."""
+        """Log in to the context under the cursor and then query its cluster, without blocking the screen."""
         current = self.current
         if current is None:
             return
@@ -395,22 +403,22 @@ class ClustersScreen(StepScreen):
         self.survey(current)
 
     def action_again(self) -> None:
-        self.notify("Asking all clusters again.", timeout=2)
+        self.notify("Refreshing all clusters.", timeout=2)
         self.survey()
 
     def complaint(self) -> str | None:
-        """Require at least one cluster, and valid answers for all selected ones."""
+        """Return an error message unless at least one cluster is selected and all selected clusters are valid."""
         if self._switching.locked():
             return "The simulated clusters are still starting."
         if not self.draft.clusters:
-            return _NONE_SELECTED if self.table.row_count else _PLAIN_NOTHING
+            return _NONE_SELECTED if self.table.row_count else _NO_CONTEXTS
         message = super().complaint()
         if message:
-            self._show_wrong()
+            self._select_invalid_cluster()
         return message
 
-    def _show_wrong(self) -> None:
-        """Select the first cluster with an error, so that its field is visible."""
+    def _select_invalid_cluster(self) -> None:
+        """Move the cursor to the first cluster with an error, so that the invalid field is visible."""
         for problem in self.draft.judge().errors:
             is_about_domain = "domain" in problem.path or problem.code == "domain-missing"
             if problem.path[:1] == ("clusters",) and problem.path[1:] and not is_about_domain:
@@ -424,9 +432,9 @@ def _describe_source(source: str) -> Label:
     return Label(_SOURCES[source].title, _SOURCES[source].help)
 
 
-_NONE_SELECTED = "Select at least one cluster: click its box, or press Space on its row."
-_PLAIN_NOTHING = "Your kubeconfig has no contexts. Set KUBECONFIG, or choose simulated clusters above the list."
-_NOTHING = Content.assemble(
+_NONE_SELECTED = "Select at least one cluster by clicking its box or pressing Space."
+_NO_CONTEXTS = "Your kubeconfig has no contexts. Set KUBECONFIG, or choose simulated clusters above the list."
+_NO_CLUSTERS = Content.assemble(
     ("No clusters were found.\n\n", "bold"),
     "bevel-tui reads the files listed in KUBECONFIG, or ~/.kube/config. "
     "To try bevel-tui without a cluster, choose simulated clusters above.",

@@ -1,4 +1,4 @@
-"""The table row of a context, and its details."""
+"""Renders the table row and the details of a kubeconfig context in the wizard's Clusters step."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _STATES = {
     "dead": "- unreachable",
 }
 _STATE_STYLES = {"reachable": "green", "login": "yellow"}
-#: by the code of a problem, its text in the table and its label in the details
+#: Maps a problem code to its text in the table and its label in the details
 _PROBLEM_LABELS = {
     "CLUSTER-IPV6": ("IPv6 only", "Network"),
     "PVC-NOSC": ("no storage", "Storage"),
@@ -28,7 +28,7 @@ _PROBLEM_LABELS = {
     "SVC-LBPEND": ("no balancer", "Load balancer"),
     "SVC-NONODE": ("no balancer", "Load balancer"),
 }
-#: columns and their usual widths
+#: The columns and their default widths
 _COLUMNS = {
     "Use": 3,
     "Context": 22,
@@ -38,58 +38,59 @@ _COLUMNS = {
     "Nodes": 5,
     "Storage": 12,
     "Balancer": 8,
-    "Rights": 10,
+    "RBAC": 10,
     "Installed": 14,
 }
-#: the columns that are left out if there is no room, in this order. The details below the table repeat them
-_DISPENSABLE = ("Installed", "Version", "Storage", "Rights", "Balancer")
+#: Columns to drop, in this order, when space is short. The details below the table have the same information.
+_OPTIONAL_COLUMNS = ("Installed", "Version", "Storage", "RBAC", "Balancer")
 
 
 def context_cells(row: SurveyRow, columns: dict[str, int], *, used: bool) -> tuple[Text, ...]:
-    """The cells of a context in these columns."""
+    """Return a context's cells for the given columns. `used` is whether the context is selected."""
     grey = "dim" if row.state in ("dead", "waiting") else ""
     is_dead = row.state == "dead"
+    selected_style = "bold" if used else ""
     cells = {
         "Use": Text("[x]", "bold green") if used else Text("[ ]", grey),
-        "Context": Text(shortened(row.context, columns["Context"]), grey if is_dead else "bold" if used else ""),
-        "State": Text(_state_text(row), "yellow" if _find_lack(row) else _STATE_STYLES.get(row.state, grey)),
+        "Context": Text(shortened(row.context, columns["Context"]), grey if is_dead else selected_style),
+        "State": Text(_format_state(row), "yellow" if _format_warning(row) else _STATE_STYLES.get(row.state, grey)),
     }
     facts = {} if is_dead else _context_facts(row)
-    cells |= {name: Text(_cut_text(facts.get(name, ""), columns[name]), grey) for name in columns if name not in cells}
+    cells |= {name: Text(_truncate(facts.get(name, ""), columns[name]), grey) for name in columns if name not in cells}
     return tuple(cells[name] for name in columns)
 
 
-def _state_text(row: SurveyRow) -> str:
-    return "to be created" if row.is_planned else _find_lack(row) or _STATES[row.state]
+def _format_state(row: SurveyRow) -> str:
+    return "to be created" if row.is_planned else _format_warning(row) or _STATES[row.state]
 
 
-def _find_lack(row: SurveyRow) -> str:
-    """What a cluster that answers lacks for most networks."""
+def _format_warning(row: SurveyRow) -> str:
+    """Return a short warning if a reachable cluster is missing something that most networks need."""
     if row.state != "reachable":
         return ""
     if row.missing_rights:
-        return "! lacks rights"
+        return "! missing RBAC"
     return f"! {_PROBLEM_LABELS[row.problems[0].code][0]}" if row.problems else ""
 
 
 def _context_facts(row: SurveyRow) -> dict[str, str]:
-    no_answer = "?" if row.complete and row.state == "reachable" else ""
+    unknown = "?" if row.complete and row.state == "reachable" else ""
     return {
         "Version": re.split(r"[-+]", row.version, maxsplit=1)[0],
         "Provider": "simulated" if row.simulated else {"plain": "other"}.get(row.provider or "", row.provider or ""),
         "Nodes": "" if row.nodes is None else f"{row.ready_nodes}/{row.nodes}",
         "Storage": row.storage_class or ("none" if row.storage_classes is not None else ""),
-        "Balancer": {True: "yes", False: "no", None: no_answer}[row.load_balancer],
-        "Rights": _rights_text(row),
-        "Installed": _installed_text(row),
+        "Balancer": {True: "yes", False: "no", None: unknown}[row.load_balancer],
+        "RBAC": _format_permissions(row),
+        "Installed": _format_installed(row),
     }
 
 
 def column_widths(room: int, rows: Iterable[SurveyRow] = ()) -> dict[str, int]:
-    """The columns that fit into `room` cells, with their widths. Context names get the remaining width."""
-    texts = [{**_context_facts(row), "Context": row.context, "State": _state_text(row)} for row in rows]
+    """Return the columns that fit in `room` cells and their widths. Any spare width goes to the context names."""
+    texts = [{**_context_facts(row), "Context": row.context, "State": _format_state(row)} for row in rows]
     widths = _narrow_columns(texts) if texts else dict(_COLUMNS)
-    for name in _DISPENSABLE:
+    for name in _OPTIONAL_COLUMNS:
         if sum(widths.values()) + 2 * len(widths) > room:
             widths.pop(name, None)
     spare_width = max(0, room - sum(widths.values()) - 2 * len(widths))
@@ -101,7 +102,7 @@ def column_widths(room: int, rows: Iterable[SurveyRow] = ()) -> dict[str, int]:
 
 
 def _narrow_columns(texts: Sequence[Mapping[str, str]]) -> dict[str, int]:
-    """No column is wider than its title and its texts."""
+    """Return column widths that are no larger than each column's title and contents require."""
     widths = {
         name: min(width, max(len(name), *(len(row.get(name, "")) for row in texts))) for name, width in _COLUMNS.items()
     }
@@ -111,24 +112,26 @@ def _narrow_columns(texts: Sequence[Mapping[str, str]]) -> dict[str, int]:
 
 
 def shortened(context: str, room: int) -> str:
-    """A long name, such as an EKS ARN, without its middle."""
+    """Shorten a long context name, such as an EKS ARN, by replacing its middle with an ellipsis."""
     if len(context) <= room:
         return context
     start = room // 3
     return f"{context[:start]}…{context[start + 1 - room :]}"
 
 
-def _cut_text(text: str, room: int) -> str:
-    return text if len(text) <= room else f"{text[: room - 1]}…" if room else ""
+def _truncate(text: str, room: int) -> str:
+    if len(text) <= room:
+        return text
+    return f"{text[: room - 1]}…" if room else ""
 
 
-def _rights_text(row: SurveyRow) -> str:
+def _format_permissions(row: SurveyRow) -> str:
     if row.missing_rights is None:
         return ""
     return f"{len(row.missing_rights)} missing" if row.missing_rights else "all"
 
 
-def _installed_text(row: SurveyRow) -> str:
+def _format_installed(row: SurveyRow) -> str:
     parts: list[str] = [name_gateway(gateway.kind) for gateway in row.gateways or ()]
     if row.external_dns:
         parts.append("external-dns")
@@ -139,7 +142,10 @@ def _installed_text(row: SurveyRow) -> str:
 
 
 def context_details(row: SurveyRow, *, low: bool) -> FactList:
-    """What the table does not say about a context. A low terminal has only what needs attention."""
+    """Return the details shown below the table for a context.
+
+    With `low` (a short terminal), show only the essentials.
+    """
     lines = _list_concerns(row)
     if not low:
         lines = [("Server", row.server or "none"), *lines, *_list_contents(row)]
@@ -154,11 +160,11 @@ def _list_concerns(row: SurveyRow) -> list[tuple[str, str]]:
     if row.state == "login":
         return [("Log in", f"{row.cause}: press L")]
     concerns = {
-        "State": "the deployment creates this cluster on this machine" if row.is_planned else "",
+        "State": "will be created on this machine during deployment" if row.is_planned else "",
         "Load balancer": "" if row.load_balancer else row.load_balancer_why,
         **{_PROBLEM_LABELS[problem.code][1]: problem.cause for problem in row.problems},
         "Missing permissions": "; ".join(row.missing_rights or ()),
-        "Unread": "; ".join(row.unread),
+        "Could not read": "; ".join(row.unread),
         "Same cluster as": few(row.same_as, 1),
         "TLS": "the kubeconfig disables certificate verification" if row.insecure else "",
     }

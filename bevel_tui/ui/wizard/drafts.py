@@ -1,7 +1,7 @@
-"""Keeps the wizard's unsaved answers in the state directory, so that quitting or a crash loses none.
+"""Stores the wizard's unsaved answers in the state directory, so that they survive quitting or a crash.
 
-Unlike a preset, a draft may have invalid answers. Each draft has its own file, so starting another network, or another
-instance of bevel-tui, never replaces one.
+Unlike a preset, a draft may contain invalid answers. Each draft has its own file, so starting another network or
+another instance of bevel-tui never overwrites an existing draft.
 """
 
 from __future__ import annotations
@@ -21,31 +21,35 @@ if TYPE_CHECKING:
     from bevel_tui.network.wizard.answers import Draft
     from bevel_tui.records.preset_problem import YamlPath
 
-#: where the clusters come from: the user's kubeconfig, kind on this machine, or the sandbox
+#: The source of the clusters: the user's kubeconfig, kind on this machine, or the sandbox
 Source = Literal["own", "local", "simulated"]
 
-#: a token or password in a URL. The digest of an image looks similar
+#: Matches a token or password in a URL, but not an image digest, which looks similar
 _CREDENTIALS = re.compile(r"(?<=https://)[^/@\s]+@|(?<![^/\s])[^/@\s:]+:[^/@\s]+@(?!sha256:)")
 
 
 @dataclass(frozen=True, slots=True)
 class StoredDraft:
-    """`answers` are from `export_answers`. The home screen lists a draft by its other fields, which load no models."""
+    """A draft as it is stored on disk.
+
+    `answers` is the output of `export_answers`. The other fields let the home screen list drafts without loading any
+    models.
+    """
 
     name: str
     ledger: str
-    #: the id of the step on which the user has left, and the same in words
+    #: The ID of the step where the user left off, and a description of it
     step: str
     progress: str
     source: Source
     answers: str
-    #: the preset that the answers came from, and the SHA-256 of its text at that time
+    #: The preset that the answers were loaded from, and the SHA-256 of its text at that time
     preset: str = ""
     preset_digest: str = ""
 
 
 class DraftStore:
-    """Drafts by id. A draft that cannot be written stays in memory, and `error` says why."""
+    """Stores drafts by ID. If a draft cannot be written, it is kept in memory and `error` gives the reason."""
 
     def __init__(self) -> None:
         self._folder = locations.state() / "drafts"
@@ -53,7 +57,7 @@ class DraftStore:
         self.error = ""
 
     def read_all(self) -> dict[str, StoredDraft]:
-        """The drafts, the latest first. Damaged files are skipped."""
+        """Return all drafts by ID, newest first, skipping corrupt files."""
         found = []
         for path in self._folder.glob("*.json"):
             with suppress(OSError, ValueError, TypeError):
@@ -83,7 +87,7 @@ class DraftStore:
 
     @property
     def has_unwritten(self) -> bool:
-        """Whether quitting would lose a draft."""
+        """Whether any draft exists only in memory and would be lost on quitting."""
         return bool(self._unwritten)
 
     def _locate(self, draft_id: str) -> Path:
@@ -91,11 +95,11 @@ class DraftStore:
 
 
 def export_answers(draft: Draft) -> str:
-    """The answers as JSON, without secrets that were typed in place of a reference or into a URL."""
+    """Return the answers as JSON, removing any secrets that the user typed instead of a reference or as part of a URL."""
     from bevel_tui.network.wizard.fields import field
 
     def is_secret(path: YamlPath, platform: str) -> bool:
-        with suppress(KeyError):  # the keys of a mapping are no fields
+        with suppress(KeyError):  # the keys of a mapping are not fields
             return field(path, platform).kind == "secret"
         return False
 

@@ -1,4 +1,4 @@
-"""Lets the user edit the preset as text, in $VISUAL or $EDITOR, and takes over the result."""
+"""Lets the user edit the preset in $VISUAL or $EDITOR, and loads the result back into the wizard."""
 
 from __future__ import annotations
 
@@ -21,11 +21,16 @@ if TYPE_CHECKING:
     from bevel_tui.ui.wizard.step import StepScreen
 
 
-_NO_EDITOR = "This terminal cannot show an editor. Save the preset and edit it elsewhere: the review loads it again."
+_NO_EDITOR = (
+    "This terminal cannot open an editor. Save the preset and edit it elsewhere. The Review step will reload it."
+)
 
 
 def edit_preset(screen: StepScreen, network: Network) -> None:
-    """Open the saved preset with the present answers. Without a saved one, the text is kept for the first save."""
+    """Save the current answers and open the preset in the user's editor.
+
+    If the preset has never been saved, a temporary file is used, and the edited text is kept for the first save.
+    """
     setup = screen.setup
     if setup.saved is not None:
         path = setup.saved
@@ -38,7 +43,7 @@ def edit_preset(screen: StepScreen, network: Network) -> None:
 
 
 def _run_editor(screen: StepScreen, path: Path, folder: tempfile.TemporaryDirectory[str] | None = None) -> None:
-    again = DialogButton("e", "Edit it again")
+    again = DialogButton("e", "Edit again")
 
     def answered(answer: DialogButton | None) -> None:
         if answer == again:
@@ -73,9 +78,9 @@ def _run_editor(screen: StepScreen, path: Path, folder: tempfile.TemporaryDirect
 
 
 def _wait_for_editor(editor: str, path: Path) -> str | None:
-    """Returns why the editor did not start, or None."""
+    """Run the editor until it exits. Return an error message if it could not be started, and otherwise None."""
     try:
         subprocess.run([*shlex.split(editor), str(path)], check=False)
     except (OSError, ValueError) as error:
-        return f"The editor {editor} did not start: {error}. Set EDITOR to another one."
+        return f"Cannot start {editor}: {error}. Set EDITOR to a different editor."
     return None

@@ -1,6 +1,6 @@
-"""The home screen's imports, which begin with complete answers: a preset, Bevel's network.yaml, or a network of another tool.
+"""The home screen's imports: opening a preset, importing Bevel's network.yaml, or adopting a running network.
 
-Each one opens the review, with the first step below it.
+Each import provides a complete set of answers, so it opens the review step, from which Back leads to the first step.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ from bevel_tui.ui.wizard.file_dialog import FileDialog
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import screen_of
 
-_ADOPTION = (
-    "You can adopt networks that Helm, Flux, Argo CD or Bevel's playbooks have deployed. With Argo CD, the kubeconfig also needs a "
-    "context for its cluster. The home screen lists the networks of bevel-tui."
+_ADOPTION_HELP = (
+    "You can adopt networks deployed with Helm, Flux, Argo CD or Bevel's playbooks. With Argo CD, the kubeconfig also needs a "
+    "context for its cluster. Networks deployed by bevel-tui are on the home screen."
 )
 
 
@@ -33,14 +33,14 @@ def _open_review(app: App[int], setup: Setup, title: str = "", notes: str = "") 
 
 
 def ask_for_preset(app: App[int], setup: Setup) -> None:
-    """Offer the recent presets, those of the current folder and the shipped ones, and open the chosen one."""
+    """Let the user open a recent preset, a preset in the current folder, or a built-in example."""
     recent = setup.recent.paths() if setup.recent is not None else ()
-    offers = {path.name if path.parent == Path.cwd() else str(path): "Recently used." for path in recent}
+    presets = {path.name if path.parent == Path.cwd() else str(path): "Recently used." for path in recent}
     for path in sorted((*Path().glob("*.yaml"), *Path().glob("*.yml"))):
         if _is_preset(path):
-            offers.setdefault(path.name, "Your preset in this folder.")
-    offers |= {name: shipped.about(name) for name in shipped.names()}
-    show_dialog(app, FileDialog("Open a preset", "", saving=False, names=offers), partial(open_preset, app, setup))
+            presets.setdefault(path.name, "Found in this folder.")
+    presets |= {name: shipped.about(name) for name in shipped.names()}
+    show_dialog(app, FileDialog("Open a preset", "", saving=False, names=presets), partial(open_preset, app, setup))
 
 
 def _is_preset(path: Path) -> bool:
@@ -52,7 +52,7 @@ def _is_preset(path: Path) -> bool:
 
 
 def open_preset(app: App[int], setup: Setup, path: Path) -> None:
-    """`path` is a file, or the name of a shipped preset."""
+    """Load a preset and open the review step. `path` is a file or the name of a built-in preset."""
     with show_errors(app):
         setup.begin(api.load(str(path)), path if path.is_file() else None)
         if path.is_file() and setup.recent is not None:
@@ -61,7 +61,7 @@ def open_preset(app: App[int], setup: Setup, path: Path) -> None:
 
 
 def ask_for_import(app: App[int], setup: Setup) -> None:
-    """Ask for Bevel's network.yaml, and import it."""
+    """Ask for the path to Bevel's network.yaml and import it."""
 
     def import_file(path: Path) -> None:
         with show_errors(app):
@@ -73,7 +73,7 @@ def ask_for_import(app: App[int], setup: Setup) -> None:
 
 
 async def adopt_network(app: App[int], setup: Setup) -> None:
-    """Find the networks that others have deployed, and open the preset of one. Of several, the user chooses."""
+    """Find networks deployed by other tools and open one for review, letting the user choose if there are several."""
     from bevel_tui.operations.adopt.releases_to_networks import NoNetworkError, RunningNetwork
 
     async def describe(network: RunningNetwork) -> None:
@@ -90,10 +90,10 @@ async def adopt_network(app: App[int], setup: Setup) -> None:
         try:
             networks = await api.running_networks(kubeconfig=setup.kubeconfig)
         except NoNetworkError as error:
-            offer_answers(app, "Nothing to adopt", f"{error.message}\n\n{_ADOPTION}", DialogButton("b", "Back"))
+            offer_answers(app, "Nothing to adopt", f"{error.message}\n\n{_ADOPTION_HELP}", DialogButton("b", "Back"))
             return
         if len(networks) == 1:
             await describe(networks[0])
         else:
             answers = (DialogButton(str(n), each.label, partial(choose, each)) for n, each in enumerate(networks, 1))
-            offer_answers(app, "Which network?", "A preset describes one network.", *answers)
+            offer_answers(app, "Which network?", "Choose the network to adopt.", *answers)

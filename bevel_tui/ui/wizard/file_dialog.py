@@ -1,4 +1,4 @@
-"""A dialog that asks for a file. Tab completes paths. Replacing a file needs a second Enter."""
+"""A dialog that asks for a file path, with Tab completion. Overwriting a file requires a second Enter."""
 
 from __future__ import annotations
 
@@ -21,7 +21,10 @@ from bevel_tui.ui.widgets.options import DescribedOptions, OptionEntry
 
 
 def _match_files(text: str) -> tuple[str, list[str]]:
-    """The folder of a typed path as it was typed, and the names in it that match the rest. A lone folder ends in a slash."""
+    """Return the folder part of a partial path as typed, and the names in that folder that complete it.
+
+    If the only match is a folder, its name ends with a slash.
+    """
     typed = Path(os.path.expanduser(text))  # noqa: PTH111 - pathlib raises an error for an unknown user
     folder, start = (typed, "") if text.endswith(os.sep) else (typed.parent, typed.name)
     try:
@@ -33,7 +36,10 @@ def _match_files(text: str) -> tuple[str, list[str]]:
 
 
 class FileDialog(ModalScreen[Path | None]):
-    """Returns the path, or None for Esc. When opening, the file must exist, or the text must name a shipped preset."""
+    """A file prompt whose result is the path, or None if the user presses Esc.
+
+    When opening, the input must be an existing file or the name of a listed preset.
+    """
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape", "dismiss(None)", "Back", id="file.back"),
@@ -44,14 +50,17 @@ class FileDialog(ModalScreen[Path | None]):
     def __init__(
         self, title: str, path: str, *, saving: bool, names: Mapping[str, str] | None = None, own: Path | None = None
     ) -> None:
-        """`names`: presets to offer and their descriptions. `own`: a file that may be replaced without asking."""
+        """`names` maps the presets to list to their descriptions.
+
+        `own` is a file that may be overwritten without asking.
+        """
         super().__init__()
         self._own = own
         self._heading = title
         self._path = path
         self._saving = saving
         self._names = dict(names or {})
-        self._asked: str | None = None
+        self._overwrite_warned_for: str | None = None
 
     def compose(self) -> ComposeResult:
         with VerticalScroll(classes="dialog", can_focus=False) as box:
@@ -75,9 +84,9 @@ class FileDialog(ModalScreen[Path | None]):
         ]
 
     def on_input_changed(self, event: Input.Changed) -> None:
-        """Remove the warning about the earlier text, and list the examples that match. If none does, list all."""
-        if self._asked is not None and self._asked != event.value.strip():
-            self._asked = None
+        """Clear any overwrite warning and filter the listed presets, showing all of them if none match."""
+        if self._overwrite_warned_for is not None and self._overwrite_warned_for != event.value.strip():
+            self._overwrite_warned_for = None
             self.query_one("#said", Static).update("")
         for examples in self.query("#examples").results(DescribedOptions):
             examples.clear_options()
@@ -87,7 +96,7 @@ class FileDialog(ModalScreen[Path | None]):
         self.dismiss(Path(event.option.id or ""))
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Leave Down to the list once it has the focus."""
+        """Let the list handle Down once it has focus."""
         return isinstance(self.focused, Input) if action == "list" else super().check_action(action, parameters)
 
     def action_list(self) -> None:
@@ -96,20 +105,20 @@ class FileDialog(ModalScreen[Path | None]):
             self.set_focus(examples)
 
     def on_input_submitted(self, event: Input.Submitted) -> None:
-        """Return the path, if it is valid."""
+        """Close the dialog with the entered path if it is valid, and otherwise show a warning."""
         text = event.value.strip()
         try:
             self._submit(text, read_typed_path(text))
         except OSError as error:
-            self._show_warning(f"This path cannot be used: {error.strerror}.")
+            self._show_warning(f"Cannot use this path: {error.strerror}.")
 
     def _submit(self, text: str, path: Path) -> None:
         if not text:
-            self._show_warning("Type the path to a file.")
+            self._show_warning("Enter the path to a file.")
         elif path.is_dir():
             self._show_warning(f"{path} is a folder.")
-        elif self._saving and path.exists() and path != self._own and self._asked != text:
-            self._asked = text
+        elif self._saving and path.exists() and path != self._own and self._overwrite_warned_for != text:
+            self._overwrite_warned_for = text
             self._show_warning(f"{path.name} already exists. Press Enter again to replace it.")
         elif not self._saving and not path.is_file() and text not in self._names:
             self._show_warning(f"The file {path} does not exist.")
@@ -120,7 +129,7 @@ class FileDialog(ModalScreen[Path | None]):
         self.query_one("#said", Static).update(Content.styled(f"! {message}", "$warning"))
 
     def action_complete(self) -> None:
-        """Complete the path as far as it is unambiguous."""
+        """Complete the path up to the longest unambiguous prefix."""
         entry = self.query_one(Input)
         stem, names = _match_files(entry.value)
         if not names:

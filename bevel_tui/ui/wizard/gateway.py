@@ -1,4 +1,4 @@
-"""The step Gateway. It offers only what is possible; its help says why the other gateways are not."""
+"""The wizard's Gateway step. It lists only the supported gateways, and its help explains why the others are missing."""
 
 from __future__ import annotations
 
@@ -35,18 +35,18 @@ def _list_editions(gateway: str) -> dict[str, Label]:
 
 
 class GatewayScreen(StepScreen):
-    """The possible gateways, the ports to open, and the settings of each cluster.
+    """Shows the available gateways, the ports to open, and the settings for each cluster.
 
-    The id of an option is ``GATEWAY``, ``GATEWAY:EDITION`` or ``GATEWAY:existing``.
+    An option's ID is ``GATEWAY``, ``GATEWAY:EDITION`` or ``GATEWAY:existing``.
     """
 
     section_id = "gateway"
 
     def content(self) -> ComposeResult:
-        refusals = self._refusal_reasons()
+        refusals = self._list_unsupported_reasons()
         if refusals.get(self.draft.gateway) is not None:
-            self.draft.set(_TYPE, None)  # the platform does not support the chosen gateway any more
-        groups = self._list_offers([name for name, reason in refusals.items() if reason is None])
+            self.draft.set(_TYPE, None)  # the platform no longer supports the chosen gateway
+        groups = self._group_options([name for name, reason in refusals.items() if reason is None])
         labels = {name: label for offers in groups.values() for name, label in offers.items()}
         headings = {next(iter(offers)): heading for heading, offers in groups.items() if offers}
         options = ListedChoice(
@@ -58,29 +58,29 @@ class GatewayScreen(StepScreen):
         yield Form(self.draft, self.section.groups(self.draft), skip=(_TYPE, _EDITION))
         yield Static("", id="ports")
 
-    def _refusal_reasons(self) -> dict[str, str | None]:
+    def _list_unsupported_reasons(self) -> dict[str, str | None]:
         count = len({self.draft.get(("organizations", i, "cluster")) for i in range(len(self.draft.organizations))})
         return dict(choices.refusals_by_gateway(self.draft.platform, max(count, 1)))
 
-    def _list_offers(self, possible: list[str]) -> dict[str, dict[str, Label]]:
-        """The options by their headings and ids. If a cluster has a gateway, the existing ones come first."""
+    def _group_options(self, possible: list[str]) -> dict[str, dict[str, Label]]:
+        """Return the options by heading and ID. Existing gateways come first if one was found in a cluster."""
         new: dict[str, Label] = {}
         existing: dict[str, Label] = {}
         for name in (name for name in possible if name != "none"):
             title, sentence, _ = choices.GATEWAYS[name]
             if GATEWAYS[name].is_installable:
                 new |= _list_editions(name)
-                sentence = "You enter the name of its Service"
+                sentence = "Requires the name of its Service"
             found = self._list_found(name)
             if found:
                 scope = "Found in" if len(found) >= len(self.draft.clusters) else "Only in"
                 existing = {f"{name}:{_EXISTING}": Label(title, f"{scope} {', '.join(found)}"), **existing}
             else:
                 existing[f"{name}:{_EXISTING}"] = Label(title, sentence)
-        groups = {"Install a new one": new, "Use one that your clusters have": existing}
+        groups = {"Install a new one": new, "Use an existing one": existing}
         if any(map(self._list_found, possible)):
             groups = dict(reversed(groups.items()))
-        return groups | {"Do without": _list_editions("none") if "none" in possible else {}}
+        return groups | {"Neither": _list_editions("none") if "none" in possible else {}}
 
     def _list_found(self, gateway: str) -> list[str]:
         return [
@@ -110,7 +110,7 @@ class GatewayScreen(StepScreen):
         self.call_later(self.answered, _TYPE)
 
     def show_answers(self) -> None:
-        """Update the ports."""
+        """Update the list of ports to open."""
         super().show_answers()
         network = self.draft.judge().network
         if network is None:

@@ -1,6 +1,7 @@
-"""What a user can do with a running network from the home screen and the dashboard: ask, confirm, and call `api`.
+"""Actions on a running network, started from the home screen or the dashboard.
 
-No preset file is needed, because the clusters store the preset. Each action shows the command that does the same.
+Each action prompts for its input, asks for confirmation and calls `api`, and it also shows the equivalent command. No
+preset file is needed because the preset is stored in the clusters.
 """
 
 from __future__ import annotations
@@ -60,7 +61,7 @@ _DAY = 86400
 
 
 class NetworkActions:
-    """The actions on one network, as its clusters have stored it."""
+    """The actions available for a network, based on the preset stored in its clusters."""
 
     def __init__(self, app: App[int], setup: Setup, network: Network, *, simulated: bool = False) -> None:
         self._app = app
@@ -70,17 +71,17 @@ class NetworkActions:
         self._name = network.name
 
     def _find_preset(self) -> Path | None:
-        """A file of the user that describes exactly what runs."""
+        """Return a recently used preset file that exactly matches the deployed network, or None."""
         for path in (self._setup.saved, *(self._setup.recent.paths() if self._setup.recent is not None else ())):
             with suppress(BevelError):
                 if path is not None and is_same_network(self._setup.aim(api.load(str(path))), self._network):
                     return path
         return None
 
-    def _write_command(self, verb: str, *options: str) -> str:
+    def _build_command(self, verb: str, *options: str) -> str:
         return _join_command(self._setup.kubeconfig, verb, self._name, *options)
 
-    def _describe_places(self) -> str:
+    def _describe_clusters(self) -> str:
         return ", ".join(f"{name} (context {context})" for name, context in targets(self._network))
 
     # ------------------------------------------------------------ edit and add
@@ -90,21 +91,21 @@ class NetworkActions:
         self._load_answers(lambda: self._app.push_screen(SettingsScreen(self._setup, simulated=self._simulated)))
 
     def review(self) -> None:
-        """Open the review with the network's preset."""
+        """Open the review step for the network's preset."""
         self._load_answers(self._open_review)
 
     def _open_review(self) -> None:
         self._app.push_screen(screen_of("review", self._setup))
 
     def _load_answers(self, show: Callable[[], object]) -> None:
-        """Make the network's preset the wizard's answers, then call `show`."""
+        """Load the network's preset into the wizard, then call `show`."""
         path = self._find_preset()
         self._setup.begin(api.load(str(path)) if path is not None else self._network, path)
         self._setup.deployed[self._name] = self._network
         show()
 
     def add(self) -> None:
-        """Ask what to add, and open its questions above the review."""
+        """Ask what to add to the network, then open the form for it on top of the review step."""
         offered = tables.list_platform_tables(self._network.platform.type)
         organizations = [organization.name for organization in self._network.organizations]
 
@@ -130,12 +131,14 @@ class NetworkActions:
             DialogButton(str(n), each.noun.capitalize(), partial(choose_owner, each))
             for n, each in enumerate(offered, 1)
         ]
-        offer_answers(self._app, f"Add to {self._name}", "You see the changes before anything is deployed.", *answers)
+        offer_answers(
+            self._app, f"Add to {self._name}", "You can review the changes before they are deployed.", *answers
+        )
 
     # ------------------------------------------------------------ renew
 
     def renew(self) -> None:
-        """Ask for a period, list the certificates that expire in it, and renew them after a confirmation."""
+        """Ask for a number of days, list the certificates that expire within that time, and renew them once confirmed."""
         record = platform(self._network.platform.type)
         if record.certificates() is None:
             self._app.notify(f"There is nothing to renew: {record.title} uses keys that never expire.")
@@ -143,16 +146,16 @@ class NetworkActions:
 
         def find_fault(answers: list[str]) -> str | None:
             is_valid = answers[0].isascii() and answers[0].isdecimal() and 0 < int(answers[0]) < 100_000
-            return None if is_valid else "Type a number of days."
+            return None if is_valid else "Enter a number of days."
 
-        title = f"Renew certificates of {self._name}"
-        text = "The keys do not change. You see the certificates before they are renewed."
-        question = DialogQuestion("Renew those that expire within this number of days", "90")
-        dialog = QuestionDialog(title, text, [question], verb="lists them", find_fault=find_fault)
+        title = f"Renew certificates in {self._name}"
+        text = "The keys stay the same. You can review the list before anything is renewed."
+        question = DialogQuestion("Renew certificates expiring within (days)", "90")
+        dialog = QuestionDialog(title, text, [question], verb="List", find_fault=find_fault)
         show_dialog(self._app, dialog, lambda answers: self._start(self._list_renewals(int(answers[0])), "renewals"))
 
     def _start(self, work: Awaitable[None], group: str) -> None:
-        """Do work that asks the clusters. It ends earlier work of its group, and its error appears in a dialog."""
+        """Run `work` in the background, cancelling earlier work in the same group and showing any error in a dialog."""
 
         async def run() -> None:
             with show_errors(self._app):
@@ -173,15 +176,15 @@ class NetworkActions:
             offer_answers(self._app, "Nothing to renew", text, CLOSE, again)
 
     def _confirm_renewal(self, days: int, due: list[Renewal], others: str) -> None:
-        command = self._write_command("renew", "--within", f"{days}d")
+        command = self._build_command("renew", "--within", f"{days}d")
         names: dict[str, list[str]] = {}
         for renewal in due:
             names.setdefault(renewal.organization, []).append(renewal.name)
         parts = (
-            f"The nodes in {self._describe_places()} restart one at a time.",
+            f"The nodes in {self._describe_clusters()} will restart one at a time.",
             "\n".join(f"  {organization}: {few(identities, 8)}" for organization, identities in names.items()),
             others,
-            f"As a command: {command}",
+            f"Equivalent command: {command}",
         )
         start = partial(self._open_task, "Renewal", command, lambda task: self._renew(task, days, due))
         title = f"Renew {plural(len(due), 'identity', 'identities')}?"
@@ -198,12 +201,12 @@ class NetworkActions:
                 task.tell(describe_renewal(renewal))
         for sentence in list_next_steps(self._network, due):
             task.warn(sentence)
-        return f"The certificates of {plural(len(due), 'identity', 'identities')} are renewed."
+        return f"Renewed the certificates of {plural(len(due), 'identity', 'identities')}."
 
     # ------------------------------------------------------------ back up
 
     def back_up(self) -> None:
-        """Ask for a folder, a public key and the volumes, then write the backup."""
+        """Ask for a folder, a public key and whether to include volumes, then write the backup."""
 
         def find_fault(answers: list[str]) -> str | None:
             try:
@@ -211,22 +214,22 @@ class NetworkActions:
                     backup_files.read_recipients([answers[1]])
             except BevelError as error:
                 return error.message
-            return None if answers[0] else "Type the path to a folder."
+            return None if answers[0] else "Enter the path to a folder."
 
         folder = DialogQuestion("Folder", f"{self._name}-backup")
-        key = DialogQuestion("Public key of age or SSH, or its file", "", f"empty: create the key {self._name}-key.txt")
+        key = DialogQuestion("age or SSH public key, or key file", "", f"leave empty to create {self._name}-key.txt")
         text = "Each organization gets one encrypted file with its keys, genesis and certificates."
-        dialog = QuestionDialog(f"Back up {self._name}", text, (folder, key), verb="continues", find_fault=find_fault)
+        dialog = QuestionDialog(f"Back up {self._name}", text, (folder, key), verb="Continue", find_fault=find_fault)
         show_dialog(self._app, dialog, lambda answers: self._ask_about_volumes(read_typed_path(answers[0]), answers[1]))
 
     def _ask_about_volumes(self, folder: Path, key: str) -> None:
         start = partial(self._start_backup, folder, key)
         offer_answers(
             self._app,
-            "Save the volumes too?",
-            f"A node gets the ledger back from the other nodes. Some data, such as a CA's users, is only in its volumes in {self._describe_places()}.",
-            DialogButton("w", "Without volumes; nothing changes in the clusters", partial(start, "none")),
-            DialogButton("c", "Copy the volumes; each node stops for its copy", partial(start, "copy"), danger=True),
+            "Include the volumes?",
+            f"A node can resync the ledger from other nodes, but some data, such as a CA's users, exists only on the volumes in {self._describe_clusters()}.",
+            DialogButton("w", "Without volumes; the clusters are not changed", partial(start, "none")),
+            DialogButton("c", "Copy the volumes; each node stops for the copy", partial(start, "copy"), danger=True),
             DialogButton("s", "Take VolumeSnapshots; each node stops briefly", partial(start, "snapshot"), danger=True),
         )
 
@@ -236,15 +239,15 @@ class NetworkActions:
                 recipients=keys, folder=folder, volumes=volumes, kubeconfig=self._setup.kubeconfig
             )
             if key_file is not None:
-                task.tell(f"{key_file}: a new private key")
+                task.tell(f"Created private key {key_file}")
             await backup_files.write_backups(self._network, options, task.cancel, tell=task.tell, warn=task.warn)
-            key_note = f" Only {key_file} opens it: keep that file apart from the backup." if key_file else ""
+            key_note = f" Only {key_file} can decrypt it, so store that file separately." if key_file else ""
             return f"The backup is in {folder}.{key_note}"
 
         with show_errors(self._app):
             key_file, recipient = (None, key) if key else backup_files.create_key(Path(f"{self._name}-key.txt"))
             keys = backup_files.read_recipients([recipient])
-            command = self._write_command("backup", "--to", recipient, "--folder", str(folder), "--volumes", volumes)
+            command = self._build_command("backup", "--to", recipient, "--folder", str(folder), "--volumes", volumes)
             self._open_task("Backup", command, work)
 
     def restore(self) -> None:
@@ -254,32 +257,34 @@ class NetworkActions:
     # ------------------------------------------------------------ close, destroy and resume
 
     def close(self) -> None:
-        """Close the network to strangers, after a confirmation."""
+        """Close the network by replacing its insecure defaults, after asking for confirmation."""
         if all(each.state == "existing" for each in self._network.organizations if each.managed):
-            text = "The organizations are adopted. Close them with the tool that deployed them."
+            text = "These organizations were adopted. Close them with the tool that deployed them."
             self._app.notify(text, severity="warning")
             return
-        text = "bevel-tui generates new passwords, and stops exposing administration APIs."
-        text += f"\n\nAs a command: {self._write_command('close')}"
+        text = "bevel-tui will generate new passwords and stop exposing admin APIs."
+        text += f"\n\nEquivalent command: {self._build_command('close')}"
         self._start(self._deploy_stored("Close", self._setup.make_options(close=True), text), "preview")
 
     def resume(self) -> None:
-        """Deploy the preset that the clusters store. If that has effects on what runs, ask first."""
+        """Deploy the preset stored in the clusters, asking for confirmation first if this affects what is running."""
         self._start(self._deploy_stored("Resume", self._setup.make_options()), "preview")
 
     def _show_records(self) -> None:
-        """Continue the deployment that waits for DNS records. The user has already confirmed what it adds."""
+        """Resume a deployment that is waiting for DNS records. The user has already confirmed what it adds."""
         self._start(self._deploy_stored("Resume", self._setup.make_options(), confirms_notes=False), "preview")
 
     async def _deploy_stored(
         self, verb: str, options: RunOptions, text: str = "", *, confirms_notes: bool = True
     ) -> None:
-        """Without a text and without effects, there is nothing to confirm."""
+        """Deploy the stored preset, asking for confirmation if `text` is given or the deployment has any effects."""
         with show_waiting(self._app, f"Comparing {self._name} with its preset..."):
             deployed = await read_deployed(self._network, kubeconfig=self._setup.kubeconfig)
             preview = None if deployed is None else await api.preview(deployed, replace(options, journal=False))
         if deployed is None or preview is None:
-            self._app.notify("The clusters store only the first preset. Add later changes to it.", severity="warning")
+            self._app.notify(
+                "Only the original preset is stored in the clusters. Add any later changes to it.", severity="warning"
+            )
             self.review()
             return
         dashboard = self._setup.hooks.dashboard
@@ -288,7 +293,7 @@ class NetworkActions:
         start = partial(self._open_run, run)
         if text or any(confirms_notes or effect.kind != "note" for effect in preview.effects):
             effects = "\n".join(map(clean, list_effect_lines(preview)))
-            yes = DialogButton(verb[0].lower(), f"{verb} it", start, danger=True)
+            yes = DialogButton(verb[0].lower(), verb, start, danger=True)
             offer_answers(self._app, f"{verb} {self._name}?", f"{effects}\n\n{text}".strip(), NOT_NOW, yes)
         else:
             start()
@@ -297,46 +302,48 @@ class NetworkActions:
         self._app.push_screen(DeployScreen(deployment))
 
     def destroy(self) -> None:
-        """Ask whether the data stays, let the user type the network's name, and remove the network."""
-        keep = DialogButton("k", "Stop it: remove the nodes, and keep the ledger data", self._confirm_removal)
+        """Ask whether to keep the data, have the user confirm by typing the network's name, and remove the network."""
+        keep = DialogButton("k", "Stop: remove the nodes but keep the ledger data", self._confirm_removal)
         purge = DialogButton("p", "Also delete the ledger data and keys", self.purge, danger=True)
-        offer_answers(self._app, f"Destroy {self._name}", "You confirm in the next step.", keep, purge)
+        offer_answers(self._app, f"Destroy {self._name}", "You will be asked to confirm.", keep, purge)
 
     def _confirm_removal(self, *, purges: bool = False) -> None:
         options = self._setup.make_options(purge_data=purges)
         if all(organization.managed for organization in self._network.organizations):
-            self._ask_for_name(options)
+            self._confirm_by_name(options)
         else:
             self._start(self._preview_removal(options), "preview")
 
     async def _preview_removal(self, options: RunOptions) -> None:
-        """Organizations of other operators remain, so the question says what they lose."""
-        with show_waiting(self._app, "Asking the clusters what the other organizations lose..."):
+        """Ask for confirmation, showing how the removal affects the organizations that other operators run."""
+        with show_waiting(self._app, "Checking the impact on other organizations..."):
             preview = await preview_removal(self._network, options)
         losses = [clean(format_effect(effect)) for effect in preview.effects]
-        self._ask_for_name(replace(options, shown=preview.shown, allow_destructive=list_needed_names(preview)), losses)
+        self._confirm_by_name(
+            replace(options, shown=preview.shown, allow_destructive=list_needed_names(preview)), losses
+        )
 
-    def _ask_for_name(self, options: RunOptions, losses: Sequence[str] = ()) -> None:
+    def _confirm_by_name(self, options: RunOptions, losses: Sequence[str] = ()) -> None:
         name = self._name
-        effect = "Its volumes and keys stay, and a deployment uses them again."
+        effect = "Volumes and keys are retained, and reused by the next deployment."
         flags = []
         if options.purge_data:
-            effect = "Its volumes, keys and namespaces are deleted for ever."
+            effect = "Volumes, keys and namespaces will be permanently deleted."
             flags = ["--purge-data"]
         flags += [word for need in options.allow_destructive for word in ("--allow-destructive", need)]
-        lines = (f"All nodes of {name} are removed from {self._describe_places()}. {effect}", *losses, "")
-        text = "\n".join((*lines, f"As a command: {self._write_command('destroy', *flags)}"))
+        lines = (f"All nodes of {name} will be removed from {self._describe_clusters()}. {effect}", *losses, "")
+        text = "\n".join((*lines, f"Equivalent command: {self._build_command('destroy', *flags)}"))
 
         def start(_names: list[str]) -> None:
             self._setup.forget(name)
             self._open_run(Deployment(network=self._network, options=options, destroy=True))
 
         names = [name, *options.allow_destructive]
-        title, verb = ("Destroy", "destroys") if options.purge_data else ("Stop", "stops")
-        show_dialog(self._app, ask_consent(f"{title} {name}", text, names, verb=verb), start)
+        verb = "Destroy" if options.purge_data else "Stop"
+        show_dialog(self._app, ask_consent(f"{verb} {name}", text, names, verb=verb), start)
 
     def purge(self) -> None:
-        """Delete the network with its data, after a confirmation."""
+        """Delete the network and its data, after asking for confirmation."""
         self._confirm_removal(purges=True)
 
     # ------------------------------------------------------------ the menu
@@ -344,28 +351,31 @@ class NetworkActions:
     def offer_menu(
         self, state: NetworkState, *, can_close: bool = False, watch: Callable[[], None] | None = None
     ) -> None:
-        """List the actions that make sense in this state, the next one first. `watch` opens the dashboard."""
+        """Show a menu of the actions available in this state, with the likely next one first.
+
+        `watch` is the callback that opens the dashboard.
+        """
         text = f"{clean(state.text)}."
         if state.action == RESUME:
-            answers = self._list_ways_to_resume(state)
-            text += f"\n\nAs a command: {self._write_command('deploy')}"
+            answers = self._list_resume_buttons(state)
+            text += f"\n\nEquivalent command: {self._build_command('deploy')}"
         else:
-            answers = self._list_answers(*(verb for verb in MENU if verb != "close" or can_close))
+            answers = self._make_buttons(*(verb for verb in MENU if verb != "close" or can_close))
         if watch is not None and state.has_nodes:
-            answers.append(DialogButton("w", "Watch it in the dashboard", watch))
+            answers.append(DialogButton("w", "Open the dashboard", watch))
         offer_answers(self._app, f"{self._name}: {state.word}", text, *answers)
 
-    def _list_answers(self, *verbs: str) -> list[DialogButton]:
+    def _make_buttons(self, *verbs: str) -> list[DialogButton]:
         return [DialogButton(*MENU[verb], getattr(self, verb)) for verb in verbs]
 
-    def _list_ways_to_resume(self, state: NetworkState) -> list[DialogButton]:
-        resume = DialogButton("r", "Resume: deploy its last preset", self.resume)
+    def _list_resume_buttons(self, state: NetworkState) -> list[DialogButton]:
+        resume = DialogButton("r", "Resume: deploy the last preset", self.resume)
         if state.name == "waiting":
-            resume = DialogButton("r", "Resume: show the records", self._show_records)
-        answers = [resume, *self._list_answers("edit")]
+            resume = DialogButton("r", "Resume: show DNS records", self._show_records)
+        answers = [resume, *self._make_buttons("edit")]
         if state.name == "stopped":
-            return [*answers, DialogButton("p", "Purge: delete its ledger data and keys", self.purge, danger=True)]
-        return answers + self._list_answers("back_up", "restore", "destroy")
+            return [*answers, DialogButton("p", "Purge: delete the ledger data and keys", self.purge, danger=True)]
+        return answers + self._make_buttons("back_up", "restore", "destroy")
 
 
 def _join_command(kubeconfig: str | None, *words: str) -> str:
@@ -373,14 +383,17 @@ def _join_command(kubeconfig: str | None, *words: str) -> str:
 
 
 def is_same_network(preset: Network, deployed: Network) -> bool:
-    """Whether a preset describes the deployed network."""
+    """Return whether a preset matches the deployed network."""
     from bevel_tui.views.review_changes import list_preset_changes
 
     return preset.name == deployed.name and not list_preset_changes(deployed, preset)
 
 
 def restore_backup(app: App[int], setup: Setup, network: str = "") -> None:
-    """Ask for a backup and its key, and restore it. `network` only suggests the files: the backup may be of a lost one."""
+    """Ask for a backup and its private key, and restore it.
+
+    `network` is only used to suggest file names, because the backup may belong to a network that no longer exists.
+    """
     opened: list[tuple[Backup, list[bytes]]] = []
 
     def find_fault(answers: list[str]) -> str | None:
@@ -397,12 +410,12 @@ def restore_backup(app: App[int], setup: Setup, network: str = "") -> None:
 
     name = network or "*"
     questions = (
-        DialogQuestion("Backup of one organization", _find_newest(f"{name}-backup/*Z.age"), "a file that ends in .age"),
-        DialogQuestion("File with the private key", _find_newest(f"{name}-key*.txt")),
-        DialogQuestion("Passphrase of the key, if it has one", secret=True),
+        DialogQuestion("Organization's backup file", _find_newest(f"{name}-backup/*Z.age"), "path to an .age file"),
+        DialogQuestion("Private key file", _find_newest(f"{name}-key*.txt")),
+        DialogQuestion("Key passphrase, if any", secret=True),
     )
-    text = "Only what the cluster lacks is created."
-    dialog = QuestionDialog("Restore a backup", text, questions, verb="continues", find_fault=find_fault)
+    text = "Only objects missing from the cluster are created."
+    dialog = QuestionDialog("Restore a backup", text, questions, verb="Continue", find_fault=find_fault)
     show_dialog(app, dialog, confirm)
 
 
@@ -423,8 +436,9 @@ def _confirm_restore(
 
         async def work(task: TaskScreen) -> str:
             await backup_files.restore_files(backup, options, tell=task.tell, warn=task.warn)
-            ending = ": press Esc." if network else "."
-            return f"{backup.organization} is restored. To start its nodes, deploy the network{ending}"
+            if network:
+                return f"Restored {backup.organization}. To start its nodes, press Esc and deploy the network."
+            return f"Restored {backup.organization}. To start its nodes, deploy the network."
 
         def offer_deployment(_: None) -> None:
             if task.state == "ok" and network is not None:
@@ -437,18 +451,18 @@ def _confirm_restore(
 
     text = f"{backup.organization} in network {backup.network}, backed up {backup.taken}, with {plural(len(backup.volumes), 'volume')}."
     question = DialogQuestion("Restore to this context", backup.context)
-    dialog = QuestionDialog("Restore?", text, [question], verb="restores", find_fault=require("Type a context."))
+    dialog = QuestionDialog("Restore?", text, [question], verb="Restore", find_fault=require("Enter a context."))
     show_dialog(app, dialog, restore)
 
 
 async def _review_restored(app: App[int], setup: Setup, backed_up: Network, cluster: str, context: str) -> None:
-    """Open the review of a restored network. Its clusters may know a newer preset than the backup."""
+    """Open the review step for a restored network, preferring the preset in its clusters, which may be newer."""
 
     def move(network: Network) -> Network:
         clusters = (c.model_copy(update={"context": context}) if c.name == cluster else c for c in network.clusters)
         return network.model_copy(update={"clusters": tuple(clusters)})
 
     network = move(backed_up)
-    with suppress(BevelError):  # the review reports clusters that do not answer
+    with suppress(BevelError):  # the review step reports unreachable clusters
         network = move(await read_deployed(network, kubeconfig=setup.kubeconfig) or network)
     NetworkActions(app, setup, network).review()

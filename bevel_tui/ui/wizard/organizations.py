@@ -1,4 +1,7 @@
-"""The step Organizations: a table and a form for the selected row. Tabs lead to the platform's other tables, such as channels."""
+"""The wizard's Organizations step, with a table and a form for the selected row.
+
+Tabs switch to the platform's other tables, such as channels.
+"""
 
 from __future__ import annotations
 
@@ -27,18 +30,18 @@ from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
 from bevel_tui.ui.wizard.step import StepScreen
 
 _HELP = (
-    "The first organization founds the ledger.\n\n"
-    "Each organization is a member of the network with its own keys and nodes. The first one creates the ledger; "
-    "Shift+Up and Shift+Down change the order. The number keys show the other tables of the ledger, if it has any."
+    "The first organization is the network's founder.\n\n"
+    "Each organization is a member of the network with its own keys and nodes. The first one creates the ledger. "
+    "Use Shift+Up and Shift+Down to reorder them, and the number keys to switch to the ledger's other tables, if any."
 )
-#: the most cells of a value in the table
-_WIDEST = 32
-#: main fields for which a table of 80 cells has no room
+#: The maximum width of a value in the table
+_MAX_CELL_WIDTH = 32
+#: Main fields that are left out of the table so that it fits in 80 columns
 _FORM_ONLY = ("source", "registry")
 
 
 class OrganizationsScreen(StepScreen):
-    """A table and a form for organizations, or for the entries of another list."""
+    """Shows a table and a form for editing organizations or the entries of another list."""
 
     section_id = "organizations"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -71,7 +74,7 @@ class OrganizationsScreen(StepScreen):
 
     @property
     def table(self) -> Table:
-        """The rows of the list that is shown."""
+        """The table that shows the current list."""
         return self.query_one("#organizations", Table)
 
     @property
@@ -80,8 +83,10 @@ class OrganizationsScreen(StepScreen):
         return roots[min(max(self.table.cursor_row, 0), len(roots) - 1)] if roots else None
 
     def select_entry(self, root: YamlPath) -> None:
-        """Show the table that has this place of the preset, with the cursor on its row."""
-        for table in reversed(tables.list_tables(self.draft)):  # a user is also a part of an organization
+        """Switch to the table that contains the preset path `root`, and move the cursor to its row."""
+        for table in reversed(
+            tables.list_tables(self.draft)
+        ):  # reversed, because a user's path is inside an organization's
             for row, entry in enumerate([*tables.list_entries(self.draft, table), table.path]):
                 if root[: len(entry)] == entry:
                     self._list = table
@@ -99,7 +104,7 @@ class OrganizationsScreen(StepScreen):
             box.show_tabs([each.title for each in all_tables], all_tables.index(self._list))
         else:
             box.border_title = Content.styled(self.section.sentence, "bold")
-        self.query_one("#question").display = len(all_tables) > 1  # the tabs have taken its place
+        self.query_one("#question").display = len(all_tables) > 1  # otherwise the border shows the question
         box.border_subtitle = link_actions(("add", "+ Add"), ("remove", "- Remove"))
         owner = ["Organization"] if self._list.is_by_organization else []
         fields = self._list_columns((*self._list.path, 0))
@@ -108,7 +113,7 @@ class OrganizationsScreen(StepScreen):
             row = table.cursor_row if labels == [column.label.plain for column in table.ordered_columns] else 0
             table.set_columns(labels)
             roots = tables.list_entries(self.draft, self._list)
-            table.fill((str(number), self._cells_of(root)) for number, root in enumerate(roots))
+            table.fill((str(number), self._make_cells(root)) for number, root in enumerate(roots))
             table.move_cursor(row=row)
         self.refresh_bindings()
 
@@ -116,9 +121,11 @@ class OrganizationsScreen(StepScreen):
         fields = questions.entry(self.draft, root).fields[1:]
         return [field for field in fields if not field.advanced and field.path[-1] not in _FORM_ONLY]
 
-    def _cells_of(self, root: YamlPath) -> tuple[Text, ...]:
+    def _make_cells(self, root: YamlPath) -> tuple[Text, ...]:
         problems = self.draft.judge().at(root)
-        mark = "✗" if any(p.severity == "error" for p in problems) else "!" if problems else " "
+        mark = "!" if problems else " "
+        if any(p.severity == "error" for p in problems):
+            mark = "✗"
         name = tables.name_entry(self.draft, root)
         cells = [
             plain_cell(mark, "bold red" if mark == "✗" else "yellow"),
@@ -130,12 +137,12 @@ class OrganizationsScreen(StepScreen):
 
     def _draw_value(self, field: Field) -> Text:
         cell = plain_cell(self.draft.show(field) or ("all" if field.kind == "list" else "-"))
-        cell.truncate(_WIDEST, overflow="ellipsis")
+        cell.truncate(_MAX_CELL_WIDTH, overflow="ellipsis")
         return cell
 
     @on(DataTable.RowHighlighted)
     async def _edit_selected(self) -> None:
-        """Show the selected row in the form, and a problem of it that no field shows."""
+        """Show the selected row in the form, along with any problem that no visible field shows."""
         root = self._selected_root
         note = self.query_one("#organization-note", Static)
         await self.query_one(Form).show((questions.entry(self.draft, root),) if root is not None else ())
@@ -144,15 +151,15 @@ class OrganizationsScreen(StepScreen):
             note.display = True
             note.update(Content.styled(text, "$text-muted"))
             return
-        shown_paths = {row.field.path for row in self.query(FieldRow)}  # the form hides advanced settings at first
+        shown_paths = {row.field.path for row in self.query(FieldRow)}  # advanced settings are hidden by default
         hidden_problems = [p for p in self.draft.judge().at(root) if place(p) not in shown_paths]
-        complaints = [*map(draw_complaint, hidden_problems), *self._list_other_errors(root)]
-        note.display = bool(complaints)
-        note.update(complaints[0] if complaints else "")
+        messages = [*map(draw_complaint, hidden_problems), *self._list_other_errors(root)]
+        note.display = bool(messages)
+        note.update(messages[0] if messages else "")
         self.refresh_bindings()
 
     def _list_other_errors(self, selected: YamlPath) -> Iterator[Content]:
-        """The table marks these rows, so the screen must have their cause."""
+        """Yield the errors of the other rows, so that the screen explains why the table marks them."""
         for root in tables.list_entries(self.draft, self._list):
             for problem in self.draft.judge().at(root):
                 if root != selected and problem.severity == "error":
@@ -163,7 +170,7 @@ class OrganizationsScreen(StepScreen):
         self.query_one(Form).focus_first()
 
     async def on_form_completed(self, event: Form.Completed) -> None:  # type: ignore[override]
-        """Go to the next organization; after the last one, to the next step. From other entries, return to their table."""
+        """Go to the next organization, or to the next step after the last one. In other lists, return to the table."""
         event.stop()
         row = self.table.cursor_row + 1
         if self._list != ORGANIZATIONS:
@@ -179,7 +186,7 @@ class OrganizationsScreen(StepScreen):
         self.query_one(Form).focus_first()
 
     async def answered(self, path: YamlPath) -> None:
-        """Update the table, the form and the drawing."""
+        """Update the table, the form and the preview after an answer has changed."""
         self._fill_table()
         await self._edit_selected()
         self.show_answers()
@@ -187,7 +194,7 @@ class OrganizationsScreen(StepScreen):
     # ------------------------------------------------------------ actions
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Only organizations have an order, and none moves beyond the ends of the table."""
+        """Allow moving rows only in the organizations table, and not past either end."""
         if action != "move":
             return super().check_action(action, parameters)
         if self._list != ORGANIZATIONS or not self.query(Table):
@@ -195,7 +202,7 @@ class OrganizationsScreen(StepScreen):
         return self.table.cursor_row != (0 if parameters == (-1,) else self.table.row_count - 1)
 
     def action_back(self) -> None:
-        """Go from the form to the table, and from the table to the previous step."""
+        """Go back from the form to the table, or from the table to the previous step."""
         if not self.editing and self.query_one(Form).has_focus_within:
             self.set_focus(self.table)
         else:
@@ -212,7 +219,7 @@ class OrganizationsScreen(StepScreen):
         await self.action_tab(event.index)
 
     async def action_add(self) -> None:
-        """Add a row at the end. If it belongs to an organization, ask to which one."""
+        """Append a row, first asking for its organization if entries of this list belong to one."""
         if not self._list.is_by_organization:
             await self._edit(tables.add_entry(self.draft, self._list))
             return
@@ -237,7 +244,7 @@ class OrganizationsScreen(StepScreen):
         await self.answered(())
 
     def complaint(self) -> str | None:
-        """Select the first row with an error, so that its field is visible."""
+        """Return the step's error message, if any, and select the first invalid row so that its field is visible."""
         message = super().complaint()
         if message:
             self.select_entry(questions.errors_of(self.section, self.draft)[0].path)

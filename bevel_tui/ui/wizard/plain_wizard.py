@@ -1,8 +1,8 @@
-"""The wizard without a screen: the same questions, asked line by line.
+"""The line-based wizard (`setup --plain`), which asks the same questions as the full-screen one.
 
-The first pass asks only what has no good default, and the review offers the rest step by step.
-
-All questions go through `TerminalPrompts`, which asks on any terminal. `menu_prompts` has menus for most terminals.
+The first pass only asks questions that have no good default. From the review, the user can then revisit each step in
+full. All input goes through `TerminalPrompts`, which works on any terminal, or through its subclass in `menu_prompts`,
+which adds interactive menus.
 """
 
 from __future__ import annotations
@@ -36,18 +36,18 @@ from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, SANDBOX_CONTEXTS, Setup
 from bevel_tui.views.problems import format_error
 from bevel_tui.views.state_labels import clean, plural
 
-#: a value and its label
+#: A (value, label) pair
 Choice = tuple[str, str]
 Validate = Callable[[str], bool | str]
 WizardExit = Literal["deploy", "saved", "left"]
 
-#: the fields of the first pass, by the names in their paths. A field that lacks a valid answer is asked, too
+#: The fields to ask for in the first pass, by dotted path. Fields without a valid answer are asked for as well.
 _ESSENTIAL = frozenset({"name", "platform.type", "gateway.type", "~.names", "~.reach", "dns.mode"})
 
 
 @dataclass(frozen=True, slots=True)
 class WizardOutcome:
-    """The result: the saved preset (`path`), whether to deploy it, and whether on simulated clusters."""
+    """The wizard's result: how it ended, the path of the saved preset, and whether to use simulated clusters."""
 
     way: WizardExit
     path: Path | None = None
@@ -55,24 +55,24 @@ class WizardOutcome:
 
 
 class TerminalPrompts:
-    """Asks on any terminal. Choices have numbers, answers are typed, and the cursor never moves.
+    """Prompts that work on any terminal, using numbered choices and typed answers without cursor movement.
 
-    Enter alone accepts the answer in brackets. Every question raises KeyboardInterrupt when the user leaves.
+    Pressing Enter accepts the default shown in brackets. Every prompt raises KeyboardInterrupt if the user quits.
     """
 
     def write_line(self, text: str = "") -> None:
-        """Print text. Line breaks in it stay."""
+        """Print text wrapped to the terminal's width, preserving its line breaks."""
         for line in text.split("\n"):
             for piece in wrap_line(line):
                 self._write_text(f"{piece}\n")
 
     def choice(self, question: str, choices: Sequence[Choice], default: str) -> str:
-        """Ask for one choice, by number or name."""
+        """Ask the user to select one option by number or name."""
         self._write_menu(question, [title for _, title in choices])
         values = [value for value, _ in choices]
-        proposed = str(values.index(default) + 1) if default in values else ""
+        suggested = str(values.index(default) + 1) if default in values else ""
         while True:
-            answer = self._read_line("Number", proposed)
+            answer = self._read_line("Number", suggested)
             if answer in values:
                 return answer
             if answer.isdecimal() and 1 <= int(answer) <= len(values):
@@ -80,28 +80,28 @@ class TerminalPrompts:
             self.write_line(f"Type a number from 1 to {len(values)}.")
 
     def several(self, question: str, choices: Sequence[tuple[str, str, bool]]) -> list[str]:
-        """Ask for one or more choices."""
+        """Ask the user to select one or more options."""
         self._write_menu(question, [title for _, title, _ in choices])
-        proposed = " ".join(str(number) for number, (_, _, checked) in enumerate(choices, start=1) if checked)
+        suggested = " ".join(str(number) for number, (_, _, checked) in enumerate(choices, start=1) if checked)
         while True:
-            answers = self._read_line("Numbers, separated by spaces", proposed).replace(",", " ").split()
+            answers = self._read_line("Numbers, separated by spaces", suggested).replace(",", " ").split()
             if answers and all(answer.isdecimal() and 1 <= int(answer) <= len(choices) for answer in answers):
                 return [choices[int(answer) - 1][0] for answer in dict.fromkeys(answers)]
             self.write_line(f"Type one or more numbers from 1 to {len(choices)}.")
 
     def text(self, question: str, default: str, validate: Validate) -> str:
-        """Ask for a line of text. A single minus sign removes the proposed answer."""
+        """Ask for a line of text. Entering `-` clears the default."""
         while True:
             answer = self._read_line(question, default)
-            verdict = validate("" if answer == "-" else answer)
-            if verdict is True:
+            result = validate("" if answer == "-" else answer)
+            if result is True:
                 return "" if answer == "-" else answer
-            self.write_line(f"Error: {verdict}")
+            self.write_line(f"Error: {result}")
 
     def confirm(self, question: str, default: bool) -> bool:
-        """Ask yes or no."""
+        """Ask a yes/no question."""
         while True:
-            answer = self._read_line(f"{question} yes or no", "yes" if default else "no").lower()
+            answer = self._read_line(f"{question} (yes/no)", "yes" if default else "no").lower()
             if answer in ("y", "yes", "n", "no"):
                 return answer.startswith("y")
             self.write_line("Type yes or no.")
@@ -113,7 +113,7 @@ class TerminalPrompts:
             self._write_text("\n".join(wrap_line(f"{lead}{title}", len(lead))) + "\n")
 
     def _read_line(self, question: str, default: str) -> str:
-        """Read a line; an empty one gives the default. Raises KeyboardInterrupt at the end of input."""
+        """Read a line, returning the default if it is empty. Raise KeyboardInterrupt at the end of input."""
         *above, last = wrap_line(f"{question}{f' [{default}]' if default else ''}: ")
         self._write_text("".join(f"{line}\n" for line in above) + last + " ")
         line = sys.stdin.readline()
@@ -128,7 +128,7 @@ class TerminalPrompts:
 
 
 def wrap_line(line: str, hang: int | None = None) -> list[str]:
-    """A line, wrapped between words to the width of the terminal."""
+    """Word-wrap a line to the terminal's width, indenting continuation lines by `hang`."""
     indent = len(line) - len(line.lstrip()) if hang is None else hang
     width = max(40, shutil.get_terminal_size().columns - 1)
     return textwrap.wrap(
@@ -137,26 +137,27 @@ def wrap_line(line: str, hang: int | None = None) -> list[str]:
 
 
 def run(setup: Setup, ask: TerminalPrompts, *, sandbox: bool) -> WizardOutcome:
-    """Ask all questions, save the preset, and offer a deployment. `sandbox`: whether simulated clusters can be offered.
+    """Ask all questions, save the preset and offer to deploy it.
 
-    Raises BevelError if there is no cluster to choose, KeyboardInterrupt if the user leaves.
+    `sandbox` is whether to offer simulated clusters. Raise BevelError if there are no clusters to choose from, or
+    KeyboardInterrupt if the user quits.
     """
     return PlainWizard(setup, ask, sandbox=sandbox).run()
 
 
 class PlainWizard:
-    """One run of the wizard."""
+    """A single session of the line-based wizard."""
 
     def __init__(self, setup: Setup, ask: TerminalPrompts, *, sandbox: bool) -> None:
         self.setup = setup
         self.ask = ask
-        self._offer = sandbox
+        self._can_simulate = sandbox
         self._sandbox = False
-        #: fields that were asked already: two sections may share one
+        #: The fields that have already been asked for, because two sections may share a field
         self._asked: set[YamlPath] = set()
 
     def run(self) -> WizardOutcome:
-        """Ask all questions."""
+        """Ask all questions and return the outcome."""
         earlier_beginnings = self.setup.beginnings
         self._choose_start()
         if self.setup.beginnings == earlier_beginnings:  # no network was opened, adopted or imported
@@ -176,11 +177,13 @@ class PlainWizard:
             self.ask.write_line(f"Note: {error.message}")
             contexts = ()
         ways = ["new", "sandbox", "local", "open", "adopt", "import"]
-        impossible = set() if self._offer else {"sandbox", "local"}
+        impossible = set() if self._can_simulate else {"sandbox", "local"}
         if not contexts:
             impossible |= {"new", "adopt"}
             self.ask.write_line("No kubeconfig contexts were found.")
-        choices = [(way, f"{_name_way(way)}: {START_ENTRIES[way].help}") for way in ways if way not in impossible]
+        choices = [
+            (way, f"{_label_start_option(way)}: {START_ENTRIES[way].help}") for way in ways if way not in impossible
+        ]
         way = self.ask.choice("What do you want to do?", choices, choices[0][0])
         openers = {"open": self._open_preset, "adopt": self._adopt_network, "import": self._import_network}
         if way in openers:
@@ -195,7 +198,7 @@ class PlainWizard:
             self.setup.draft.pick(SANDBOX_CONTEXTS)
 
     def _ask_file(self, question: str, default: str, read: Callable[[Path], object]) -> Path:
-        """Ask until `read` raises no BevelError."""
+        """Ask for a file until `read` accepts it without raising BevelError."""
 
         def validate(text: str) -> bool | str:
             try:
@@ -207,11 +210,11 @@ class PlainWizard:
         return read_typed_path(self.ask.text(question, default, validate))
 
     def _open_preset(self) -> None:
-        path = self._ask_file("Preset: a file, or the name of an example", "", lambda path: api.load(str(path)))
+        path = self._ask_file("Preset file or example name", "", lambda path: api.load(str(path)))
         self.setup.begin(api.load(str(path)), path if path.is_file() else None)
 
     def _adopt_network(self) -> None:
-        """The network that others deployed; the first question again where there is none."""
+        """Load a network that another tool deployed, or return to the first question if none can be adopted."""
         self.ask.write_line("Reading your clusters. This takes a few seconds.")
         try:
             networks = asyncio.run(api.running_networks(kubeconfig=self.setup.kubeconfig))
@@ -224,10 +227,10 @@ class PlainWizard:
             return
         self.setup.begin(description.network)
         for path, sentence in description.unknown:
-            self.ask.write_line(f"Complete {path}: {sentence}")
+            self.ask.write_line(f"Fill in {path}: {sentence}")
 
     def _import_network(self) -> None:
-        path = self._ask_file("File with Bevel's network.yaml", "network.yaml", api.import_network_yaml)
+        path = self._ask_file("Path to Bevel's network.yaml", "network.yaml", api.import_network_yaml)
         imported = api.import_network_yaml(path)
         self.setup.begin(imported.network)
         for note in imported.notes:
@@ -236,7 +239,7 @@ class PlainWizard:
     # ------------------------------------------------------------ a section
 
     def chapter(self, section: questions.Section, *, is_brief: bool = False) -> None:
-        """Ask the questions of a section. With `is_brief`, the others keep their proposals."""
+        """Ask the questions of a section. With `is_brief`, ask only the essential ones and keep the other defaults."""
         number = questions.SECTIONS.index(section) + 1
         self.ask.write_line(f"\nStep {number} of {len(questions.SECTIONS)}. {section.title}")
         if section.id == "clusters" and not (self._sandbox or self.setup.is_local):
@@ -248,8 +251,8 @@ class PlainWizard:
             self.ask.write_line(f"  {summarize_section(self.setup.draft, section.id)}")
             return
         self._ask_fields(section, lambda field: not field.advanced)
-        rare = [field for field in section.list_fields(self.setup.draft) if field.advanced]
-        if rare and self.ask.confirm(f"Change advanced settings ({len(rare)})?", False):
+        advanced_fields = [field for field in section.list_fields(self.setup.draft) if field.advanced]
+        if advanced_fields and self.ask.confirm(f"Change advanced settings ({len(advanced_fields)})?", False):
             self._ask_fields(section, lambda _: True)
 
     def _is_essential(self, field: Field) -> bool:
@@ -298,7 +301,7 @@ class PlainWizard:
             self.ask.text(f"{label}{hint}", current_answer, partial(self._store_answer, section, field, current_answer))
 
     def _store_answer(self, section: questions.Section, field: Field, current_answer: str, text: str) -> bool | str:
-        """Store the answer. Returns True, or a text that says why it is invalid."""
+        """Store an answer and return True if it is valid, or an error message otherwise."""
         draft = self.setup.draft
         if text.strip() != current_answer or draft.find_answer(field.path) is not None:
             draft.set(field.path, field.read(text))
@@ -333,7 +336,7 @@ class PlainWizard:
         if not rows:
             raise BevelError(Code.KUBECONFIG, "No kubeconfig contexts were found.")
         picked = self.setup.draft.contexts
-        choices = [(row.context, _context_line(row), row.context in picked) for row in rows]
+        choices = [(row.context, _describe_context(row), row.context in picked) for row in rows]
         self.setup.draft.pick(self.ask.several("Which clusters?", choices))
 
     async def _survey_clusters(self) -> list[SurveyRow]:
@@ -369,7 +372,7 @@ class PlainWizard:
         choices = [(s.id, f"Change {s.title}: {summarize_section(setup.draft, s.id)}") for s in questions.SECTIONS[:-1]]
         if setup.draft.judge().network is not None:
             choices = [("deploy", "Save the preset and deploy"), ("save", "Save the preset"), *choices]
-        choices.append(("leave", "Leave without saving"))
+        choices.append(("leave", "Quit without saving"))
         way = self.ask.choice("What do you want to do next?", choices, choices[0][0])
         if way == "leave":
             return WizardOutcome("left")
@@ -408,7 +411,7 @@ class PlainWizard:
                 self.setup.save(path)
             except BevelError as error:
                 self.ask.write_line("\n".join((f"Error: {error.message}", *error.details)))
-                if self.ask.confirm("Save only your answers, without the file's text?", False):
+                if self.ask.confirm("Save just your answers, discarding the file's text?", False):
                     self.setup.file = None
             except OSError as error:
                 self.ask.write_line(f"Error: {path}: {error.strerror}")
@@ -422,17 +425,17 @@ class PlainWizard:
         while True:
             path = read_typed_path(self.ask.text("Preset file", str(self.setup.default_path()), validate))
             if self.setup.is_edited_elsewhere(path):
-                self.ask.write_line(f"{path} was edited in the meantime. These edits are kept.")
+                self.ask.write_line(f"{path} has changed on disk. Those changes will be kept.")
             if not path.exists() or path == self.setup.saved or self.ask.confirm(f"{path} exists. Replace it?", False):
                 return path
 
 
-def _name_way(way: str) -> str:
+def _label_start_option(way: str) -> str:
     entry = START_ENTRIES[way]
     return "Adopt a running network" if way == "adopt" else f"{entry.heading} {entry.title[0].lower()}{entry.title[1:]}"
 
 
-def _context_line(row: SurveyRow) -> str:
+def _describe_context(row: SurveyRow) -> str:
     if row.state != "reachable":
         return f"{row.context}: {row.cause or row.state}"
     facts = [row.version, "simulated" if row.simulated else row.provider or ""]
@@ -440,7 +443,7 @@ def _context_line(row: SurveyRow) -> str:
         facts.append(f"{row.ready_nodes} of {row.nodes} nodes ready")
     facts += [problem.cause for problem in row.problems]
     if row.missing_rights:
-        facts.append(f"{len(row.missing_rights)} rights missing")
+        facts.append(f"{plural(len(row.missing_rights), 'permission')} missing")
     if row.same_as:
         facts.append(f"same cluster as {', '.join(row.same_as)}")
     return f"{row.context}: {', '.join(fact for fact in facts if fact)}"

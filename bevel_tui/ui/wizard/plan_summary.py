@@ -1,6 +1,6 @@
-"""Summaries of a plan for the review: its steps by cluster and stage, its requirements, and its duration.
+"""Summarizes a plan for the review step: its steps by cluster and stage, its requirements, and its duration.
 
-A stage is the number of steps that must come first. Steps of one stage can run at the same time.
+A step's stage is the length of its longest dependency chain, so steps in the same stage can run in parallel.
 """
 
 from __future__ import annotations
@@ -26,11 +26,11 @@ if TYPE_CHECKING:
     from bevel_tui.records.problem import Problem
 from bevel_tui.records.survey import SurveyRow
 
-_SMALLER = "; the size is chosen in the step Options"
+_SIZE_ADVICE = "; choose a smaller size in the Options step"
 
 
 def plan_graph(plan: Plan, width: int) -> Content:
-    """The stages of each cluster from top to bottom. Steps of the critical path are marked. `width` is in cells."""
+    """Render each cluster's stages from top to bottom within `width` cells, marking the critical path."""
     depth: dict[str, int] = {}
     for step in plan.steps:
         depth[step.id] = 1 + max((depth[need] for need in step.needs), default=0)
@@ -77,11 +77,11 @@ def _step_name(step: Step) -> str:
         return f"{step.source.name} → {(step.target_step or '').rpartition('/')[2] or step.namespace}"
     if isinstance(step, DnsStep):
         return f"DNS ({step.mode})"
-    return {"address": "address of the gateway", "check": "checks"}.get(step.kind, step.id)
+    return {"address": "gateway address", "check": "checks"}.get(step.kind, step.id)
 
 
 def list_firewall_tasks(plan: Plan) -> list[str]:
-    """The ports that the user must open, with one sentence for the clusters that have the same ones."""
+    """Return instructions for the ports that the user must open, grouping clusters that need the same ports."""
     gateways = [step for step in plan.steps if isinstance(step, AddressStep)]
     ports = {step.cluster: step.ports for step in gateways}
     tasks = [describe_forwarding(step) for step in gateways if step.public_address]
@@ -104,21 +104,21 @@ def _format_ranges(ports: Iterable[int]) -> str:
 
 
 def list_doubts(wanted: Mapping[str, Footprint], rows: Mapping[str, SurveyRow | None]) -> list[str]:
-    """What the clusters may lack for their requirements."""
+    """Return warnings about clusters that may not meet the network's requirements."""
     return [
-        f"{name}: {doubt}" for name, footprint in wanted.items() for doubt in _find_doubts(footprint, rows.get(name))
+        f"{name}: {text}" for name, footprint in wanted.items() for text in _find_warnings(footprint, rows.get(name))
     ]
 
 
 def draw_summary(
     plan: Plan, wanted: Mapping[str, Footprint], warnings: Sequence[str], width: int, *, simulated: bool
 ) -> Content:
-    """The warnings, what each cluster gets, what is left to the user, and the duration. `width` is in cells."""
+    """Render the warnings, each cluster's resource usage, the user's tasks and the duration within `width` cells."""
     canvas = Canvas(width)
     lines = [line for warning in warnings for line in wrap(canvas, (f"! {warning}", "yellow"))]
     lines += [*([()] if warnings else []), (("bevel-tui installs", "bold"),), *_draw_footprints(wanted, canvas)]
     tasks = [] if simulated else _list_tasks(plan)
-    lines += [(), (("Your part", "bold"),)] if tasks else []
+    lines += [(), (("To do", "bold"),)] if tasks else []
     for number, task in enumerate(tasks, start=1):
         lines += wrap(canvas, (f"  {number}  ", "cyan"), task, hang=5)
     lines += [(), (("Duration", "bold"),), *wrap(canvas, "  ", _estimate_duration(plan, simulated=simulated))]
@@ -129,13 +129,13 @@ def _list_tasks(plan: Plan) -> list[str]:
     tasks = list_firewall_tasks(plan)
     domains = [f"*.{step.domain}" for step in plan.steps if isinstance(step, DnsStep) and step.mode == "manual"]
     if domains:
-        tasks.append(f"Create the DNS records that the deployment shows, for {few(domains)}")
+        tasks.append(f"Create the DNS records shown during deployment for {few(domains)}")
     return tasks
 
 
 def _draw_footprints(wanted: Mapping[str, Footprint], canvas: Canvas) -> list[Line]:
     table = [("Cluster", "Releases", "Pods", "Cores", "Memory", "Volumes", "Balancers")]
-    # the total adds the rounded figures, so that the columns add up
+    # Round before summing, so that the displayed figures add up to the total.
     figures = {
         name: (each.releases, each.pods, round(each.millicores / 1000, 1), round(each.memory / 2**30, 1), each.gibibytes, each.balancers)
         for name, each in wanted.items()
@@ -155,7 +155,7 @@ def _draw_footprints(wanted: Mapping[str, Footprint], canvas: Canvas) -> list[Li
     return lines
 
 
-def _find_doubts(footprint: Footprint, row: SurveyRow | None) -> Iterator[str]:
+def _find_warnings(footprint: Footprint, row: SurveyRow | None) -> Iterator[str]:
     if row is None or row.state != "reachable":
         yield "this cluster has not responded yet"
         return
@@ -165,9 +165,9 @@ def _find_doubts(footprint: Footprint, row: SurveyRow | None) -> Iterator[str]:
     if row.missing_rights:
         yield f"missing permissions: {'; '.join(row.missing_rights[:3])}"
     if row.cpu is not None and footprint.millicores > 1000 * row.cpu:
-        yield f"the pods request {footprint.millicores / 1000:g} cores, but the nodes have only {row.cpu:g}{_SMALLER}"
+        yield f"the pods request {footprint.millicores / 1000:g} cores, but the nodes have only {row.cpu:g}{_SIZE_ADVICE}"
     if row.memory is not None and footprint.memory > row.memory:
-        yield f"the pods request {footprint.memory / 2**30:.1f} GiB of memory, but the nodes have only {row.memory / 2**30:.1f} GiB{_SMALLER}"
+        yield f"the pods request {footprint.memory / 2**30:.1f} GiB of memory, but the nodes have only {row.memory / 2**30:.1f} GiB{_SIZE_ADVICE}"
     if row.ready_nodes is not None and footprint.pods + footprint.jobs > 110 * row.ready_nodes:
         yield f"{footprint.pods} pods exceed the usual limit of 110 pods on each of the {row.ready_nodes} nodes"
 

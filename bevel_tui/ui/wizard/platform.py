@@ -1,4 +1,4 @@
-"""The step Ledger: the platforms by how far they were tried, the selected one in words, and its settings."""
+"""The wizard's Ledger step, which lists the platforms grouped by how well they have been tested."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _TYPE: YamlPath = ("platform", "type")
 
 
 class PlatformScreen(StepScreen):
-    """A list of ledgers, a description of the selected one, and its settings."""
+    """Shows a list of ledgers, with the description and settings of the selected one."""
 
     section_id = "platform"
 
@@ -46,13 +46,13 @@ class PlatformScreen(StepScreen):
         await self.answered(_TYPE)
 
     def show_answers(self) -> None:
-        """Describe the chosen ledger, and say whether its version was tried."""
+        """Describe the selected ledger and show whether its version has been tested."""
         super().show_answers()
         record = PLATFORMS[self.draft.platform]
         form = self.query_one(Form)
         form.note(("platform", "version"), *judge_version(self.draft))
         form.judge()
-        sentence = record.sentence if self.app.size.height >= 30 else ""  # the list has its first words
+        sentence = record.sentence if self.app.size.height >= 30 else ""  # the list already has a short description
         is_maintained = record.maintenance == "maintained"
         upstream = [] if is_maintained else [("Upstream".ljust(26), record.maintenance)]
         facts = FactList(upstream, Content.styled(sentence, "$text-muted"))

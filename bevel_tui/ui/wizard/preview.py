@@ -1,4 +1,4 @@
-"""The wizard's drawing of the network. A wide terminal has it beside the questions, with one cluster above the other."""
+"""The wizard's preview of the network. On wide terminals it appears beside the questions, with the clusters stacked."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from bevel_tui.views.drawing import Drawing, DrawingPart, RenderedDrawing, draw
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas, wrap
 
-#: the width of a terminal from which the drawing is beside the questions
+#: The minimum terminal width for showing the preview beside the questions
 BESIDE_FROM = 120
 
 
@@ -19,7 +19,7 @@ def _draw_facts(drawing: Drawing, canvas: Canvas) -> list[Line]:
 
 
 class NetworkPreview(NetworkMap):
-    """A narrow terminal has the drawing above the questions if it is high enough, and else not at all."""
+    """The network preview. On narrow terminals it appears above the questions, or is hidden if there is no room."""
 
     def __init__(self, title: str) -> None:
         super().__init__()
@@ -30,7 +30,7 @@ class NetworkPreview(NetworkMap):
         return self.app.size.width >= BESIDE_FROM
 
     def show_network(self, drawing: Drawing) -> None:
-        """Show the drawing where the terminal has room for it."""
+        """Show the drawing beside or above the questions, depending on the terminal's size."""
         lines_above = 7 if self.app.size.height >= 40 else 0
         self.set_class(self._is_beside, "-beside")
         self.display = self._is_beside or bool(lines_above)
@@ -54,7 +54,7 @@ class NetworkPreview(NetworkMap):
         for index, cluster in enumerate(clusters):
             if index and has_links:
                 picture.lines.append((("↕".center(canvas.width), "dim"),))
-            # the edge of a narrow box has room for the domain only, so the caption names the gateway
+            # A narrow box's border only fits the domain, so the gateway is shown in the caption instead.
             named = replace(cluster, gateway=cluster.domain, domain="")
             alone = replace(self._drawing, clusters=(named,), facts=())
             box = draw(alone, Canvas(canvas.width, share - has_links), marked)

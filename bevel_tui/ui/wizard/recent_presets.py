@@ -1,4 +1,4 @@
-"""The presets that the import dialog offers again."""
+"""Tracks recently used presets, so that the import dialog can list them."""
 
 from __future__ import annotations
 
@@ -14,17 +14,17 @@ KEPT = 8
 
 
 class RecentPresets:
-    """Recent presets, the latest first. The list is a file in the state directory."""
+    """The list of recently used presets, which is stored in the state directory."""
 
     def __init__(self, file: Path | None = None) -> None:
         self._file = file or locations.state() / "recent.json"
 
     def paths(self) -> tuple[Path, ...]:
-        """Presets that still exist, the latest first."""
+        """Return the recent presets that still exist, most recent first."""
         return tuple(path for path in self._read() if path.is_file())
 
     def add(self, path: Path) -> None:
-        """Put a preset first. Errors while writing the list are ignored."""
+        """Move a preset to the top of the list, ignoring any error in saving the list."""
         path = path.absolute()
         paths = [path, *(earlier_path for earlier_path in self._read() if earlier_path != path)][:KEPT]
         with contextlib.suppress(OSError):

@@ -1,6 +1,7 @@
-"""The step Review: the preset, the plan, its requirements and the same deployment as a command.
+"""The wizard's Review step, which shows the preset, the plan, its requirements and the equivalent command.
 
-For a network that already runs, it shows what the deployment would change, and asks for the consent to a loss.
+For a network that is already running, it also shows what the deployment would change, and asks for explicit consent to
+destructive changes.
 """
 
 from __future__ import annotations
@@ -51,11 +52,11 @@ if TYPE_CHECKING:
     from bevel_tui.operations.deploy.plan_diff import Preview
     from bevel_tui.ui.deployment.session import RunHost
 
-#: width in cells from which a preset is shown with comments
-_COMMENTED = 120
-#: width in cells of the text in a dialog
-_DIALOG = 68
-_BACK = DialogButton("b", "Back to the review")
+#: The minimum width for showing a preset with its comments
+_MIN_WIDTH_FOR_COMMENTS = 120
+#: The width of the text in a dialog
+_DIALOG_WIDTH = 68
+_BACK = DialogButton("b", "Back to review")
 View = Literal["document", "plan", "needs", "command", "changes"]
 _VIEWS: tuple[tuple[View, str], ...] = (
     ("document", "Preset"),
@@ -67,7 +68,10 @@ _VIEWS: tuple[tuple[View, str], ...] = (
 
 
 async def _preview_with_consents(network: Network, options: RunOptions) -> Preview:
-    """A consent can change the plan, so the question shows the effects that the deployment has with it."""
+    """Preview a deployment, listing the effects that it would have once the user consents to destructive changes.
+
+    Consent can change the plan, so this may take a second preview.
+    """
     preview = await api.preview(network, options)
     names = list_needed_names(preview)
     if names:
@@ -78,7 +82,7 @@ async def _preview_with_consents(network: Network, options: RunOptions) -> Previ
 
 
 class ReviewScreen(StepScreen):
-    """The verdict and the answers; below them the summary, the preset, the plan or the command."""
+    """Shows whether the network is ready to deploy, the answers, and tabs for the summary, preset, plan and command."""
 
     section_id = "review"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -88,15 +92,13 @@ class ReviewScreen(StepScreen):
             "edit_text",
             "Editor",
             id="review.editor",
-            tooltip="Save the preset, edit it in $EDITOR, and load it again",
+            tooltip="Save the preset, edit it in $EDITOR and reload it",
         ),
         Binding("ctrl+e", "more", show=False, id="wizard.more"),
         Binding("ctrl+r", "review", show=False, id="wizard.review"),
         *(
-            # the tab titles contain the keys
-            Binding(
-                str(number), f"view('{view}')", title, show=False, id=f"review.{view}", tooltip=f"Show: {title.lower()}"
-            )
+            # These keys are shown in the tab titles instead of the footer.
+            Binding(str(number), f"view('{view}')", title, show=False, id=f"review.{view}", tooltip=f"{title} tab")
             for number, (view, title) in enumerate(_VIEWS, start=1)
         ),
     ]
@@ -105,9 +107,9 @@ class ReviewScreen(StepScreen):
         super().__init__(setup, editing=editing, focus=focus)
         self._view: View = "needs"
         self._problems: list[PresetProblem] = []
-        #: the judgement that is shown
-        self._judgement: Judgement | None = None
-        #: the network that is being compared with its clusters, and the result; None until they have answered
+        #: The validation result that is currently displayed
+        self._validation: Judgement | None = None
+        #: The network being compared with its clusters, and the result, which is None until the clusters respond
         self._compared: Network | None = None
         self._comparison: PresetComparison | BevelError | None = None
         self._deploys_after_comparison = False
@@ -117,7 +119,9 @@ class ReviewScreen(StepScreen):
         with Vertical(id="split"):
             answers = DescribedOptions(id="answers", classes="panel", compact=True)
             answers.border_title = "Answers"
-            yield with_help(answers, "\n\nNothing is changed until you deploy and confirm. Enter changes an answer.")
+            yield with_help(
+                answers, "\n\nNothing is changed until you confirm the deployment. Press Enter to edit an answer."
+            )
             with TabbedScroll(id="views", classes="panel"):
                 yield Static("", id="view")
 
@@ -128,41 +132,41 @@ class ReviewScreen(StepScreen):
             "Press Ctrl+S to save the preset, or Ctrl+N to deploy.",
         )
         self.set_focus(self.query_one("#answers"))
-        self.set_interval(0.5, self._follow_survey)
+        self.set_interval(0.5, self._poll_for_changes)
         unsurveyed = [context for context in self.draft.contexts if context not in self.setup.rows]
-        if unsurveyed and self.setup.is_running:  # opened from the clusters, without the first step
+        if unsurveyed and self.setup.is_running:  # opened for a deployed network, skipping the Clusters step
             self.run_worker(self._survey(unsurveyed), name="survey", group="survey")
 
     def on_unmount(self) -> None:
         self.setup.remove_deployed_drafts(cast("RunHost", self.app).sessions)
 
     async def _survey(self, contexts: list[str]) -> None:
-        with suppress(BevelError):  # the comparison reports it
+        with suppress(BevelError):  # the comparison reports this error
             async with aclosing(api.look(self.setup.kubeconfig, contexts)) as rows:
                 async for row in rows:
                     self.setup.learn(row)
 
-    def _follow_survey(self) -> None:
-        """Show the answers again if a cluster has answered meanwhile, or if the file has changed and no answer has."""
+    def _poll_for_changes(self) -> None:
+        """Refresh the screen if a cluster has responded, and reload a changed file if no answers are unsaved."""
         if not self.is_current:
             return
         file = self.setup.file
         if file is not None and self.setup.saved is not None and file.has_changed() and not self.setup.dirty:
-            with suppress(BevelError):  # the user is still editing. Saving reports the errors
+            with suppress(BevelError):  # the user may still be editing; saving reports the errors
                 self.setup.reload()
-                self.notify(str(self.setup.saved), title="The file has changed and was loaded again")
-        if self.draft.judge() is not self._judgement:
+                self.notify(str(self.setup.saved), title="Reloaded the changed preset")
+        if self.draft.judge() is not self._validation:
             self.show_answers()
 
     async def answered(self, path: YamlPath) -> None:
-        """Show everything again."""
+        """Refresh the whole screen after an answer has changed."""
         self.show_answers()
 
     def show_answers(self) -> None:
         """Update the summary, the errors and the selected tab."""
         super().show_answers()
-        self._judgement = self.draft.judge()
-        self._problems = sorted(self._judgement.problems, key=lambda problem: problem.severity != "error")
+        self._validation = self.draft.judge()
+        self._problems = sorted(self._validation.problems, key=lambda problem: problem.severity != "error")
         answers = self.query_one("#answers", OptionList)
         selected_index = answers.highlighted
         answers.clear_options()
@@ -170,17 +174,17 @@ class ReviewScreen(StepScreen):
         answers.highlighted = min(selected_index or 0, answers.option_count - 1)
         self._compare_if_running()
         self._show_view()
-        self.query_one("#verdict", Static).update(self._draw_verdict(self._judgement))
+        self.query_one("#verdict", Static).update(self._draw_readiness(self._validation))
 
-    def _draw_verdict(self, judgement: Judgement) -> Content:
+    def _draw_readiness(self, judgement: Judgement) -> Content:
         if judgement.network is None:
             return Content.assemble(
-                (f"✗ {plural(len(judgement.errors), 'answer needs', 'answers need')} a correction. ", "bold $error"),
+                (f"✗ {plural(len(judgement.errors), 'answer needs', 'answers need')} fixing. ", "bold $error"),
                 "Select an error to go to its question.",
             )
         if self.setup.is_running:
-            return Content.styled(f"Network {judgement.network.name} exists. A deployment applies the changes.", "bold")
-        # as in a running network, a node is an organization's release with an endpoint, so CAs count too
+            return Content.styled(f"Network {judgement.network.name} exists. Deploy to apply your changes.", "bold")
+        # Count nodes as the dashboard does: any organization's release with an endpoint, including CAs.
         nodes = {(each.organization, each.release) for each in api.plan(judgement.network).endpoints}
         counts = (
             f"{plural(len(nodes), 'node')} of {plural(len(self.draft.organizations), 'organization')} "
@@ -220,7 +224,7 @@ class ReviewScreen(StepScreen):
             result = error
         else:
             deployed = None
-            with suppress(BevelError):  # the changes in the clusters are complete without the stored preset
+            with suppress(BevelError):  # the preview is complete even without the stored preset
                 deployed = await read_deployed(target, kubeconfig=kubeconfig)
             result = PresetComparison(target, deployed, preview)
         if network == self._compared:
@@ -235,7 +239,7 @@ class ReviewScreen(StepScreen):
         if comparison is None:
             return Content.styled("Comparing your answers with the running network...", "$text-muted")
         if isinstance(comparison, BevelError):
-            return Content.assemble(("✗ The changes are not known.\n", "bold $error"), format_error(comparison))
+            return Content.assemble(("✗ Cannot preview the changes.\n", "bold $error"), format_error(comparison))
         return join_lines(draw_comparison(comparison, Canvas(width), brief=brief))
 
     @property
@@ -245,7 +249,7 @@ class ReviewScreen(StepScreen):
     def action_edit_text(self) -> None:
         network = self.draft.judge().network
         if network is None:
-            self.notify(self.draft.judge().errors[0].message, title="Correct the answers first", severity="error")
+            self.notify(self.draft.judge().errors[0].message, title="Fix the errors first", severity="error")
         else:
             edit_preset(self, network)
 
@@ -269,7 +273,7 @@ class ReviewScreen(StepScreen):
         return options
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
-        """Open the step of the selected answer or error."""
+        """Open the step that the selected answer or error belongs to."""
         name = event.option.id or ""
         focus: YamlPath | None = None
         if name.startswith("problem-"):
@@ -309,19 +313,21 @@ class ReviewScreen(StepScreen):
         if network is None:
             return Content.assemble(
                 ("Some answers have errors.\n\n", "bold"),
-                "Select an error in the list of answers and press Enter to correct it.",
+                "Select an error in the list of answers and press Enter to fix it.",
             )
         if self._view == "document":
             room = self.query_one("#views").size.width
-            return yaml_content((self.setup.text() or "") if room >= _COMMENTED else self.setup.plain_text())
+            return yaml_content(
+                (self.setup.text() or "") if room >= _MIN_WIDTH_FOR_COMMENTS else self.setup.plain_text()
+            )
         if self._view == "command":
             note = "" if self.setup.saved else "Press Ctrl+S to save the preset first. "
             note += f"The preset produces the same plan ({api.plan(network).id}) on every machine."
             command = f"  {self.setup.command(self._needed_names)}\n\n"
-            return Content.assemble(("The equivalent command\n\n", "bold"), command, (note, "$text-muted"))
+            return Content.assemble(("Equivalent command\n\n", "bold"), command, (note, "$text-muted"))
         plan = api.plan(network)
         box = self.query_one("#views")
-        # the scrollbar may appear only when the text is drawn
+        # Reserve room for the scrollbar, which may only appear once the text is drawn.
         bar = 0 if box.show_vertical_scrollbar else box.styles.scrollbar_size_vertical
         width = max(30, box.scrollable_content_region.width - bar)
         if self._view == "changes":
@@ -332,7 +338,7 @@ class ReviewScreen(StepScreen):
         return plan_summary.draw_summary(plan, api.footprint(plan), warnings, width, simulated=self.setup.is_simulated)
 
     def _list_warnings(self, network: Network) -> list[str]:
-        """The plan's notes, which `deploy` prints too, and what the clusters may be missing."""
+        """Return the plan's notes (which `deploy` also prints) and warnings about the clusters and the ledger version."""
         draft = self.draft
         rows = {name: draft.facts(index) for index, name in enumerate(draft.list_names("clusters"))}
         state, trials = judge_version(draft)
@@ -345,10 +351,10 @@ class ReviewScreen(StepScreen):
     # ------------------------------------------------------------ deploying
 
     def action_next(self) -> None:
-        """Deploy, if there are no errors."""
+        """Deploy the network if there are no errors, asking for confirmation where needed."""
         errors = self.draft.judge().errors
         if errors:
-            self.notify(errors[0].message, title="Not complete", severity="error")
+            self.notify(errors[0].message, title="Incomplete", severity="error")
             return
         if self.setup.hooks.deploy is None:
             self.notify(f"Save the preset and run: {self.setup.command()}", title="Deploy")
@@ -364,7 +370,7 @@ class ReviewScreen(StepScreen):
             self.action_view("changes")
         elif isinstance(comparison, PresetComparison) and comparison.is_refused:
             self.action_view("changes")
-            text = "A change that is marked ✗ is not possible in a running network."
+            text = "The changes marked ✗ cannot be made to a running network."
             self.notify(text, title="Not deployed", severity="error")
         elif self._needed_names:
             self._ask_consent(self._needed_names)
@@ -374,7 +380,7 @@ class ReviewScreen(StepScreen):
             self._start_deployment()
 
     def _ask_consent(self, names: tuple[str, ...]) -> None:
-        """Let the user type the names of what the deployment destroys. This is also its confirmation."""
+        """Have the user type the names of what the deployment will destroy, which also confirms the deployment."""
         saves = self.setup.saved is not None and self.setup.dirty
 
         def deploy(_names: list[str]) -> None:
@@ -384,10 +390,10 @@ class ReviewScreen(StepScreen):
             else:
                 self._start_deployment()
 
-        saving = f"\n\n{self.setup.saved} is saved first." if saves else ""
-        command = f"\n\nAs a command: {self.setup.command(names)}"
-        text = Content.assemble(self._draw_changes(_DIALOG, brief=True), saving, (command, "$text-muted"))
-        show_dialog(self.app, ask_consent("This deployment deletes data", text, names, verb="deploys"), deploy)
+        saving = f"\n\n{self.setup.saved} will be saved first." if saves else ""
+        command = f"\n\nEquivalent command: {self.setup.command(names)}"
+        text = Content.assemble(self._draw_changes(_DIALOG_WIDTH, brief=True), saving, (command, "$text-muted"))
+        show_dialog(self.app, ask_consent("This deployment deletes data", text, names, verb="Deploy"), deploy)
 
     def _confirm_deployment(self) -> None:
         simulated = self.setup.is_simulated
@@ -399,7 +405,7 @@ class ReviewScreen(StepScreen):
             )
             save = DialogButton("s", "Save the preset, then deploy", partial(self.action_save, self._start_deployment))
             answers = [save, answers[0]._replace(label="Deploy without saving")]
-        # simulated clusters cannot be harmed, so deploying is the first answer
+        # Deploying to simulated clusters is harmless, so Back does not need to be the default.
         answers.insert(len(answers) if simulated else 0, _BACK)
         title = "Deploy to simulated clusters?" if simulated else "Deploy to real clusters?"
         if self.setup.is_local:
@@ -407,7 +413,7 @@ class ReviewScreen(StepScreen):
         offer_answers(self.app, title, "\n\n".join(parts), *answers)
 
     def _describe_deployment(self) -> list[str]:
-        """Paragraphs that name releases, clusters and contexts."""
+        """Return paragraphs that describe what will be deployed, and to which clusters and contexts."""
         network = self.draft.judge().network
         assert network is not None  # noqa: S101 - it has no errors
         clusters = targets(self.setup.aim(network))
@@ -415,20 +421,20 @@ class ReviewScreen(StepScreen):
         width = max((len(name) for name, _ in clusters), default=0)
         places = "\n".join(f"  {name:<{width}}  context {context}" for name, context in clusters)
         if isinstance(self._comparison, PresetComparison):
-            changes = self._draw_changes(_DIALOG, brief=True).plain
+            changes = self._draw_changes(_DIALOG_WIDTH, brief=True).plain
             return [f"Changes to network {network.name} in these clusters:\n{places}", changes]
         notes = [f"Note: {note}" for note in plan.notes]
         return [f"Network {network.name}: {size(plan)} in these clusters:\n{places}", *notes]
 
     def _offer_rehearsal(self, unknown: tuple[str, ...]) -> None:
-        """Offer simulated clusters, because the kubeconfig lacks clusters of the preset."""
+        """Offer simulated, local or other clusters when the preset's contexts are missing from the kubeconfig."""
 
         def plan_local_clusters() -> None:
             self.setup.plan_local_clusters(unknown)
             self.show_answers()
             self._confirm_deployment()
 
-        text = f"Your kubeconfig has no context {' and no context '.join(unknown)}."
+        text = f"Not found in your kubeconfig: {', '.join(unknown)}."
         answers = [DialogButton("c", "Choose other clusters", partial(self.go, "clusters")), _BACK]
         if len(unknown) == len(self.draft.contexts):
             answers.insert(0, DialogButton("l", "Create clusters on this machine", plan_local_clusters))
@@ -440,11 +446,11 @@ class ReviewScreen(StepScreen):
 
     @work(exclusive=True)
     async def _start_rehearsal(self) -> None:
-        self.notify("Simulated clusters are starting. This takes a few seconds.")
+        self.notify("Starting simulated clusters. This takes a few seconds.")
         try:
             await self.setup.simulate(self.draft.contexts)
         except BevelError as error:
-            self.notify(" ".join((error.message, *error.details)), title="The sandbox did not start", severity="error")
+            self.notify(" ".join((error.message, *error.details)), title="Sandbox failed to start", severity="error")
             return
         self.show_answers()
         self._start_deployment()

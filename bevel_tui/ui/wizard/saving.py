@@ -1,4 +1,7 @@
-"""Saves the wizard's answers, with the questions that this needs. The steps and the settings share it."""
+"""Saves the wizard's answers as a preset, prompting for a path and resolving conflicts as needed.
+
+It is shared by the wizard's steps and the settings screen.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +23,11 @@ if TYPE_CHECKING:
 
 @dataclass(slots=True)
 class PresetSaver:
-    """`after` is called once the preset is saved. `on_change` is called when the file may have changed the answers."""
+    """Guides the user through saving the preset.
+
+    `after` is called once the preset is saved, and `on_change` whenever the answers may have been updated from the
+    file.
+    """
 
     app: App[int]
     setup: Setup
@@ -28,7 +35,7 @@ class PresetSaver:
     on_change: Callable[[], object] = lambda: None
 
     def save(self) -> None:
-        """Ask for the path the first time, and always without `after`."""
+        """Save the preset. Prompt for the path unless `after` is set and the preset has been saved before."""
         setup = self.setup
         errors = setup.draft.judge().errors
         if errors:
@@ -45,15 +52,15 @@ class PresetSaver:
             return
 
         def merge() -> None:
-            self.after = None  # the network is then another one than the user has confirmed
+            self.after = None  # the merged network is not the one that the user confirmed
             self._write(path)
 
         offer_answers(
             self.app,
             "The file has changed",
-            f"{path} was edited after the wizard had read it.",
-            DialogButton("k", "Keep both. Where both changed one setting, my answer applies", merge),
-            DialogButton("l", "Load the file, and discard my unsaved answers", self._reload, danger=True),
+            f"{path} was modified after the wizard loaded it.",
+            DialogButton("k", "Keep both, preferring my answers in case of conflict", merge),
+            DialogButton("l", "Load the file and discard my unsaved answers", self._reload, danger=True),
             DialogButton("r", "Replace the file with my answers", partial(self._write, path, anew=True), danger=True),
         )
 
@@ -64,13 +71,13 @@ class PresetSaver:
             self.app.notify(f"{path}: {error.strerror}", title="Not saved", severity="error")
             return
         except BevelError as error:
-            write_anew = partial(self._write, path, anew=True)
+            overwrite = partial(self._write, path, anew=True)
             text = "\n".join((error.message, *error.details))
-            replace = DialogButton("r", "Replace the file and its comments with my answers", write_anew, danger=True)
+            replace = DialogButton("r", "Replace the file and its comments with my answers", overwrite, danger=True)
             offer_answers(self.app, "Not saved", text, DialogButton("b", "Back"), replace)
             return
         self.on_change()
-        if self.after is not None:  # the next screen follows at once, and a message would cover it
+        if self.after is not None:  # a notification would cover the next screen
             self.after()
         else:
             self.app.notify(str(path), title="Saved")

@@ -1,4 +1,7 @@
-"""The step Options: DNS, keys, images, monitoring and charts. It stores references to secrets, never their values."""
+"""The wizard's Options step, which covers DNS, keys, images, monitoring and charts.
+
+Only references to secrets are stored, never their values.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +20,7 @@ from bevel_tui.ui.wizard.step import StepScreen
 
 
 class ServicesScreen(StepScreen):
-    """A form. Ctrl+T tests secrets and chart sources."""
+    """The form for the Options step. Ctrl+T tests the secret references and chart sources."""
 
     section_id = "services"
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -34,25 +37,25 @@ class ServicesScreen(StepScreen):
 
     @work(exclusive=True, group="try")
     async def action_try(self) -> None:
-        """Test whether each secret and each chart exists."""
+        """Check that each referenced secret and chart exists."""
         form = self.query_one(Form)
         network = self.draft.judge().network
         fields = self.section.list_fields(self.draft)
         charts = [field.path for field in fields if field.path[0] == "charts"]
-        if not self._try_secrets(form, fields) and not charts:
-            self.notify("There is nothing to test: no setting on this page refers to a secret or a chart source.")
+        if not self._test_secrets(form, fields) and not charts:
+            self.notify("Nothing to test, because no setting on this page refers to a secret or chart source.")
         if charts and network is not None:
             missing = await api.missing_charts(network)
             for path in charts:
                 form.note(path, *(("failed", missing[0]) if missing else ("ok", "all charts found")))
             form.judge()
 
-    def _try_secrets(self, form: Form, fields: list[Field]) -> bool:
-        """Note at each reference whether it works. Returns whether there is one."""
+    def _test_secrets(self, form: Form, fields: list[Field]) -> bool:
+        """Show below each secret reference whether it resolves, and return whether there were any references."""
         has_references = False
         for field in fields:
             if field.kind == "secret" and isinstance(value := self.draft.get(field.path), dict):
-                with suppress(ValueError):  # the field shows this error already
+                with suppress(ValueError):  # the field already shows this error
                     problem = api.secret_problem(SecretRef.model_validate(value))
                     form.note(field.path, "ok" if problem is None else "failed", problem or "found")
                     has_references = True

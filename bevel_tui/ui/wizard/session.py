@@ -1,4 +1,4 @@
-"""The state of the wizard, which all its screens share."""
+"""The state that all of the wizard's screens share."""
 
 from __future__ import annotations
 
@@ -38,11 +38,15 @@ class SimulatedClusters(Protocol):
 
 
 class Hooks(NamedTuple):
-    """Functions that the command line provides, because screens must not import the sandbox.
+    """Callbacks that the CLI provides, because screens must not import the sandbox.
 
-    `sandbox` starts simulated clusters with these contexts. `deploy` shows the deployment of a Network. `dashboard`
-    shows the clusters of all networks, or of one. `watch` watches all contexts of a kubeconfig. `demo` leaves
-    the application for the demo. If one is None, the wizard does not offer it.
+    - `sandbox` starts simulated clusters with the given contexts.
+    - `deploy` opens the deployment screen for a network.
+    - `dashboard` opens the dashboard for one network or for all of them.
+    - `watch` watches all contexts in a kubeconfig.
+    - `demo` exits the application and starts the demo.
+
+    If a callback is None, the wizard hides the corresponding feature.
     """
 
     sandbox: Callable[[list[str]], Awaitable[SimulatedClusters]] | None = None
@@ -52,9 +56,9 @@ class Hooks(NamedTuple):
     demo: Callable[[App[int]], None] | None = None
 
 
-#: contexts of the simulated clusters of a new network
+#: The contexts of a new network's simulated clusters
 SANDBOX_CONTEXTS = ("bevel-east", "bevel-west")
-#: contexts in the preset for clusters that the deployment creates
+#: The contexts used in the preset for local clusters that the deployment creates
 LOCAL_CONTEXTS = ("local-east", "local-west")
 
 
@@ -76,54 +80,54 @@ def _hash_text(text: str) -> str:
 
 @dataclass(slots=True)
 class Setup:
-    """The wizard's answers and findings. `output` is the default path of the preset."""
+    """The wizard's answers and what it knows about the clusters. `output` is the preset's default path."""
 
     hooks: Hooks = field(default_factory=Hooks)
     kubeconfig: str | None = None
     output: Path | None = None
     recent: RecentPresets | None = None
-    #: the fields of `RunOptions` that the user has set for all runs
+    #: The `RunOptions` fields that the user has set for all runs
     run_settings: Mapping[str, Any] = field(default_factory=dict)
     rows: dict[str, SurveyRow] = field(default_factory=dict)
     saved: Path | None = None
-    #: whether the wizard has written the preset since it was opened
+    #: Whether the wizard has saved the preset since it was opened
     saved_now: bool = False
-    #: where the clusters of the answers come from
+    #: The source of the selected clusters
     source: Source = "own"
-    #: the simulated clusters. Once started, they run until the program ends
+    #: The simulated clusters. Once started, they run until the process exits.
     sandbox: SimulatedClusters | None = None
-    #: the same while they are in use: `kubeconfig`, `rows` and `deployed` are then theirs
+    #: The same as `sandbox` while it is in use, in which case `kubeconfig`, `rows` and `deployed` refer to it
     simulated: SimulatedClusters | None = None
     drafts: DraftStore = field(default_factory=DraftStore)
     draft_id: str = field(default_factory=_create_draft_id)
-    #: the text that the answers came from. Saving changes only what the answers have changed in it
+    #: The file that the answers were loaded from. Saving only touches the parts whose answers have changed.
     file: PresetFile | None = None
-    #: networks that are known to run, by name, in addition to those that the survey finds
+    #: Networks known to be running, by name, in addition to those that the survey finds
     deployed: dict[str, Network] = field(default_factory=dict)
-    #: the names that the user has typed to permit the losses of the next deployment
+    #: The names that the user typed to allow destructive changes in the next deployment
     consent: tuple[str, ...] = ()
-    #: the effects that the review has shown for the next deployment. The run does no more
+    #: The effects that the review showed for the next deployment, which the run must not exceed
     shown: ShownEffects | None = None
-    #: how often the wizard has begun with other answers. Screens of earlier ones are outdated
+    #: How many times the wizard has started over. Screens created before the last restart are outdated.
     beginnings: int = 0
     _draft: Draft | None = None
     _saved_text: str | None = None
-    #: contexts of the preset that no kubeconfig has
+    #: Contexts that are in the preset but not in any kubeconfig
     _unknown: set[str] = field(default_factory=set)
-    _unused_clusters: _KnownClusters = field(default_factory=lambda: _KnownClusters(None, {}, {}))
+    _inactive_clusters: _KnownClusters = field(default_factory=lambda: _KnownClusters(None, {}, {}))
     _sandbox_contexts: tuple[str, ...] = SANDBOX_CONTEXTS
-    #: the contexts that were selected when the user left a source
+    #: The contexts that were selected in each source when the user switched away from it
     _selections: dict[Source, tuple[str, ...]] = field(default_factory=dict)
-    #: the exported answers that need no draft, because the user has changed nothing in them
+    #: The exported answers before the user changed anything. No draft is stored while the answers still match.
     _unchanged: str = ""
     _stored: StoredDraft | None = None
     _step: str = "clusters"
-    #: the networks whose deployment has started, by the id of their draft
+    #: The networks whose deployment has started, by draft ID
     _submitted: dict[str, Network] = field(default_factory=dict)
 
     @property
     def draft(self) -> Draft:
-        """The answers. Created on first use, because the models load slowly."""
+        """The user's answers. The draft is created on first use because the models are slow to import."""
         if self._draft is None:
             from bevel_tui.network.wizard.answers import Draft
 
@@ -131,17 +135,20 @@ class Setup:
         return self._draft
 
     def make_options(self, **fields: Any) -> RunOptions:
-        """The options of a run: the user's settings and kubeconfig, and these fields."""
+        """Return run options made from the user's settings and kubeconfig, overridden by `fields`."""
         from bevel_tui.clusters.options import RunOptions
 
         return RunOptions(**{"kubeconfig": self.kubeconfig, **self.run_settings, **fields})
 
     def make_confirmed_options(self) -> RunOptions:
-        """The options of the deployment that the user has confirmed in the review."""
+        """Return the run options for the deployment that the user confirmed in the review step."""
         return self.make_options(allow_destructive=self.consent, shown=self.shown)
 
     def begin(self, network: Network | None = None, saved: Path | None = None) -> None:
-        """Start with the answers of a Network, or with none. `saved` is its file. Raises BevelError if that is invalid."""
+        """Start over with the answers from `network`, or with no answers.
+
+        `saved` is the network's preset file. Raise BevelError if that file is invalid.
+        """
         self._detach_draft()
         self.load(network, saved)
         self.source = "own" if self.simulated is None else "simulated"
@@ -149,7 +156,7 @@ class Setup:
         self.beginnings += 1
 
     def load(self, network: Network | None, saved: Path | None) -> None:
-        """Like `begin`, for a new version of the same answers."""
+        """Replace the answers with those from `network`. Unlike `begin`, this continues the current draft."""
         from bevel_tui.ui.wizard.preset_file import PresetFile
 
         self.file = PresetFile.read(saved) if saved is not None else None
@@ -162,50 +169,50 @@ class Setup:
         self._unchanged = export_answers(self.draft)
 
     def reload(self) -> None:
-        """Replace the answers with those of the saved file. Raises BevelError if it is invalid now."""
+        """Reload the answers from the saved preset. Raise BevelError if the file is no longer valid."""
         from bevel_tui import api
 
         self.load(api.load(str(self.saved)), self.saved)
 
     def learn(self, row: SurveyRow) -> None:
-        """Store what is known of a context. All contexts of the sandbox are simulated, even before they answer."""
+        """Record a context's survey result. Sandbox contexts are marked as simulated even before they respond."""
         if self.simulated is not None and not row.simulated:
             row = replace(row, simulated=True)
         self.rows[row.context] = row
         self._unknown.discard(row.context)
         self.draft.learn(row)
 
-    # ------------------------------------------------------------ where the clusters come from
+    # ------------------------------------------------------------ cluster sources
 
     async def choose_source(self, source: Source, contexts: Sequence[str] = ()) -> None:
-        """Take the clusters from a source, and select `contexts`, or else those that were selected there before.
+        """Switch to a cluster source and select `contexts`, or by default the ones previously selected in that source.
 
-        Raises BevelError if simulated clusters do not start.
+        Raise BevelError if the simulated clusters fail to start.
         """
-        former_source = self.source
+        previous_source = self.source
         contexts = contexts or self._selections.get(source, ())
         if source == "simulated":
             contexts = contexts or self._sandbox_contexts
             await self.simulate(contexts)
         else:
             self.use_sandbox(False)
-            self.rows.clear()  # the next survey finds the names that are taken now
+            self.rows.clear()  # the next survey finds out which network names are taken
             self.source = source
         if source == "local":
             contexts = contexts or LOCAL_CONTEXTS
             self.plan_local_clusters(contexts)
-        self._selections[former_source] = self.draft.contexts
+        self._selections[previous_source] = self.draft.contexts
         self.preselect(contexts)
 
     def preselect(self, contexts: Sequence[str]) -> None:
-        """Select contexts on the user's behalf. That alone creates no draft."""
+        """Select contexts on the user's behalf, without treating this as a change that needs a draft."""
         was_unchanged = export_answers(self.draft) == self._unchanged
         self.draft.pick(contexts)
         if was_unchanged:
             self._unchanged = export_answers(self.draft)
 
     async def simulate(self, contexts: Sequence[str]) -> None:
-        """Use simulated clusters with these contexts, and start them if necessary. Raises BevelError if that fails."""
+        """Switch to simulated clusters with these contexts, starting them if needed. Raise BevelError if that fails."""
         start = self.hooks.sandbox
         if start is None:
             raise BevelError(Code.USAGE, "Simulated clusters are not available here.")
@@ -214,86 +221,90 @@ class Setup:
             self._sandbox_contexts = tuple(contexts)
         if self.sandbox is None:
             self.sandbox = await start(list(self._sandbox_contexts))
-            self._unused_clusters = _KnownClusters(str(self.sandbox.kubeconfig), {}, {})
+            self._inactive_clusters = _KnownClusters(str(self.sandbox.kubeconfig), {}, {})
         self.use_sandbox(True)
         self.source = "simulated"
         self.learn_simulated(self._sandbox_contexts)
 
     def use_sandbox(self, is_used: bool) -> None:
-        """Act on the simulated clusters if they run, or on the user's. The answers do not change."""
+        """Switch between the simulated clusters (if they are running) and the user's own, without changing the answers."""
         wanted = self.sandbox if is_used else None
         if wanted is self.simulated:
             return
         self.simulated = wanted
-        former = _KnownClusters(self.kubeconfig, self.rows, self.deployed)
-        self.kubeconfig, self.rows, self.deployed = self._unused_clusters
-        self._unused_clusters = former
+        previous = _KnownClusters(self.kubeconfig, self.rows, self.deployed)
+        self.kubeconfig, self.rows, self.deployed = self._inactive_clusters
+        self._inactive_clusters = previous
         for row in self.rows.values():
             self.draft.learn(row)
 
     @property
     def own_kubeconfig(self) -> str | None:
-        """The user's kubeconfig, also while the simulated clusters are in use."""
-        return self.kubeconfig if self.simulated is None else self._unused_clusters.kubeconfig
+        """The user's own kubeconfig, even while the simulated clusters are in use."""
+        return self.kubeconfig if self.simulated is None else self._inactive_clusters.kubeconfig
 
     def learn_simulated(self, contexts: Iterable[str]) -> None:
-        """Take these contexts for simulated clusters that answer."""
+        """Record these contexts as reachable simulated clusters."""
         for name in contexts:
-            self._assume(name, simulated=True, state="reachable")
+            self._add_assumed_row(name, simulated=True, state="reachable")
 
     def plan_local_clusters(self, contexts: Iterable[str]) -> None:
-        """Let the deployment create a cluster on this machine for each of these contexts."""
+        """Mark these contexts as local clusters that the deployment will create."""
         self.source = "local"
         for name in contexts:
-            self._assume(name, provider="kind", state="reachable")
+            self._add_assumed_row(name, provider="kind", state="reachable")
 
-    def _assume(self, context: str, **facts: Any) -> None:
+    def _add_assumed_row(self, context: str, **facts: Any) -> None:
         from bevel_tui.records.survey import SurveyRow
 
         self.learn(SurveyRow(context=context, server="", complete=True, **facts))
 
     @property
     def is_local(self) -> bool:
-        """Whether the deployment creates all selected clusters."""
+        """Whether all selected clusters are local ones that the deployment will create."""
         return self._draft is not None and self._are_planned(self._draft.contexts)
 
     def _are_planned(self, contexts: Sequence[str]) -> bool:
         return bool(contexts) and all(name in self.rows and self.rows[name].is_planned for name in contexts)
 
     def unknown_contexts(self) -> tuple[str, ...]:
-        """Selected contexts that no kubeconfig has. Local clusters cannot be mixed with others."""
+        """Return the selected contexts that are not in any kubeconfig.
+
+        Planned local clusters count as unknown if they are mixed with other clusters, which is not supported.
+        """
         contexts = () if self.is_local else self.draft.contexts
         return tuple(name for name in contexts if name in self._unknown or self._are_planned([name]))
 
     def add_unknown(self) -> None:
-        """Add a row for each context that the preset names and no kubeconfig has."""
+        """Add a placeholder row for each context that is in the preset but not in any kubeconfig."""
         for context in self.draft.contexts:
             if context not in self.rows:
                 remedy = "Specify the kubeconfig file that contains this context, or use another context."
                 cause = "the kubeconfig has no context with this name"
-                self._assume(context, state="dead", cause=cause, remedy=remedy)
+                self._add_assumed_row(context, state="dead", cause=cause, remedy=remedy)
                 self._unknown.add(context)
 
     # ------------------------------------------------------------ the preset
 
     def text(self) -> str | None:
-        """The preset with comments; None if the answers have errors."""
+        """Return the preset's text with comments, or None if the answers have errors."""
         from bevel_tui.network.save import dump_with_comments
 
         network = self.draft.judge().network
         return None if network is None else dump_with_comments(network)
 
     def plain_text(self) -> str:
-        """The preset without comments; empty if the answers have errors."""
+        """Return the preset's text without comments, or an empty string if the answers have errors."""
         from bevel_tui.network.save import dump
 
         network = self.draft.judge().network
         return "" if network is None else dump(network).partition("\n")[2]
 
     def save(self, path: Path, *, anew: bool = False) -> None:
-        """Write the preset, and take over what the user has changed in its file. With `anew`, only the answers are written.
+        """Write the preset, merging in any changes that the user made to the file. With `anew`, write only the answers.
 
-        Raises OSError, BevelError if the file and the answers cannot be merged, or ValueError if the answers have errors.
+        Raise OSError if the file cannot be written, BevelError if the merge fails, or ValueError if the answers have
+        errors.
         """
         from bevel_tui.ui.wizard.preset_file import write_preset
 
@@ -313,12 +324,12 @@ class Setup:
             self.recent.add(path)
 
     def is_edited_elsewhere(self, path: Path) -> bool:
-        """Whether this is the saved preset, and has changed since the wizard has read it."""
+        """Return whether `path` is the saved preset and has changed on disk since the wizard read it."""
         return path == self.saved and self.file is not None and self.file.has_changed()
 
     @property
     def dirty(self) -> bool:
-        """Whether some answers are not saved."""
+        """Whether there are unsaved answers."""
         if self._draft is None or not self._draft.clusters:
             return False
         return self.text() != self._saved_text or self._saved_text is None
@@ -326,7 +337,10 @@ class Setup:
     # ------------------------------------------------------------ the draft
 
     def keep_draft(self, step: str | None = None) -> None:
-        """Store the answers if the user has changed any, or else remove their draft. `step` is where the user is."""
+        """Store the answers as a draft if the user has changed any, and otherwise remove the draft.
+
+        `step` is the wizard step that the user is on.
+        """
         self._step = step or self._step
         if self._draft is None:
             return
@@ -356,12 +370,12 @@ class Setup:
         return replace(stored, preset=str(self.saved.absolute()), preset_digest=_hash_text(self.file.text))
 
     def _detach_draft(self) -> None:
-        """Leave the stored draft as it is. Later changes go into a new one."""
+        """Leave the stored draft as it is, and send later changes to a new draft."""
         self.draft_id = _create_draft_id()
         self._stored = None
 
     async def continue_draft(self, draft_id: str, stored: StoredDraft) -> None:
-        """Begin with the answers of a draft. Raises BevelError if it is damaged, or if its clusters do not start."""
+        """Resume from a stored draft. Raise BevelError if it is corrupt or its simulated clusters fail to start."""
         from bevel_tui.ui.wizard.preset_file import PresetFile
 
         self.begin()
@@ -370,11 +384,11 @@ class Setup:
             self.draft.judge()
         except (ValueError, LookupError, TypeError, AttributeError):
             self.begin()
-            raise BevelError(Code.USAGE, "This draft is damaged.", remedy="Delete it on the home screen.") from None
+            raise BevelError(Code.USAGE, "This draft is corrupt.", remedy="Delete it on the home screen.") from None
         self.draft_id = draft_id
         self._stored = stored
         await self.choose_source(stored.source, self.draft.contexts)
-        # saving to a file that has changed since would silently undo those changes
+        # Only reuse the preset file if it is unchanged, because saving would silently undo any later edits.
         with suppress(BevelError):
             file = PresetFile.read(Path(stored.preset)) if stored.preset else None
             if file is not None and _hash_text(file.text) == stored.preset_digest:
@@ -382,31 +396,34 @@ class Setup:
                 self.saved = file.path
 
     def submit(self, network: Network) -> None:
-        """Note that the deployment of the answers starts. Their draft stays until `remove_deployed_drafts`."""
+        """Record that the answers are being deployed. Their draft is kept until `remove_deployed_drafts` removes it."""
         self.keep_draft("review")
-        self.draft.load(network)  # proposals would avoid the names of the network that runs from now on
+        self.draft.load(network)  # otherwise suggested names would change to avoid the new network's
         self._unchanged = export_answers(self.draft)
         if self._stored is not None:
             self.drafts.remove(self.draft_id)
-            submitted_id = f"{self.source}-{network.name}"  # a later deployment replaces it
+            submitted_id = f"{self.source}-{network.name}"  # a later deployment overwrites this draft
             self.drafts.write(submitted_id, replace(self._describe_draft(self._unchanged), progress="ready to deploy"))
             self._submitted[submitted_id] = self.aim(network)
         self._detach_draft()
         self.deployed[network.name] = self.draft.judge().network or network
 
     def remove_deployed_drafts(self, sessions: Iterable[Session]) -> None:
-        """Remove the drafts that real clusters now store as a preset. Simulated ones keep nothing after quitting."""
+        """Remove the drafts that were successfully deployed to real clusters, which now store the preset.
+
+        Drafts deployed to simulated clusters are kept, because those clusters are lost on exit.
+        """
         for draft_id, session in self._find_runs(sessions).items():
             if session.has_succeeded and session.deployment is not None and not session.deployment.rehearsal:
                 self.drafts.remove(draft_id)
 
     def list_drafts(self, sessions: Iterable[Session]) -> dict[str, StoredDraft]:
-        """The drafts by id, except for those that run as a network or are being deployed."""
+        """Return the drafts by ID, excluding those that have been deployed or are being deployed."""
         deployed = {key for key, run in self._find_runs(sessions).items() if run.running or run.has_succeeded}
         return {key: draft for key, draft in self.drafts.read_all().items() if key not in deployed}
 
     def _find_runs(self, sessions: Iterable[Session]) -> dict[str, Session]:
-        """The last deployment of each submitted draft."""
+        """Return the latest deployment of each submitted draft, by draft ID."""
         return {
             draft_id: session
             for session in sessions
@@ -415,10 +432,10 @@ class Setup:
         }
 
     def unsaved(self) -> str | None:
-        """A sentence that names what quitting would lose. All screens use the same one."""
+        """Return a warning if quitting would lose the answers. All of the wizard's screens use this same message."""
         if not self.drafts.has_unwritten:
             return None
-        return f"Your answers will be lost, because their draft could not be written to {self.drafts.error}."
+        return f"Your answers will be lost because the draft could not be saved in {self.drafts.error}."
 
     # ------------------------------------------------------------ deploying
 
@@ -431,13 +448,13 @@ class Setup:
 
     @property
     def is_running(self) -> bool:
-        """Whether the selected clusters already have a network of this name."""
+        """Whether a network with the draft's name already exists in the selected clusters."""
         rows = (self.rows[context] for context in self.draft.contexts if context in self.rows)
         names = {name for row in rows for name in row.networks}
         return self.draft.find_answer(("name",)) in names | self.deployed.keys()
 
     def forget(self, name: str) -> None:
-        """A network of this name is being destroyed. The answers that lead to it are of no use any more."""
+        """Forget a network that is being destroyed, and discard the answers if they describe that network."""
         if self._draft is not None and self._draft.judge().network == self.deployed.get(name, False):
             self.begin()
         self.deployed.pop(name, None)
@@ -445,7 +462,7 @@ class Setup:
             self.learn(replace(row, networks=tuple(other for other in row.networks if other != name)))
 
     def aim(self, network: Network) -> Network:
-        """The network as it is deployed from here: simulated and local clusters have a kubeconfig of their own."""
+        """Return the network adjusted for deployment to simulated or local clusters, which use their own kubeconfig."""
         if network.vault is None and self._are_planned([cluster.context for cluster in network.clusters]):
             from bevel_tui.clusters.local.preset import use_local_clusters
 
@@ -456,11 +473,11 @@ class Setup:
         return network.model_copy(update={"clusters": clusters})
 
     def default_path(self) -> Path:
-        """The default path of the preset."""
+        """Return the default path for saving the preset."""
         return self.saved or self.output or Path(f"{self.draft.get(('name',))}.yaml")
 
     def command(self, consent: Iterable[str] = ()) -> str:
-        """The equivalent command. `consent`: the names of what it may destroy."""
+        """Return the equivalent `bevel-tui deploy` command. `consent` lists the names for `--allow-destructive`."""
         arguments = ["bevel-tui", "deploy", "--preset", str(self.default_path())]
         if self.source == "simulated" and not self.is_running:
             arguments.append("--sandbox")
@@ -482,5 +499,5 @@ class Setup:
 
 
 def has_contexts(paths: Iterable[Path]) -> bool:
-    """Whether a kubeconfig file exists. Reading it would delay the first paint."""
+    """Return whether any kubeconfig file exists. The files are not parsed, because that would slow down startup."""
     return any(path.is_file() for path in paths)

@@ -1,6 +1,7 @@
-"""The settings of a running network: the common ones that can change, with the effect of each edit. The search finds all.
+"""The settings screen for a running network, which shows the effect of each edit.
 
-Each edit is compared with the clusters on its own, so that its row shows what this edit causes. The review has the sum.
+Only common settings that can be changed are listed, but the search covers all of them. Each edit is previewed against
+the clusters on its own, so that its row shows the effect of that edit alone. The review step shows the combined effect.
 """
 
 from __future__ import annotations
@@ -38,14 +39,17 @@ if TYPE_CHECKING:
     from bevel_tui.operations.deploy.plan_diff import Preview
 
 _STYLES = {"✗": "bold red", "-": "bold red", "!": "yellow", "•": "", "…": "dim"}
-#: seconds without a key after which an edit is compared with the clusters
-_PAUSE = 0.6
-#: the shares of the table's width
-_COLUMNS = {"Of": 0.17, "Setting": 0.28, "Value": 0.22, "Effect": 0.33}
+#: Seconds to wait after the last key press before previewing an edit
+_DEBOUNCE_SECONDS = 0.6
+#: Each column's share of the table's width
+_COLUMNS = {"Scope": 0.17, "Setting": 0.28, "Value": 0.22, "Effect": 0.33}
 
 
 def _list_effects(preview: Preview) -> list[tuple[str, str]]:
-    """A sign and a clause for each effect of one edit, the gravest first. The edit's row already names its field."""
+    """Return a (symbol, text) pair for each effect of an edit, most severe first.
+
+    Field paths are omitted because the edit's row already shows the field.
+    """
     refusals = [change for change in preview.changes if change.group == "refuse" and not change.is_effect]
     effects = tuple(replace(effect, path="") for effect in preview.effects)
     rows = [("-" if change.needs else "✗", change.cause) for change in refusals]
@@ -53,18 +57,18 @@ def _list_effects(preview: Preview) -> list[tuple[str, str]]:
 
 
 class _Edit(NamedTuple):
-    """The field that is open, and its answer before that."""
+    """The field that is being edited, and its answer before the edit."""
 
     key: str
-    former_answer: object
+    previous_answer: object
 
 
 class SettingsTable(Table):
-    """A click edits the row at once."""
+    """The table of settings, in which a single click starts editing a row."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("enter", "screen.edit", "Edit", id="choice.open", tooltip="Change the setting"),
-        Binding("backspace,delete", "screen.undo", "Undo", id="choice.clear", tooltip="Return to the running value"),
+        Binding("backspace,delete", "screen.undo", "Undo", id="choice.clear", tooltip="Revert to the running value"),
     ]
 
     async def on_click(self, event: events.Click) -> None:
@@ -76,11 +80,11 @@ class SettingsTable(Table):
 
 
 class SettingsScreen(BaseScreen):
-    """Edits `setup.draft`, which must describe a network of `setup.deployed`."""
+    """Edits `setup.draft`, which must describe one of the networks in `setup.deployed`."""
 
     heading = "Edit"
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("ctrl+n", "next", "Review", id="wizard.next", tooltip="See all changes, then deploy them"),
+        Binding("ctrl+n", "next", "Review", id="wizard.next", tooltip="Review and deploy the changes"),
         Binding("slash", "open_filter", "Search", id="filter", tooltip="Search the settings"),
         Binding("ctrl+s", "save", "Save", id="wizard.save", tooltip="Save the answers as a preset"),
         Binding("ctrl+o", "jump", show=False, id="jump"),
@@ -98,15 +102,15 @@ class SettingsScreen(BaseScreen):
     def _start_from_running(self) -> None:
         self._deployed = self.setup.deployed[self._network_name]
         self._unedited = copy.deepcopy(self.setup.draft)
-        self._settings = self._former = list_settings(self._unedited)
-        #: a file may omit what the network keeps, such as its version
+        self._settings = self._original_settings = list_settings(self._unedited)
+        #: The preset file may omit values that the deployed network has, such as its version.
         self._running_draft = Draft.of(self._deployed)
         self._running_settings = list_settings(self._running_draft)
         self._locks: dict[str, str] = {}
-        #: signs and clauses, by the key and the value of an edit
+        #: The (symbol, text) effects of each edit, by setting key and value
         self._effects: dict[tuple[str, str], list[tuple[str, str]]] = {}
-        #: the effects that stay true whatever else is edited
-        self._lasting_effects: dict[tuple[str, str], list[tuple[str, str]]] = {}
+        #: The cached effects that remain valid regardless of other edits
+        self._independent_effects: dict[tuple[str, str], list[tuple[str, str]]] = {}
 
     def body(self) -> ComposeResult:
         table = SettingsTable(*_COLUMNS, id="settings", title="Settings")
@@ -116,7 +120,7 @@ class SettingsScreen(BaseScreen):
 
     @property
     def table(self) -> SettingsTable:
-        """The settings."""
+        """The table of settings."""
         return self.query_one(SettingsTable)
 
     def on_mount(self) -> None:
@@ -125,7 +129,7 @@ class SettingsScreen(BaseScreen):
         self._draw()
 
     def on_screen_resume(self) -> None:
-        """Follow the changes of other screens. After a deployment, the edits are what runs."""
+        """Pick up changes made on other screens. After a deployment, the edited values become the new baseline."""
         if self.setup.deployed.get(self._network_name, self._deployed) is not self._deployed:
             self._start_from_running()
         self._show_answers()
@@ -141,7 +145,8 @@ class SettingsScreen(BaseScreen):
     # ------------------------------------------------------------ drawing
 
     def _show_answers(self) -> None:
-        self._settings, self._effects = list_settings(self.setup.draft), dict(self._lasting_effects)
+        self._settings = list_settings(self.setup.draft)
+        self._effects = dict(self._independent_effects)
         self._draw()
         self._compare_edits()
         self.setup.keep_draft("review")
@@ -150,7 +155,7 @@ class SettingsScreen(BaseScreen):
         return [key for key in self._settings if self._is_edited(key)]
 
     def _is_edited(self, key: str) -> bool:
-        return key in self._former and self._settings[key].text != self._former[key].text
+        return key in self._original_settings and self._settings[key].text != self._original_settings[key].text
 
     @on(events.Resize)
     def _draw(self) -> None:
@@ -164,12 +169,12 @@ class SettingsScreen(BaseScreen):
                 cell.truncate(width, overflow="ellipsis", pad=True)
         self.table.fill(rows)
         hidden = len(self._settings) - len(rows)
-        facts = (plural(len(edits), "change") if edits else "", f"{hidden} more in the search" if hidden else "")
+        facts = (plural(len(edits), "change") if edits else "", f"{hidden} more via search" if hidden else "")
         self.table.border_subtitle = " · ".join(filter(None, facts))
         self._describe_selected()
 
     def _is_listed(self, key: str) -> bool:
-        """During a search, the table filters all settings itself."""
+        """Return whether a setting should have a row. During a search all do, because the table does the filtering."""
         if self.table.pattern or self._list_notes(key) or (self._edit is not None and self._edit.key == key):
             return True
         return self._settings[key].is_common and not self._is_locked(key)
@@ -181,7 +186,7 @@ class SettingsScreen(BaseScreen):
     def _draw_row(self, key: str) -> tuple[Text, ...]:
         setting = self._settings[key]
         kind = "dim" if self._locks.get(key) else ""
-        value = self._running_settings.get(key, setting).text if key in self._former else setting.text
+        value = self._running_settings.get(key, setting).text if key in self._original_settings else setting.text
         if self._is_edited(key):
             value = f"{value or self._describe_default(key)} → {setting.text or self._describe_default(key)}"
             kind = "bold"
@@ -194,19 +199,19 @@ class SettingsScreen(BaseScreen):
         return plain_cell(setting.owner, "dim"), plain_cell(setting.field.label, kind), value_cell, effect
 
     def _list_notes(self, key: str) -> list[tuple[str, str]]:
-        """The errors of a setting, or else the effects of its edit."""
+        """Return a setting's errors or, if it has none, the effects of editing it."""
         setting = self._settings[key]
         judgement = self.setup.draft.judge()
         errors = [("✗", each.message) for each in judgement.at(setting.field.path) if each.severity == "error"]
         if errors or not self._is_edited(key):
             return errors
-        return self._effects.get((key, setting.text), [("…", "asking the clusters")])
+        return self._effects.get((key, setting.text), [("…", "checking")])
 
     @on(DataTable.RowHighlighted)
     def _describe_selected(self) -> None:
         key = self._edit.key if self._edit is not None else self.table.selected_key
         title = ""
-        lines = [Content.styled("No setting matches.", "$text-muted")]
+        lines = [Content.styled("No matching settings.", "$text-muted")]
         if key in self._settings:
             field = self._settings[key].field
             title = field.label
@@ -215,11 +220,11 @@ class SettingsScreen(BaseScreen):
             if lock:
                 lines = [Content(f"Cannot change: {lock}.")]
             elif self._edit is not None and self.setup.draft.judge().at(field.path):
-                lines = []  # the field shows its problem
+                lines = []  # the field already shows its problem
             elif notes := self._list_notes(key):
                 lines = [Content.styled(clean(f"{sign} {text}"), theme_style(_STYLES[sign])) for sign, text in notes]
             elif self._edit is not None:
-                lines = []  # the line above the keys has the help of an open field
+                lines = []  # the hint line already shows the field's help
         self.query_one("#setting").border_title = Content(title)
         self.query_one("#about", Static).update(Content("\n").join(lines))
         self.refresh_bindings()
@@ -237,7 +242,7 @@ class SettingsScreen(BaseScreen):
     async def _find_locks(self) -> None:
         for key in list(self._settings):
             self._is_locked(key)
-            await asyncio.sleep(0)  # each one validates the preset, and keys must not wait for all
+            await asyncio.sleep(0)  # each check validates the whole preset, so let keys through
         self._draw()
 
     @work(exclusive=True, group="effects")
@@ -245,26 +250,26 @@ class SettingsScreen(BaseScreen):
         for key in self._list_edits():
             setting = self._settings[key]
             if (key, setting.text) not in self._effects:
-                await asyncio.sleep(_PAUSE)
+                await asyncio.sleep(_DEBOUNCE_SECONDS)
                 self._effects[key, setting.text] = await self._compare_edit(key, setting)
                 self._draw()
 
     async def _compare_edit(self, key: str, setting: Setting) -> list[tuple[str, str]]:
         alone = copy.deepcopy(self._unedited)
         if not setting.is_table:
-            alone.set(self._former[key].field.path, self._read_answer(self.setup.draft, setting))
-        # some edits are valid only together with others, such as Vault and its address
+            alone.set(self._original_settings[key].field.path, self._read_answer(self.setup.draft, setting))
+        # Some edits are only valid in combination, such as enabling Vault and setting its address.
         network_alone = None if setting.is_table else alone.judge().network
         network = network_alone or self.setup.draft.judge().network
         if network is None:
-            return [("!", "needs further answers; the review lists them")]
+            return [("!", "needs other settings; see the review")]
         try:
             await asyncio.to_thread(api.prepare)
             effects = _list_effects(await api.preview(self.setup.aim(network), self.setup.make_options(journal=False)))
         except BevelError as error:
             return [("!", f"effect unknown: {error.message}")]
         if network_alone is not None:
-            self._lasting_effects[key, setting.text] = effects
+            self._independent_effects[key, setting.text] = effects
         return effects
 
     @staticmethod
@@ -275,7 +280,7 @@ class SettingsScreen(BaseScreen):
     # ------------------------------------------------------------ editing
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Offer Edit and Undo only for a row on which they work."""
+        """Enable Edit and Undo only for rows to which they apply."""
         if action not in ("edit", "undo"):
             return super().check_action(action, parameters)
         key = self.table.selected_key if self.is_mounted else None
@@ -284,7 +289,7 @@ class SettingsScreen(BaseScreen):
         return action == "edit" or (self._is_edited(key) and not self._settings[key].is_table)
 
     async def action_edit(self) -> None:
-        """Open the field of the selected row below the table. A table opens on its step."""
+        """Open the selected setting's field below the table. For a list, open the Organizations step instead."""
         key = str(self.table.selected_key)
         setting = self._settings[key]
         if setting.is_table:
@@ -299,33 +304,35 @@ class SettingsScreen(BaseScreen):
         self.table.call_after_refresh(self.table.show_cursor_row)
 
     def action_undo(self) -> None:
-        """Give the selected setting its former value."""
+        """Revert the selected setting to its original value."""
         key = str(self.table.selected_key)
-        self.setup.draft.set(self._settings[key].field.path, self._read_answer(self._unedited, self._former[key]))
+        self.setup.draft.set(
+            self._settings[key].field.path, self._read_answer(self._unedited, self._original_settings[key])
+        )
         self._show_answers()
 
     def on_form_changed(self) -> None:
-        """Show the new value in its row."""
+        """Validate the new value and show it in its row."""
         self.query_one(Form).judge()
         self._show_answers()
 
     def on_form_completed(self) -> None:
-        """Keep the new value."""
+        """Accept the new value and return to the table."""
         self.set_focus(self.table)
 
     def on_descendant_focus(self) -> None:
-        """Close the field when the user leaves it."""
+        """Close the field when the focus returns to the table."""
         if self.focused is self.table and self._edit is not None:
             self._edit = None
             self.query_one("#setting").remove_class("-editing")
             self._describe_selected()
 
     def action_back(self) -> None:
-        """Take back the edit of the open field. Without one, remove the filter or go back."""
+        """Cancel the edit in progress. If there is none, clear the filter or go back."""
         if self._edit is None or self._edit.key not in self._settings:
             super().action_back()
             return
-        self.setup.draft.set(self._settings[self._edit.key].field.path, self._edit.former_answer)
+        self.setup.draft.set(self._settings[self._edit.key].field.path, self._edit.previous_answer)
         self.set_focus(self.table)
         self._show_answers()
 

@@ -1,6 +1,7 @@
-"""The home screen: the user's networks and drafts, and the ways to add one. It imports little, so that it appears quickly.
+"""The home screen, which lists the user's networks and drafts and the ways to add a network.
 
-After the first frame it watches the kubeconfig's clusters and the simulated ones, and lists their networks as they respond.
+It keeps its imports small so that it appears quickly. After the first frame, it watches the kubeconfig's clusters and
+any simulated ones, and lists their networks as they respond.
 """
 
 from __future__ import annotations
@@ -41,19 +42,19 @@ if TYPE_CHECKING:
     from bevel_tui.ui.wizard.network_actions import NetworkActions
     from bevel_tui.views.dashboard.network_list import NetworkSummary
 
-#: seconds for which the states of the networks are shown again after the user has left the screen
+#: How long the networks' states are still considered current after the user leaves the screen, in seconds
 _FRESH_FOR = 5.0
-_WELCOME = "Deploy a ledger network across Kubernetes clusters, and keep it running."
+_WELCOME = "Deploy a ledger network across Kubernetes clusters and keep it running."
 _LOGO = """\
 ┏┓ ┏━╸╻ ╻┏━╸╻     ╺┳╸╻ ╻╻
 ┣┻┓┣╸ ┃┏┛┣╸ ┃  ╺━╸ ┃ ┃ ┃┃
 ┗━┛┗━╸┗┛ ┗━╸┗━╸    ╹ ┗━┛╹"""
-#: cells for the title of an entry that has its help beside it
+#: The width of an entry's title when its help text is shown beside it
 _TITLE_WIDTH = 17
 
 
 class _Entry(NamedTuple):
-    """`help` fits beside the title; `details` are for the preview."""
+    """A fixed entry on the home screen. `help` is shown beside the title, and `details` in the preview."""
 
     sign: str
     title: str
@@ -65,30 +66,30 @@ _ENTRIES = {
     "new": _Entry(
         "+", "New network", "In your clusters, on this machine, or simulated",
         ("Choose the clusters, a ledger, a gateway and the organizations.",
-         "No cluster changes before you confirm the review.", "Your answers are kept as a draft when you quit."),
+         "Nothing changes until you review and confirm.", "If you quit, your answers are saved as a draft."),
     ),
     "import": _Entry(
-        "↓", "Import", "A preset, a network.yaml, a backup, a running network",
+        "↓", "Import", "A preset, network.yaml, backup or running network",
         ("Open your own preset or an example, or convert Bevel's network.yaml.",
          "Restore a backup, or adopt a network from Helm, Flux or Ansible."),
     ),
     "demo": _Entry(
         "?", "Take the tour", "Deploy, break and repair a simulated network",
-        ("Deploy a network to two simulated clusters, and find the cause of a fault.",
-         "The tour takes a few minutes, and needs no cluster and no container."),
+        ("Deploy a network to two simulated clusters and find the cause of a fault.",
+         "The tour takes a few minutes and needs no clusters or containers."),
     ),
 }  # fmt: skip
-#: the key and the label of each import
+#: The key and label of each import option
 _IMPORTS = {
-    "open": ("p", "A preset: your own, or an example"),
-    "import": ("n", "A network.yaml of Bevel's playbooks"),
+    "open": ("p", "Your own preset or an example"),
+    "import": ("n", "A Bevel network.yaml"),
     "restore": ("b", "A backup"),
     "adopt": ("r", "A running network from Helm, Flux or Ansible"),
 }
 
 
 class _ListedNetwork(NamedTuple):
-    """`run` is the run of this application that is changing the network."""
+    """A network on the home screen. `run` is the run in this process that is changing it, if any."""
 
     summary: NetworkSummary
     is_in_sandbox: bool
@@ -100,12 +101,12 @@ class _ListedNetwork(NamedTuple):
 
 
 class StartList(DescribedOptions):
-    """The entries. The first click on a network only selects it, so that the mouse can reach its keys in the footer."""
+    """The home screen's list. The first click on a network only selects it, so that its footer keys can be clicked."""
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("enter", "select", "Open", id="start.open")]
 
     def on_click(self, event: events.Click) -> None:
-        """Select the clicked network, unless it is selected already."""
+        """Select the clicked network without opening it, unless it is already selected."""
         index = event.style.meta.get("option")
         if index is not None and index != self.highlighted and (self.options[index].id or "").startswith("network-"):
             event.prevent_default()
@@ -117,7 +118,7 @@ def _make_heading(title: str) -> Option:
 
 
 class StartScreen(BaseScreen):
-    """The home screen. `clusters`: whether a kubeconfig exists."""
+    """The home screen. `clusters` is whether a kubeconfig exists."""
 
     heading = "Home"
     NEEDS_ALL_STYLES = False
@@ -132,11 +133,11 @@ class StartScreen(BaseScreen):
         super().__init__()
         self.setup = setup
         self._clusters = clusters
-        #: networks and drafts by the id of their option
+        #: Networks and drafts by option ID
         self._networks: dict[str, _ListedNetwork] = {}
         self._drafts: dict[str, StoredDraft] = {}
         self._is_warm = False
-        #: whether the user has pressed a key. Until then, the cursor stays on the first entry
+        #: Whether the user has pressed a key or clicked. Until then, the cursor stays on the first entry.
         self._has_moved = False
         self._left_at = 0.0
 
@@ -155,13 +156,13 @@ class StartScreen(BaseScreen):
         return {name: entry for name, entry in _ENTRIES.items() if name != "demo" or self.setup.hooks.demo is not None}
 
     def _draw_entry(self, entry: _Entry) -> Content:
-        """A narrow terminal has no preview, so the help is beside the title."""
+        """Render a fixed entry. Narrow terminals have no preview, so there the help text goes beside the title."""
         help_text = entry.help if self.app.size.width < 100 else ""
         sign = (f"  {entry.sign} ", "bold $primary")
         return Content.assemble(sign, entry.title.ljust(_TITLE_WIDTH), (help_text, "$text-muted"))
 
     def _draw_row(self, sign: str, name: str, state: str, colour: str, *, remark: str, action: str) -> Content:
-        """A narrow terminal has no preview, so the remark is below the name, and the next action beside it."""
+        """Render a network or draft. Narrow terminals have no preview, so there the row includes `remark` and `action`."""
         names = [each.summary.facts.name for each in self._networks.values()]
         names += [draft.name for draft in self._drafts.values()]
         name = clean(name).ljust(max(map(len, names)))
@@ -197,7 +198,7 @@ class StartScreen(BaseScreen):
         return (option.id if option is not None else None) or ""
 
     def _refill_list(self, selected_id: str = "") -> None:
-        """Show the entries again. The cursor goes to `selected_id`, or stays on its entry once the user has moved it."""
+        """Rebuild the list. The cursor moves to `selected_id`, or stays on its entry if the user has moved it."""
         selected_id = selected_id or (self._selected_id if self._has_moved else "")
         options = self._list_options()
         ids = [option.id for option in options]
@@ -212,14 +213,14 @@ class StartScreen(BaseScreen):
         self.call_after_refresh(self._later)
 
     def _later(self) -> None:
-        """Load what the first paint does not need: the preview, and the modules of the next screens."""
+        """Mount the preview and import the next screens' modules, neither of which the first frame needs."""
         from bevel_tui.ui.widgets.lines import Lines
 
         self.query_one("#start").mount(Lines(id="start-preview", can_focus=False))
         self._warm_up()
 
     def on_resize(self, event: events.Resize) -> None:
-        """Move the help between the list and the preview."""
+        """Rebuild the list, because the width determines whether help texts appear in the list or the preview."""
         if self._is_warm:
             self._refill_list()
 
@@ -276,7 +277,7 @@ class StartScreen(BaseScreen):
             self._watch_networks(watch, str(self.setup.sandbox.kubeconfig), True)
 
     def on_screen_suspend(self) -> None:
-        """Stop watching: the next screen has its own connections."""
+        """Stop watching the clusters, because the next screen opens its own connections."""
         self._has_moved = True
         self._left_at = monotonic()
         self.workers.cancel_group(self, "networks")
@@ -289,7 +290,7 @@ class StartScreen(BaseScreen):
         from bevel_tui.views.dashboard.network_list import summarize_networks
 
         if not self._networks:
-            self._say("Looking for your networks...")
+            self._set_status("Looking for your networks...")
         try:
             await asyncio.to_thread(api.prepare)
             async with watch(kubeconfig) as watching:
@@ -297,28 +298,28 @@ class StartScreen(BaseScreen):
                     diagnosis = await asyncio.to_thread(api.diagnose, snapshot, kubeconfig=kubeconfig)
                     summaries = await asyncio.to_thread(summarize_networks, snapshot, diagnosis)
                     self._show_networks(summaries, is_sandbox=is_sandbox)
-                    self._say(_WELCOME)
+                    self._set_status(_WELCOME)
         except BevelError as error:
-            self._say(f"Your networks are not listed: {clean(error.message)}")
+            self._set_status(f"Cannot list your networks: {clean(error.message)}")
 
-    def _say(self, text: str) -> None:
+    def _set_status(self, text: str) -> None:
         self.query_one("#welcome", Static).update(Content(text))
 
     @contextmanager
-    def _wait_for(self, text: str) -> Iterator[None]:
-        """Show `text` in the place of the list while the block runs."""
+    def _show_loading(self, text: str) -> Iterator[None]:
+        """Show `text` and a loading indicator instead of the list while the `with` block runs."""
         ways = self.query_one(OptionList)
-        self._say(text)
+        self._set_status(text)
         ways.loading = True
         try:
             yield
         finally:
-            self._say(_WELCOME)
+            self._set_status(_WELCOME)
             ways.loading = False
             ways.focus()
 
     def _show_networks(self, summaries: list[NetworkSummary], *, is_sandbox: bool = False) -> None:
-        """Replace the networks of the user's clusters, or those of the sandbox."""
+        """Replace the listed networks for either the user's clusters or the sandbox."""
         networks = {key: each for key, each in self._networks.items() if each.is_in_sandbox != is_sandbox}
         for summary in summaries:
             key = f"network-{'sandbox' if is_sandbox else 'own'}-{summary.facts.name}"
@@ -328,7 +329,11 @@ class StartScreen(BaseScreen):
             self._show_drafts()
 
     def _add_run(self, network: _ListedNetwork) -> _ListedNetwork:
-        """The clusters only show that a run is active. A run of this application also tells when it waits for the user."""
+        """Attach this process's active run to a network, if it has one.
+
+        The clusters only reveal that a run is active, while the run itself also reports when it is waiting for the
+        user.
+        """
         from bevel_tui.views.network_state import judge_run
 
         summary = network.summary
@@ -340,7 +345,7 @@ class StartScreen(BaseScreen):
         return network
 
     def on_option_list_option_highlighted(self) -> None:
-        """Show the entry under the cursor. Networks and drafts have keys of their own."""
+        """Update the preview, header and footer keys for the entry under the cursor."""
         self.refresh_bindings()
         network = self._networks.get(self._selected_id)
         self.header.simulated = network is not None and network.summary.simulated
@@ -350,11 +355,11 @@ class StartScreen(BaseScreen):
     @on(events.Key)
     @on(events.MouseDown)
     def _keep_cursor(self) -> None:
-        """From the first key or click on, the cursor stays on its entry when networks appear."""
+        """After the first key press or click, keep the cursor on its entry when more networks appear."""
         self._has_moved = True
 
     def _enter_network(self, network: _ListedNetwork) -> Network | None:
-        """Switch to the network's clusters, and return its stored preset."""
+        """Switch to a network's clusters and return its stored preset, or show an error and return None."""
         from bevel_tui.api.inventory import parse_deployed
         from bevel_tui.ui.widgets.dialog import show_errors
 
@@ -377,7 +382,7 @@ class StartScreen(BaseScreen):
             self.setup.hooks.dashboard(self.app, self.setup, preset)
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Offer the actions on a network or a draft only while the cursor is on one."""
+        """Enable the network and draft actions only while the cursor is on a network or draft, respectively."""
         if action in ("menu", "manage"):
             return self._selected_id in self._networks
         if action == "delete_draft":
@@ -407,7 +412,7 @@ class StartScreen(BaseScreen):
         return NetworkActions(self.app, self.setup, preset, simulated=network.summary.simulated)
 
     async def on_unmount(self) -> None:
-        """Stop the simulated clusters."""
+        """Remove the drafts that have been deployed, and stop the simulated clusters."""
         self.setup.remove_deployed_drafts(self._sessions)
         await self.setup.close()
 
@@ -415,13 +420,13 @@ class StartScreen(BaseScreen):
         return self.setup.unsaved()
 
     def ends(self) -> str | None:
-        """A sentence about simulated clusters, which stop when the program quits."""
+        """Return a warning that quitting stops the simulated clusters, or None if they have not been used."""
         if self.setup.sandbox is None or not self._sessions:
             return None
         preset = quoted(self.setup.saved) if self.setup.saved is not None else "FILE"
         return (
-            "The simulated clusters stop when you quit. "
-            f"To start clusters that keep running, use this command in another terminal:\n  bevel-tui sandbox up --preset {preset}"
+            "The simulated clusters will stop when you quit. "
+            f"To start a sandbox that keeps running, run this in another terminal:\n  bevel-tui sandbox up --preset {preset}"
         )
 
     def on_option_list_option_selected(self, event: OptionList.OptionSelected) -> None:
@@ -434,7 +439,7 @@ class StartScreen(BaseScreen):
             self._open_entry(selected)
 
     def places(self) -> Iterable[PaletteCommand]:
-        """The entries of the list."""
+        """Yield a "Go to" entry for each item in the list."""
         for network in self._networks.values():
             words = f"network {network.summary.details}"
             yield PaletteCommand(clean(network.summary.facts.name), words, partial(self._open_network, network))
@@ -444,7 +449,7 @@ class StartScreen(BaseScreen):
             yield PaletteCommand(entry.title, entry.help, partial(self._open_entry, name))
 
     def commands(self) -> Iterable[PaletteCommand]:
-        """The imports, and the dashboard of all networks."""
+        """Yield palette commands for the imports and for the dashboard of all networks."""
         from bevel_tui.network.wizard.choices import START_ENTRIES
 
         for way in self._list_imports():
@@ -476,7 +481,7 @@ class StartScreen(BaseScreen):
     # ------------------------------------------------------------ drafts
 
     def _show_drafts(self) -> None:
-        """List the drafts. The cursor goes to one that the user has just left."""
+        """Refresh the list of drafts, selecting the draft that the user has just left, if it is new."""
         self.setup.remove_deployed_drafts(self._sessions)
         known = self._drafts
         self._drafts = {f"draft-{key}": draft for key, draft in self.setup.list_drafts(self._sessions).items()}
@@ -490,7 +495,7 @@ class StartScreen(BaseScreen):
 
         stored = self._drafts[key]
         with show_errors(self.app):
-            with self._wait_for("Opening the draft..."):
+            with self._show_loading("Opening the draft..."):
                 await self.setup.continue_draft(key.removeprefix("draft-"), stored)
             steps = [section.id for section in SECTIONS]
             if stored.step in steps[:-1]:
@@ -507,8 +512,8 @@ class StartScreen(BaseScreen):
             self.setup.drafts.remove(key.removeprefix("draft-"))
             self._show_drafts()
 
-        text = f"The answers for {clean(self._drafts[key].name)} are deleted. No cluster changes."
-        answers = (DialogButton("k", "Keep it"), DialogButton("d", "Delete it", delete, danger=True))
+        text = f"The answers for {clean(self._drafts[key].name)} will be deleted. No clusters are affected."
+        answers = (DialogButton("k", "Keep"), DialogButton("d", "Delete", delete, danger=True))
         offer_answers(self.app, "Delete the draft?", text, *answers)
 
     # ------------------------------------------------------------ adding a network
@@ -520,14 +525,14 @@ class StartScreen(BaseScreen):
             self.app.push_screen(screen_of(step, self.setup))
 
     def _start_in_own_clusters(self) -> None:
-        """Open the wizard without a worker, so that keys which were typed ahead reach it."""
+        """Open the wizard synchronously, so that any keys typed ahead reach it."""
         self.setup.use_sandbox(False)
-        self.setup.rows.clear()  # the next survey finds the names that are taken now
+        self.setup.rows.clear()  # the next survey finds out which network names are taken
         self.setup.begin()
         self._open_steps("clusters")
 
     def rehearse(self, network: Network) -> None:
-        """Start simulated clusters for a network, and open its review."""
+        """Start simulated clusters for a network and open the review step."""
         self._start_wizard("simulated", network)
 
     @work(exclusive=True, description="wizard")
@@ -536,7 +541,7 @@ class StartScreen(BaseScreen):
 
         with show_errors(self.app):
             self.setup.begin(network)
-            with self._wait_for("Preparing the clusters..."):
+            with self._show_loading("Preparing the clusters..."):
                 await self.setup.choose_source(source, self.setup.draft.contexts)
             self._open_steps("clusters", *(["review"] if network is not None else []))
 
@@ -548,7 +553,7 @@ class StartScreen(BaseScreen):
         from bevel_tui.ui.widgets.dialog import DialogButton, offer_answers
 
         answers = (DialogButton(*_IMPORTS[way], partial(self._start_import, way)) for way in self._list_imports())
-        offer_answers(self.app, "Import", "No cluster changes before you confirm it.", *answers)
+        offer_answers(self.app, "Import", "Nothing changes in your clusters until you confirm.", *answers)
 
     def _start_import(self, way: str) -> None:
         from bevel_tui.ui.wizard import existing_networks
@@ -568,7 +573,7 @@ class StartScreen(BaseScreen):
     async def _adopt_network(self) -> None:
         from bevel_tui.ui.wizard.existing_networks import adopt_network
 
-        with self._wait_for("Reading your clusters. This takes a few seconds."):
+        with self._show_loading("Reading your clusters. This takes a few seconds."):
             await adopt_network(self.app, self.setup)
 
 

@@ -1,4 +1,4 @@
-"""The right half of the home screen on a large terminal: the selected network, or what the selected entry will do."""
+"""The preview pane on the right of the home screen, which describes the selected entry on large terminals."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from bevel_tui.ui.wizard.drafts import StoredDraft
     from bevel_tui.views.dashboard.network_list import NetworkSummary
 
-#: lines above the example, so that it stays in place while the cursor moves
+#: Lines reserved above the example, so that it stays in place as the cursor moves
 _TEXT_HEIGHT = 7
 
 
@@ -31,15 +31,15 @@ def _draw_fact(canvas: Canvas, label: str, text: str, kind: str = "") -> list[Li
 
 
 def draw_entry(sentences: Sequence[str], canvas: Canvas) -> list[Line]:
-    """What an entry does, and an example network."""
+    """Render the description of a fixed entry, followed by an example network."""
     lines: list[Line] = [(), *(line for sentence in sentences for line in wrap(canvas, sentence))]
     lines += [()] * (_TEXT_HEIGHT - len(lines))
-    lines.append((("An example of a network", "dim"),))
+    lines.append((("Example network", "dim"),))
     return [*lines, *draw(Drawing(_EXAMPLE), Canvas(canvas.width, max(1, canvas.height - len(lines)))).lines]
 
 
 def draw_draft(draft: StoredDraft, canvas: Canvas) -> list[Line]:
-    """What the draft is, and its keys."""
+    """Render a draft's progress, ledger and preset, with a hint for the Enter key."""
     return [
         (),
         *_draw_fact(canvas, "Draft", clean(draft.progress)),
@@ -50,7 +50,7 @@ def draw_draft(draft: StoredDraft, canvas: Canvas) -> list[Line]:
 
 
 def draw_network(network: NetworkSummary, enter_label: str, canvas: Canvas) -> list[Line]:
-    """Whether the ledger works, the most urgent problem, the drawing and the nodes."""
+    """Render a network's health, most urgent problem, map and nodes."""
     from bevel_tui.views.dashboard.network_list import draw_nodes
 
     state = network.state

@@ -1,4 +1,4 @@
-"""The base of the wizard's steps: Next, Back, Save, and the way to the review. It holds no answers."""
+"""The base class for the wizard's steps, which provides navigation and saving. The answers are stored in `Setup`."""
 
 from __future__ import annotations
 
@@ -29,23 +29,23 @@ from bevel_tui.views.network_drawings import describe_draft
 
 
 class Steps(Widget):
-    """One line with all steps. If there is no room, only the current step has its name."""
+    """The progress line that lists all steps. When space is short, only the current step is shown by name."""
 
     def __init__(self, section_id: str) -> None:
         super().__init__(id="steps")
-        self._here = section_id
-        #: the columns of each step
+        self._current_id = section_id
+        #: The columns that each step occupies
         self._spans: list[tuple[range, str]] = []
-        self._wrong: set[str] = set()
+        self._ids_with_errors: set[str] = set()
 
     def mark_wrong(self, section_ids: set[str]) -> None:
-        """Say which steps have errors. Only the steps before the current one show that."""
-        if section_ids != self._wrong:
-            self._wrong = section_ids
+        """Set the steps that have errors. Only steps before the current one are marked."""
+        if section_ids != self._ids_with_errors:
+            self._ids_with_errors = section_ids
             self.refresh()
 
     def render(self) -> Content:
-        """Draw all names if they fit."""
+        """Render the steps by name if they fit, and otherwise by number."""
         full_line = self._step_line(names=True)
         return full_line if full_line.cell_length <= self.size.width else self._step_line(names=False)
 
@@ -57,7 +57,7 @@ class Steps(Widget):
     def _step_line(self, *, names: bool) -> Content:
         line = Content("")
         self._spans = []
-        position = [section.id for section in questions.SECTIONS].index(self._here)
+        position = [section.id for section in questions.SECTIONS].index(self._current_id)
         for index, section in enumerate(questions.SECTIONS):
             if index:
                 joint = " ─── " if self.size.width >= 100 else "›"
@@ -67,7 +67,7 @@ class Steps(Widget):
             if index == position:
                 line += Content.styled(f" {section.title} ", "bold $background on $primary")
             elif index < position:
-                sign = (" ✗", "bold $error") if section.id in self._wrong else (" ✓", "$success")
+                sign = (" ✗", "bold $error") if section.id in self._ids_with_errors else (" ✓", "$success")
                 line += Content.assemble(sign, title)
             else:
                 line += Content.styled(title, "$text-muted")
@@ -76,7 +76,7 @@ class Steps(Widget):
 
 
 class StepButton(Static):
-    """Runs an action of the screen after a click. The keyboard has keys for these, so Tab does not stop here."""
+    """A clickable button that runs a screen action. It is not focusable, because each action also has a key."""
 
     ALLOW_SELECT = False
 
@@ -89,26 +89,31 @@ class StepButton(Static):
 
 
 class StepScreen(BaseScreen):
-    """One step. `editing`: the review opened it, and Next returns there. `focus` is the field to start with."""
+    """The base class for a wizard step.
+
+    `editing` means that the step was opened from the review, to which Next then returns. `focus` is the path of the
+    field to focus first.
+    """
 
     section_id: ClassVar[str] = ""
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("ctrl+n", "next", "Next", id="wizard.next", tooltip="Go to the next step"),
-        # takes precedence over the fields, in which Ctrl+E goes to the end of the line; the key End does that, too
+        # Priority overrides Ctrl+E (end of line) in text fields, where the End key still works.
         Binding(
             "ctrl+e", "more", "Advanced", id="wizard.more", tooltip="Show or hide advanced settings", priority=True
         ),
-        Binding("ctrl+r", "review", "Review", id="wizard.review", tooltip="Go to the review now"),
+        Binding("ctrl+r", "review", "Review", id="wizard.review", tooltip="Skip to the review"),
         Binding("ctrl+s", "save", "Save", id="wizard.save", tooltip="Save the answers as a preset"),
     ]
 
     def __init__(self, setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> None:
         super().__init__()
-        self.setup, self.heading = setup, self.section.title
+        self.setup = setup
+        self.heading = self.section.title
         self.editing = editing
         self._focus = focus
         self._shown_before = False
-        self._due: set[YamlPath] = set()
+        self._pending_paths: set[YamlPath] = set()
         self._beginning = setup.beginnings
         self._position = questions.SECTIONS.index(self.section)
 
@@ -116,16 +121,16 @@ class StepScreen(BaseScreen):
     def is_outdated(self) -> bool:
         return self._beginning != self.setup.beginnings
 
-    # ------------------------------------------------------------ what a step has
+    # ------------------------------------------------------------ content
 
     @property
     def draft(self) -> Draft:
-        """The answers."""
+        """The user's answers."""
         return self.setup.draft
 
     @property
     def section(self) -> questions.Section:
-        """The step's questions."""
+        """The section that defines this step's questions."""
         return next(s for s in questions.SECTIONS if s.id == self.section_id)
 
     def body(self) -> ComposeResult:
@@ -134,8 +139,8 @@ class StepScreen(BaseScreen):
             yield Steps(self.section_id)
             yield Static(id="other-error")
             with Vertical(id="columns"):
-                preview = NetworkPreview("Your network" if self.section_id == "review" else "Your network, as proposed")
-                preview.can_focus = self.section_id == "review"  # elsewhere, Tab goes from question to question
+                preview = NetworkPreview("Your network" if self.section_id == "review" else "Proposed network")
+                preview.can_focus = self.section_id == "review"  # in other steps, Tab only visits the questions
                 yield preview
                 with Vertical(id="questions"):
                     yield from self.content()
@@ -149,10 +154,10 @@ class StepScreen(BaseScreen):
         following = questions.SECTIONS[self._position + 1 :]
         if not following:
             return "Deploy… ›"
-        return "To the review ›" if self.editing else f"Next: {following[0].title} ›"
+        return "Next: Review ›" if self.editing else f"Next: {following[0].title} ›"
 
     def content(self) -> ComposeResult:
-        """The widgets of the step."""
+        """Yield the widgets for this step's questions."""
         yield from ()
 
     def on_mount(self) -> None:
@@ -160,23 +165,23 @@ class StepScreen(BaseScreen):
         self.show_answers()
 
     def on_unmount(self) -> None:
-        """Keep the last keystrokes, too."""
+        """Save the draft once more, so that the last keystrokes are not lost."""
         if not self.is_outdated:
             self.setup.keep_draft()
 
     def focus_question(self, selector: str, path: YamlPath) -> None:
-        """Focus the list that answers the step's main question at `path`, unless the step was opened for a field."""
+        """Focus the list for the step's main question at `path`, unless the step was opened to edit another field."""
         if self._focus in (None, path):
             self.query_one(selector).focus()
         else:
             self.query_one(Form).focus_first(self._focus)
 
     def on_choice_accepted(self) -> None:
-        """Go from the main question to the first field."""
+        """Move the focus from the main question to the first field."""
         self.query_one(Form).focus_first()
 
     def show_answers(self) -> None:
-        """Update everything outside the forms after a change."""
+        """Update everything outside the forms after an answer has changed."""
         self.header.network = str(self.draft.get(("name",))) if self.draft.clusters else ""
         self.header.simulated = self.setup.is_simulated
         errors = [(questions.section_of(error, self.draft), error) for error in self.draft.judge().errors]
@@ -187,7 +192,10 @@ class StepScreen(BaseScreen):
             self.setup.keep_draft("review" if self.editing else self.section_id)
 
     def _show_other_error(self, errors: list[tuple[questions.Section, PresetProblem]]) -> None:
-        """Name an error that the steps or the drawing mark, and that no field of this step shows. The review lists all."""
+        """Show the first error from another step, to explain the error marks in the progress line or the preview.
+
+        The line is hidden in the review step, which lists all errors itself.
+        """
         earlier = questions.SECTIONS[: self._position]
         texts = [
             f"✗ {section.title}, {format_path(place(error))}: {error.message}"
@@ -199,7 +207,7 @@ class StepScreen(BaseScreen):
         line.update(Content.styled("".join(texts[:1]), "$error"))
 
     def _is_answered(self, error: PresetProblem) -> bool:
-        """A missing answer is no error before its question was asked."""
+        """Return whether an error concerns an actual answer, rather than a question that has not been asked yet."""
         return len(error.path) > 2 and error.code != "missing" and self.draft.find_answer(error.path) is not None
 
     @on(events.Resize)
@@ -208,7 +216,7 @@ class StepScreen(BaseScreen):
         self.query_one(NetworkPreview).show_network(describe_draft(self.draft))
 
     def on_network_map_opened(self, event: NetworkMap.Opened) -> None:
-        """Go to the questions about a part of the drawing."""
+        """Go to the settings of the cluster or organization that was opened in the preview."""
         section_id: Literal["organizations", "clusters"] = "organizations" if event.part.organization else "clusters"
         names = self.draft.list_names(section_id)
         name = event.part.organization or event.part.cluster
@@ -219,17 +227,17 @@ class StepScreen(BaseScreen):
             self.app.push_screen(screen_of(section_id, self.setup, editing=True, focus=(section_id, index, "name")))
 
     def select_entry(self, root: YamlPath) -> None:
-        """Put the cursor of the step's table on the row of a cluster or an organization."""
+        """Move the cursor of the step's table to the cluster or organization at the preset path `root`."""
 
     def on_form_changed(self, event: Form.Changed) -> None:
-        """Update dependent answers after a change."""
+        """Schedule an update of the answers that depend on the changed one."""
         event.stop()
-        if event.path not in self._due:  # several keys in one burst are handled once
-            self._due.add(event.path)
+        if event.path not in self._pending_paths:  # handle a burst of key presses only once
+            self._pending_paths.add(event.path)
             self.call_later(self._handle_answer, event.path)
 
     async def _handle_answer(self, path: YamlPath) -> None:
-        self._due.discard(path)
+        self._pending_paths.discard(path)
         await self.answered(path)
 
     def on_form_completed(self, event: Form.Completed) -> None:
@@ -237,7 +245,7 @@ class StepScreen(BaseScreen):
         self.action_next()
 
     async def answered(self, path: YamlPath) -> None:
-        """Called after an answer has changed. Updates the forms."""
+        """Update the forms after the answer at `path` has changed."""
         for form in self.query(Form):
             await form.show(self.section.groups(self.draft))
         self.show_answers()
@@ -246,21 +254,24 @@ class StepScreen(BaseScreen):
         return self.setup.unsaved()
 
     def commands(self) -> Iterable[PaletteCommand]:
-        """A palette command for each step."""
+        """Yield a palette command for each of the other steps."""
         for section in questions.SECTIONS:
             if section.id != self.section_id:
                 yield PaletteCommand(f"Go to {section.title}", section.sentence, partial(self.go, section.id))
 
     def places(self) -> Iterable[PaletteCommand]:
-        """The other steps."""
+        """Yield a "Go to" entry for each of the other steps."""
         for section in questions.SECTIONS:
             if section.id != self.section_id:
                 yield PaletteCommand(section.title, "step", partial(self.go, section.id))
 
-    # ------------------------------------------------------------ going
+    # ------------------------------------------------------------ navigation
 
     def complaint(self) -> str | None:
-        """The reason why the step is not complete. None if it is; empty if a field shows the reason."""
+        """Return an error message if the step is incomplete, or None if it is complete.
+
+        The message is empty if a field already shows the error.
+        """
         form = self.query_one(Form)
         form.strict = True
         form.judge()
@@ -275,24 +286,24 @@ class StepScreen(BaseScreen):
         return own_errors[0].message
 
     def action_next(self) -> None:
-        """Go to the next step if this one has no errors. If the review opened it, return there."""
+        """Go to the next step if this one has no errors, or return to the review if it was opened from there."""
         message = self.complaint()
         if message:
-            self.notify(message, title="Not complete", severity="error", timeout=6)
+            self.notify(message, title="Incomplete", severity="error", timeout=6)
         if message is not None:
             return
         self.app.clear_notifications()
         self.visit(questions.SECTIONS[self._position + 1].id)
 
     def visit(self, section_id: str) -> None:
-        """Go to a step that the user has chosen. If the review opened this one, return there first."""
+        """Go to the given step, or return to the review instead if this step was opened from there."""
         if self.editing:
             self.dismiss()
         elif section_id != self.section_id:
             self.go(section_id)
 
     def go(self, section_id: str) -> None:
-        """Go to a step: return to it if it is open already, else open it."""
+        """Go to a step, returning to its screen if it is already open."""
         self.app.clear_notifications()
         for depth, screen in enumerate(reversed(self.app.screen_stack)):
             if isinstance(screen, StepScreen) and screen.section_id == section_id and not screen.editing:
@@ -302,14 +313,16 @@ class StepScreen(BaseScreen):
         self.app.push_screen(screen_of(section_id, self.setup))
 
     def on_screen_resume(self) -> None:
-        """Update the answers, which may have changed on another step."""
+        """Refresh the answers, which may have been changed in another step."""
         if self._shown_before:
-            self.setup.use_sandbox(self.setup.source == "simulated")  # another run's dashboard may have switched
+            self.setup.use_sandbox(
+                self.setup.source == "simulated"
+            )  # another network's dashboard may have changed this
             self.call_later(self.answered, ())
         self._shown_before = True
 
     def action_back(self) -> None:
-        """Remove the filter. Without one, go to the previous step."""
+        """Clear the filter if one is active, and otherwise go to the previous step."""
         if self.clear_filter():
             return
         self.app.clear_notifications()
@@ -319,7 +332,7 @@ class StepScreen(BaseScreen):
             super().action_back()
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Offer the advanced settings only where there are some."""
+        """Show the Advanced key only if the step has advanced settings."""
         if action == "more":
             return self.is_mounted and bool(self.query(More))
         return super().check_action(action, parameters)
@@ -328,7 +341,7 @@ class StepScreen(BaseScreen):
         await self.query_one(Form).toggle()
 
     def action_review(self) -> None:
-        """Go to the review. It lists errors and leads back to them."""
+        """Go to the review step, which lists any errors and links back to them."""
         if self.editing:
             self.dismiss()
         else:
@@ -340,7 +353,7 @@ class StepScreen(BaseScreen):
 
 
 def screen_of(section_id: str, setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> StepScreen:
-    """The screen of a section, made now."""
+    """Create the screen for a wizard section."""
     module = import_module(f"bevel_tui.ui.wizard.{section_id}")
     step_screen: StepScreen = getattr(module, f"{section_id.capitalize()}Screen")(setup, editing=editing, focus=focus)
     return step_screen

@@ -1,4 +1,4 @@
-"""The screen of work that reports in sentences instead of events: a backup, a restore or a renewal."""
+"""The progress screen for backups, restores and renewals, which report text messages instead of run events."""
 
 from __future__ import annotations
 
@@ -18,13 +18,14 @@ from bevel_tui.views.problems import draw_problem, from_error
 from bevel_tui.views.state_labels import Line, draw_sign
 from bevel_tui.views.text_width import Canvas, command, wrap
 
-_HELP = "Press y to copy the command that does the same without screens."
+_HELP = "Press y to copy the equivalent command."
 
 
 class TaskScreen(TextScreen):
-    """Runs `work`, which gets this screen and returns the sentence for its success. `command` does the same without screens.
+    """Runs a task and shows its progress.
 
-    The user cannot leave while it runs, because the work may have stopped nodes that it must start again.
+    `work` is called with this screen and returns a success message. `command` is the equivalent CLI command. The user
+    cannot leave while the task is running, because it may have stopped nodes that it still has to restart.
     """
 
     IS_LOG = True
@@ -49,18 +50,19 @@ class TaskScreen(TextScreen):
         self._work = work
         self._can_stop = can_stop
         self.cancel = api.Cancellation()
-        #: ``running``, ``ok`` or ``failed``
+        #: One of ``running``, ``ok`` and ``failed``
         self.state = "running"
         self._headline = f"{title} of {network} is running."
         self._entries: list[Line] = []
         self._problem: Problem | None = None
 
     def on_mount(self) -> None:
-        self.run_worker(self._carry_out(), name="task")
+        self.run_worker(self._run_task(), name="task")
 
-    async def _carry_out(self) -> None:
+    async def _run_task(self) -> None:
         try:
-            self.state, self._headline = "ok", await self._work(self)
+            self._headline = await self._work(self)
+            self.state = "ok"
         except BevelError as error:
             self.state = "failed"
             self._headline = error.message
@@ -69,16 +71,16 @@ class TaskScreen(TextScreen):
         self.refresh_bindings()
 
     def tell(self, text: str | Line) -> None:
-        """Add a result."""
+        """Append a progress message."""
         self._entries.append(((text, ""),) if isinstance(text, str) else text)
         self.redraw()
 
     def warn(self, text: str) -> None:
-        """Add a remark."""
+        """Append a warning."""
         self.tell(((text, "yellow"),))
 
     def draw(self, canvas: Canvas) -> list[Line]:
-        lines = [(("The equivalent command", "dim"),), *command(canvas, self._command), ()]
+        lines = [(("Equivalent command", "dim"),), *command(canvas, self._command), ()]
         lines += [line for entry in self._entries for line in wrap(canvas, *entry, hang=4)]
         lines += [()] if self._entries else []
         if self._problem is not None:
@@ -86,11 +88,11 @@ class TaskScreen(TextScreen):
         return lines + wrap(canvas, draw_sign(self.state), (self._headline, "bold"))
 
     def unsaved(self) -> str | None:
-        """A sentence about the work that quitting would interrupt."""
-        return self._headline + " Quitting interrupts it." if self.state == "running" else None
+        """Return a warning if quitting would interrupt the task."""
+        return self._headline + " Quitting will interrupt it." if self.state == "running" else None
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Offer Cancel while the work runs, and the ways out after it."""
+        """Enable Cancel while the task is running, and disable navigation until it has finished."""
         if action == "cancel":
             return self.state == "running" and self._can_stop
         if action in ("back", "go") and self.state == "running":
@@ -98,7 +100,7 @@ class TaskScreen(TextScreen):
         return super().check_action(action, parameters)
 
     def action_back(self) -> None:
-        """Leave, and let the caller continue."""
+        """Clear the filter if one is active, and otherwise close the screen so that the caller can continue."""
         if not self.clear_filter():
             self.dismiss()
 
