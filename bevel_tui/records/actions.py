@@ -1,4 +1,4 @@
-"""Repair actions that the user can choose: one action on one object, and the equivalent command."""
+"""Repair actions that the user can choose. Each applies to a single object and has an equivalent shell command."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ ActionKind = Literal["restart-pod", "rerun-job", "retry-release", "rollback", "p
 
 
 class Subject(Protocol):
-    """The subject of an action: a finding, or any object."""
+    """The target of an action, which is a finding or any Kubernetes object."""
 
     @property
     def cluster(self) -> str: ...
@@ -25,10 +25,10 @@ class Subject(Protocol):
 class Action(BaseModel):
     """A repair action. It runs only after the user confirms it.
 
-    `title` is the question for the user, `effect` describes the result, and `command` is the equivalent shell
-    command. `kubeconfig` is that of `context`, if only this cluster uses it. `revision` is the revision that Helm
-    applies. `uid` is that of the observed object, or of a release's newest record: an object that was recreated under
-    the same name is not changed.
+    `title` is the confirmation prompt, `effect` describes the result, and `command` is the equivalent shell command.
+    `kubeconfig` is the file that defines `context`, if only this cluster uses that file. `revision` is the revision
+    that Helm applies. `uid` identifies the observed object (for a release, its latest record), so that the action does
+    not change an object that was recreated under the same name.
     """
 
     model_config = ConfigDict(frozen=True, extra="forbid")
@@ -45,9 +45,10 @@ class Action(BaseModel):
     network: str | None = None
     revision: int | None = None
     uid: str | None = None
-    #: why the ledger cannot spare the node now. bevel-tui then does not perform the action
+    #: why the node must not be taken down right now; if this is set, bevel-tui refuses to perform the action
     objection: str = ""
-    #: the step id of the release whose ready pods restart, and (name, context, kubeconfig) for its network's clusters
+    #: the step ID of the release whose ready pods are restarted, and (name, context, kubeconfig) for each cluster of
+    #: its network
     node: str = ""
     clusters: tuple[tuple[str, str, str | None], ...] = ()
 

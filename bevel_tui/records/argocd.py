@@ -1,4 +1,4 @@
-"""The mark that Argo CD puts on the objects it applies.
+"""Read the tracking annotation that Argo CD adds to the objects it applies.
 
 [argo-cd: docs/user-guide/resource_tracking.md, docs/operator-manual/app-any-namespace.md]
 """
@@ -13,8 +13,10 @@ TRACKING = "argocd.argoproj.io/tracking-id"
 
 
 def application_of(obj: Object | None) -> str:
-    """The Application that an object belongs to, as the program argocd names it. Empty if Argo CD does not track it by
-    annotation."""
+    """Return the name of the object's Application, in the form that the argocd CLI uses.
+
+    The result is empty if Argo CD does not track the object by annotation.
+    """
     name = KubeObject(obj).annotations.get(TRACKING, "").partition(":")[0]
-    # an Application outside of Argo CD's own namespace has that namespace before its name
+    # an Application outside Argo CD's own namespace is prefixed with its namespace
     return name.replace("_", "/", 1)

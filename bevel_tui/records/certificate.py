@@ -1,4 +1,4 @@
-"""A certificate of a network, with its place and its expiry."""
+"""The record type for a network's certificates, including where they were found and when they expire."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ from typing import Literal
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Certificate:
-    """A certificate. `not_after` is in seconds since the epoch. `left` is the remaining time in seconds on its
-    cluster's clock.
+    """A certificate that was found in a Secret or in a TLS handshake.
 
-    `place` is ``namespace/Secret`` with the entry `key`, or ``host:port`` if `source` is ``handshake``. `copies` are
-    other Secrets with the same certificate, as ``cluster: namespace/Secret``. `organization` is empty for a cluster's
-    gateway.
+    `not_after` is in seconds since the epoch, and `left` is the number of seconds until then, by the cluster's clock.
+    `place` is ``namespace/Secret``, where `key` is the data key, or ``host:port`` if `source` is ``handshake``.
+    `copies` lists other Secrets with the same certificate, as ``cluster: namespace/Secret``. `organization` is empty
+    for a cluster's gateway.
     """
 
     not_after: float

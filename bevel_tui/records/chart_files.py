@@ -1,7 +1,8 @@
-"""Chart files in memory, and the functions that patch them.
+"""Load, patch and pack Helm charts in memory.
 
-A chart is a mapping from paths to contents. Bevel's largest chart has 150 kB, so it fits into memory. Subcharts,
-patches and digests are then pure functions, and only the final archive for Helm is written to disk.
+A chart is represented as a mapping from paths to contents, which is cheap because Bevel's largest chart is only 150 kB.
+As a result, adding subcharts, patching and computing digests are pure functions, and only the final archive for Helm is
+written to disk.
 """
 
 from __future__ import annotations
@@ -20,40 +21,40 @@ import yaml
 
 from bevel_tui.records.text import bounded_parsers
 
-#: path below the chart's root, with slashes -> content
+#: slash-separated path, relative to the chart's root -> content
 Tree = dict[str, bytes]
 
-#: Helm itself refuses charts beyond 100 MiB; a ledger chart that large is a mistake
+#: Helm itself rejects charts over 100 MiB, and a ledger chart of this size must be a mistake
 MAX_BYTES = 64 << 20
 
-#: excluded files, which differ between machines
+#: files that are excluded because they differ between machines
 _IGNORED = {".git", ".DS_Store", "__pycache__"}
 
 _Loader: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 
 
-class _Strings(_Loader):  # type: ignore[misc] # either class of PyYAML
+class _StringLoader(_Loader):  # type: ignore[misc] # either class of PyYAML
     """A YAML loader that keeps numbers and dates as text, so that a rewritten Chart.yaml keeps ``appVersion: 1.10``."""
 
 
-_Strings.yaml_implicit_resolvers = {
+_StringLoader.yaml_implicit_resolvers = {
     first: [pair for pair in pairs if pair[0].rpartition(":")[2] in {"bool", "null", "merge"}]
     for first, pairs in _Loader.yaml_implicit_resolvers.items()
 }
 
 
 def load_yaml(text: bytes) -> Any:
-    """A YAML document with its scalars as written. Raises yaml.YAMLError."""
+    """Parse a YAML document, keeping numbers and dates as strings. Raise yaml.YAMLError if it is invalid."""
     try:
-        return bounded_parsers.load_yaml(text, _Strings)
+        return bounded_parsers.load_yaml(text, _StringLoader)
     except bounded_parsers.TooComplexError as error:
         raise yaml.YAMLError(f"it {error}") from None
 
 
 def read_folder(folder: Path, *, root: Path | None = None) -> Tree:
-    """The chart in a folder. Links must stay inside `root` (default: the folder).
+    """Read a chart from a folder. Symlinks must point inside `root`, which defaults to the folder.
 
-    Raises ValueError for a link that leaves `root` and for a chart that is too large, and OSError.
+    Raise ValueError if a symlink points outside `root` or the chart is too large, and OSError if a file is unreadable.
     """
     inside = (root or folder).resolve()
     tree: Tree = {}
@@ -72,14 +73,14 @@ def read_folder(folder: Path, *, root: Path | None = None) -> Tree:
 
 
 def read_archive(data: bytes) -> Tree:
-    """The chart in a .tgz file, without the top folder.
+    """Read a chart from a .tgz archive, stripping the top-level folder from the paths.
 
-    Raises ValueError if the file is no chart archive, is too large, or contains paths outside its top folder.
+    Raise ValueError if the data is not a chart archive, is too large, or contains paths outside the top-level folder.
     """
     tree: Tree = {}
     size = 0
     try:
-        # the limit applies before tarfile reads a header, which can have any size
+        # enforce the limit before tarfile reads a header, because headers can be arbitrarily large
         with gzip.GzipFile(fileobj=io.BytesIO(data)) as compressed:
             plain = compressed.read(MAX_BYTES + 1)
         if len(plain) > MAX_BYTES:
@@ -105,7 +106,7 @@ def read_archive(data: bytes) -> Tree:
 
 
 def read_metadata(tree: Mapping[str, bytes]) -> dict[str, Any]:
-    """Chart.yaml as a mapping of strings. Raises ValueError if it is missing or invalid."""
+    """Return the parsed Chart.yaml. Raise ValueError if it is missing or invalid."""
     try:
         chart_metadata = load_yaml(tree["Chart.yaml"])
     except KeyError:
@@ -118,12 +119,12 @@ def read_metadata(tree: Mapping[str, bytes]) -> dict[str, Any]:
 
 
 def dump_yaml(document: object) -> bytes:
-    """YAML in block style, keys in the order given."""
+    """Serialize a document as block-style YAML, preserving the key order."""
     return yaml.safe_dump(document, sort_keys=False, allow_unicode=True, width=1000).encode()
 
 
 def digest(tree: Mapping[str, bytes]) -> str:
-    """``sha256:...`` of the sorted paths and contents. A chart has the same digest on every machine."""
+    """Return a ``sha256:...`` digest of the chart's paths and contents that is the same on every machine."""
     total = hashlib.sha256()
     for path in sorted(tree):
         total.update(f"{path}\0{len(tree[path])}\0".encode())
@@ -132,13 +133,13 @@ def digest(tree: Mapping[str, bytes]) -> str:
 
 
 def pack(tree: Mapping[str, bytes], name: str) -> bytes:
-    """A chart archive without times and owners. Equal charts give equal bytes."""
+    """Return a reproducible chart archive, without timestamps or file owners."""
     out = io.BytesIO()
     with (
         gzip.GzipFile(fileobj=out, mode="wb", mtime=0, filename="") as packed,
         tarfile.open(fileobj=packed, mode="w", format=tarfile.PAX_FORMAT) as tar,
     ):
-        # Chart.yaml first: readers that stop at it need not unpack the rest.
+        # Chart.yaml goes first, so that tools that only need the metadata do not have to unpack the rest.
         for path in sorted(tree, key=lambda p: (p != "Chart.yaml", p)):
             member = tarfile.TarInfo(f"{name}/{path}")
             member.size = len(tree[path])
@@ -148,11 +149,11 @@ def pack(tree: Mapping[str, bytes], name: str) -> bytes:
 
 
 class UnexpectedError(Exception):
-    """The patch does not match the text of the chart."""
+    """Raised when a patch does not match the text of the chart."""
 
 
 def templates(tree: Mapping[str, bytes]) -> dict[str, str]:
-    """All templates, including those of subcharts."""
+    """Return the text of all templates by path, including the templates of subcharts."""
     return {
         path: content.decode()
         for path, content in tree.items()
@@ -161,21 +162,23 @@ def templates(tree: Mapping[str, bytes]) -> dict[str, str]:
 
 
 def replace_in(tree: Tree, path: str, pattern: str, new: str, *, what: str, times: int = 1) -> Tree:
-    """Like `replace_in_templates`, in one template only."""
+    """Like `replace_in_templates`, but only for the template at `path`."""
     template = {path: tree[path]} if path in tree else {}
     return {**tree, **replace_in_templates(template, pattern, new, what=what, times=times)}
 
 
 def replace_all(tree: Tree, *replacements: tuple[str, str, str, int]) -> Tree:
-    """Apply (description, pattern, replacement, number of matches) in order, like `replace_in_templates`."""
+    """Call `replace_in_templates` for each (description, pattern, replacement, expected matches) tuple, in order."""
     for what, pattern, new, times in replacements:
         tree = replace_in_templates(tree, pattern, new, what=what, times=times)
     return tree
 
 
 def replace_in_templates(tree: Tree, pattern: str, new: str, *, what: str, times: int = 1) -> Tree:
-    """The chart with `pattern` (multi-line) replaced in its templates. Raises UnexpectedError unless it matches
-    exactly `times` times."""
+    """Return a copy of the chart with the multi-line regex `pattern` replaced in all templates.
+
+    Raise UnexpectedError unless the pattern matches exactly `times` times.
+    """
     expression = re.compile(pattern, re.MULTILINE)
     patched = dict(tree)
     matches = 0

@@ -8,7 +8,7 @@ from pydantic import BaseModel, ConfigDict
 
 CheckStatus = Literal["ok", "warning", "failed", "skipped"]
 
-#: categories in the order of a connection, from DNS to the ledger; views use this order
+#: the categories in the order in which a connection is made, from DNS to the ledger; views use this order
 Category = Literal["gateway", "dns", "connection", "tls", "ledger", "objects", "clusters", "exposure"]
 CATEGORIES: tuple[Category, ...] = get_args(Category)
 
@@ -46,17 +46,18 @@ class CheckResult(BaseModel):
     vantage: str = "here"
 
 
-#: the start of a key in the `facts` of a ``cluster-path`` result; the host name follows. The value has three words: what
-#: the pod found for DNS, TCP and TLS. ``ok`` is a success, ``-`` was not tested, any other word names a failure
+#: Prefix of the per-host keys in the `facts` of a ``cluster-path`` result. The value consists of three words: the pod's
+#: results for DNS, TCP and TLS. ``ok`` means success, ``-`` means not tested, and any other word identifies a failure.
 HOST_FACT = "host "
-#: facts of `lb-address`: the user's router is in front of the gateway; the type that its Service should have, if not LoadBalancer
+#: facts of `lb-address`: whether the gateway is behind the user's router, and its expected Service type if that is not
+#: LoadBalancer
 FORWARDED_FACT = "forwarded"
 SERVICE_TYPE_FACT = "service-type"
 _DEFAULT_PORTS = {"http": 80, "ws": 80, "https": 443, "wss": 443}
 
 
 def split_target(target: str) -> tuple[str, int | None]:
-    """The host and the port of a check's target, which is a host, ``host:port`` or a URL."""
+    """Return the host and port of a check's target, which can be a host, ``host:port`` or a URL."""
     scheme, _, address = target.rpartition("://")
     address = address.partition("/")[0]
     host, _, port = address.rpartition(":")

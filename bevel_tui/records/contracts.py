@@ -1,4 +1,4 @@
-"""Contracts and calls of their functions, in the same form for every platform. Fabric calls a contract a chaincode."""
+"""Platform-independent types for contracts (chaincode in Fabric) and calls to their functions."""
 
 from __future__ import annotations
 
@@ -15,62 +15,68 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ContractRequest:
-    """Who acts, and where. A platform refuses the fields for which it has no use."""
+    """The options that contract deployments and calls share. A platform refuses fields that it does not support."""
 
     arguments: tuple[str, ...] = ()
-    """As typed on a command line. The platform converts them."""
+    """The arguments as typed on the command line. The platform converts them to the required types."""
     organization: str = ""
-    """The organization that acts. Default: the first suitable one of this operator."""
+    """The organization that sends the request. Defaults to this operator's first suitable organization."""
     channel: str = ""
     key: SecretRef | None = None
-    """The private key that signs. Default: a key of the organization in its cluster."""
+    """The private key to sign with. Defaults to one of the organization's keys in its cluster."""
     value: int = 0
     """The amount of the ledger's currency to send, in its smallest unit."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ContractSource(ContractRequest):
-    """A contract to deploy. `arguments` are those of its constructor or first call."""
+    """A contract to deploy. `arguments` are passed to its constructor or its first call."""
 
     path: Path
     """A source folder or a compiled contract, depending on the platform."""
     name: str = ""
-    """The name by which calls find the contract. Default: from `path`."""
+    """The name that later calls use to refer to the contract. By default, it is derived from `path`."""
     address: str = ""
-    """Where the contract is already deployed. Only its name and its interface are recorded."""
+    """The address of a contract that is already deployed. If this is set, only the name and interface are recorded."""
     registry: str = ""
-    """``HOST/PATH`` to which the contract's image is pushed."""
+    """The registry (``HOST/PATH``) to push the contract's image to."""
     default_registry: str = ""
-    """The registry if neither `registry` nor the preset names one."""
+    """The registry to use if neither `registry` nor the preset specifies one."""
     collections: Path | None = None
     """A file that defines private data collections."""
     policy: str = ""
     """The organizations that must endorse a transaction, as a signature policy."""
     preset_folder: Path | None = None
-    """The folder of the preset's file. With it, the clusters store `path` as that file has it, and not as an absolute path."""
+    """The folder that contains the preset file.
+
+    If set, the clusters store `path` as written in the preset, not as an absolute path.
+    """
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ContractCall(ContractRequest):
-    """A call of a function. Without `contract` and `function`, it is a test transaction that changes no data."""
+    """A call to a contract function.
+
+    If `contract` and `function` are empty, this is a test transaction that changes no data.
+    """
 
     contract: str = ""
     function: str = ""
     user: str = ""
-    """A user of the organization. Default: its administrator."""
+    """The user to send the call as. Defaults to the organization's administrator."""
     transient: Mapping[str, bytes] = field(default_factory=dict, repr=False)
-    """Data that the contract receives and the ledger does not store."""
+    """Data that is passed to the contract but not stored on the ledger."""
     endorsers: tuple[str, ...] = ()
-    """The organizations that endorse the transaction. Default: enough of them to satisfy the policy."""
+    """The organizations that endorse the transaction. By default, enough are chosen to satisfy the policy."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ContractEvent:
-    """An event that a contract has emitted."""
+    """An event emitted by a contract."""
 
     name: str
     values: Any = None
-    """JSON data."""
+    """The event's payload, as JSON data."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -80,9 +86,9 @@ class ContractResult:
     contract: str
     function: str = ""
     result: Any = None
-    """What the function returned, as JSON data. None if it returned nothing."""
+    """The function's return value as JSON data, or None if it returned nothing."""
     transaction: str = ""
-    """The hash or ID for `bevel-tui ledger`. Empty if no transaction was sent."""
+    """The transaction hash or ID, as accepted by `bevel-tui ledger`. Empty if no transaction was sent."""
     block: int | None = None
     channel: str = ""
     organization: str = ""
@@ -90,11 +96,11 @@ class ContractResult:
     """The cluster of the node that received the request."""
     events: tuple[ContractEvent, ...] = ()
     details: Mapping[str, DetailValue] = field(default_factory=dict)
-    """Further facts in display order, by user-facing labels such as ``address`` or ``endorsers``."""
+    """Additional details in display order, keyed by user-facing labels such as ``address`` or ``endorsers``."""
     changed: bool = True
-    """False for a query, and for the deployment of a contract that was already there."""
+    """False for a query, or if the contract to deploy already existed."""
     note: str = ""
-    """A sentence that the user must read, for example that a simulated cluster has not run the code."""
+    """An important note for the user, for example that a simulated cluster did not run the code."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -102,7 +108,7 @@ class ContractFunction:
     """A function of a contract."""
 
     name: str
-    """The value for `ContractCall.function`."""
+    """The name to pass as `ContractCall.function`."""
     parameters: tuple[str, ...] = ()
     """One description for each argument, such as ``uint256 amount``."""
     is_read_only: bool = False
@@ -115,12 +121,12 @@ class Contract:
     name: str
     channel: str = ""
     functions: tuple[ContractFunction, ...] = ()
-    """Empty if the ledger does not know them."""
+    """The contract's functions. Empty if they cannot be determined from the ledger."""
 
 
 @dataclass(frozen=True, slots=True)
 class ClientIdentity:
-    """The identity whose private key a client program gets."""
+    """The identity whose private key is given to a client application."""
 
     organization: str
     user: str = ""

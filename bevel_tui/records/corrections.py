@@ -1,10 +1,11 @@
-"""How a planner declares that a release has become better since an earlier version of bevel-tui.
+"""Let planners declare corrections, which are improvements to a release since an earlier version of bevel-tui.
 
-The planner makes the release as before, changes it, and marks the change. The step is then the corrected one, so
-exports, checks and new networks know nothing of this. Only the comparison with a running release takes a marked change
-back (`plan.corrections`), so that the release counts as unchanged until its owner asks for the correction.
+A planner builds the release as before, changes it, and marks the change as a correction. The resulting step includes
+the change, so exports, checks and new networks need no special handling. A marked change is reverted only when the step
+is compared with a running release (`plan.corrections`), so that the release counts as unchanged until its owner
+requests the correction.
 
-A released correction never changes its values or its list of patches again. Mark a further one after it.
+Once a correction has shipped, never change its values or its list of patches. Add another correction after it instead.
 """
 
 from __future__ import annotations
@@ -17,10 +18,10 @@ __all__ = ["Correction", "mark_correction", "mark_revision"]
 
 
 def mark_correction(correction: Correction, before: ReleaseStep, after: ReleaseStep) -> ReleaseStep:
-    """Return `after`, with its other values and its added patches marked as this correction.
+    """Return `after`, with its changed values and added patches marked as `correction`.
 
-    Call it even if the two are equal. The release then stores the correction, and gets it with the change of the preset
-    that makes it necessary.
+    Call this even if `before` and `after` are equal. The release then records the correction, which takes effect as
+    soon as a change to the preset makes it necessary.
     """
     added_patches = tuple(name for name in after.patches if name not in before.patches)
     has_effect = bool(added_patches) or before.values != after.values
@@ -29,5 +30,7 @@ def mark_correction(correction: Correction, before: ReleaseStep, after: ReleaseS
 
 
 def mark_revision(step: ReleaseStep, correction: Correction) -> ReleaseStep:
-    """Return the step of one of bevel-tui's own charts, whose manifests have changed although its values have not."""
+    """Return the step, marked with a correction that changes the manifests of one of bevel-tui's own charts but no
+    values.
+    """
     return replace(step, corrections=(*step.corrections, MarkedChange(correction, True, {}, {})))

@@ -1,4 +1,4 @@
-"""The DNS state of a cluster's domain: required records, and answers of name servers."""
+"""The DNS state of a cluster's domain, including the required records and the responses of the name servers."""
 
 from __future__ import annotations
 
@@ -11,13 +11,15 @@ class DomainState(BaseModel):
     """The DNS state of one domain.
 
     - `records`: the records that the zone must contain; empty while the gateway has no address.
-    - `addresses`: the gateway's addresses. `servers`: the present answer of each name server, as text.
-    - `zone`: None if it was not found or not requested (mode skip).
-    - `problem`: the missing part in one line; empty if `ready`.
-    - `hindrance`: the reason why external-dns will not create the records, with a remedy; empty if there is none.
-    - `changes`: `records` compared with their zones.
-    - `service`: None for a Gateway. `annotations`: those for external-dns that the Service has; None if it was not read.
-    - `dns_provider`: the cloud that probably hosts the zone, as in `clusters[].provider`.
+    - `addresses`: the gateway's addresses.
+    - `servers`: the current response from each name server, as text.
+    - `zone`: the DNS zone, or None if it was not found or not looked up (in skip mode).
+    - `problem`: a one-line description of what is missing; empty if `ready` is true.
+    - `hindrance`: why external-dns will not create the records, and how to fix that; empty if nothing blocks it.
+    - `changes`: the differences between `records` and the contents of their zones.
+    - `service`: the gateway's Service, or None for a Gateway.
+    - `annotations`: the Service's external-dns annotations, or None if the Service was not read.
+    - `dns_provider`: the cloud provider that probably hosts the zone, as in `clusters[].provider`.
     """
 
     model_config = ConfigDict(frozen=True, extra="forbid")

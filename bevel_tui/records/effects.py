@@ -1,7 +1,7 @@
-"""What a deployment does to a running ledger, in the ledger's words.
+"""The effects of a deployment on a running ledger, described in ledger terms.
 
-One list of effects serves the gate, `plan --diff`, the question before a change, and the screens. So the user reads the
-very facts by which the program decides.
+The gate, `plan --diff`, the confirmation prompt and the screens all use the same list of effects, so the user sees
+exactly the facts that bevel-tui bases its decisions on.
 """
 
 from __future__ import annotations
@@ -13,33 +13,35 @@ from typing import Literal
 
 from bevel_tui.records.steps import ObjectRef
 
-#: The gate refuses these without consent. ``found``: the whole ledger is created again; ``move``: the organization's
-#: releases are removed and installed again; ``risk``: nothing is removed, but something stops working or is withdrawn;
-#: ``never``: no consent helps
+#: The gate refuses these kinds without consent:
+#: - ``found``: the whole ledger is recreated.
+#: - ``move``: the organization's releases are removed and reinstalled.
+#: - ``risk``: nothing is removed, but something stops working or is revoked.
+#: - ``never``: the change is refused even with consent.
 Guarded = Literal["found", "move", "never", "risk"]
-#: These are only announced. ``warning``: the user may not expect it, or cannot undo it
+#: These kinds are only announced. A ``warning`` is for an effect that may be unexpected or cannot be undone.
 Announced = Literal["warning", "note"]
 Kind = Guarded | Announced
 
 #: the name that the user passes to allow a new ledger
 GENESIS = "genesis"
-#: the beginning of the names that overrule a rule about one contract
+#: prefix of the names that override a rule for one contract
 CONTRACT = "contract/"
-#: the beginning of the names that overrule the record of one channel
+#: prefix of the names that override the record of one channel
 CHANNEL = "channel/"
-#: the beginnings of the names that revoke; the organization follows, and then a name or a serial number
+#: prefixes of the names that allow a revocation; they are followed by the organization, then a name or serial number
 USER = "user/"
 IDENTITY = "identity/"
 CERTIFICATE = "certificate/"
-#: `Effect.code`: a certificate gives a user rights that the preset does not
+#: `Effect.code`: a certificate gives a user permissions that the preset does not grant
 USER_STAYS = "user-stays-valid"
 #: `Notice.code`: the preset omits a setting, and the network keeps the value of an earlier preset
 SETTING_KEPT = "setting-kept"
-#: `Notice.code`: a removal concerned only some organizations of the network
+#: `Notice.code`: a removal affected only some of the network's organizations
 OTHERS_STAY = "others-stay"
 
 
-#: Actions that follow from what the clusters hold. They block every preset, so all commands report them
+#: Actions caused by the state of the clusters. They block any preset, so all commands report them.
 StateAction = Literal[
     "use-genesis",
     "use-unfinished",
@@ -53,7 +55,7 @@ StateAction = Literal[
     "change-part",
     "forget-nodes",
 ]
-#: what an effect does that cannot be undone; the gate has rows for each
+#: the irreversible action behind an effect; the gate's table has rows for each action
 Action = (
     StateAction
     | Literal["set-field", "delete-data", "remove-shared", "reinstall", "replace-release", "roll-back"]
@@ -62,39 +64,40 @@ Action = (
 
 
 class Fact(Flag):
-    """What the clusters show about an effect, and decides which row of the gate applies."""
+    """Facts about an effect, observed in the clusters, that determine which row of the gate's table applies."""
 
     NONE = 0
-    #: a remaining ledger contains the address of the objects, or the certificates of the keys
+    #: a ledger that stays in use contains the objects' address or the keys' certificates
     IN_LEDGER = auto()
-    #: the ledger goes on without the organization, which is in its genesis
+    #: the organization is in the genesis, but the ledger can continue without it
     DISPENSABLE = auto()
-    #: the others can also remove its certificates
+    #: the other organizations can also remove its certificates
     REMOVABLE = auto()
-    #: the ledger lists the organization's nodes by name, and refuses them with other keys
+    #: the ledger lists the organization's nodes by name, and rejects them if their keys change
     LISTED = auto()
-    #: likewise for its legal name
+    #: the same applies to the organization's legal name
     NAME_TAKEN = auto()
     #: HashiCorp Vault may still have the keys
     IN_VAULT = auto()
-    #: the cluster holds other keys, another genesis or incomplete volumes under the same name
+    #: the cluster has different keys, a different genesis or incomplete volumes under the same name
     OTHER_CONTENT = auto()
-    #: the network's records, or the fingerprints on its objects, describe other keys or other clusters
+    #: the network's records, or the fingerprints on its objects, refer to different keys or clusters
     CONTRADICTS_RECORDS = auto()
-    #: bundles of other operators report steps that have used the organization's certificates
+    #: other operators' bundles report steps that used the organization's certificates
     KNOWN_TO_OTHERS = auto()
-    #: no record says whether the organization was ever deployed
+    #: there is no record of whether the organization was ever deployed
     LACKS_RECORDS = auto()
-    #: only records tell of the network, and they do not identify any of these clusters
+    #: the network is known only from records, and they do not identify any of these clusters
     PRESUMED = auto()
 
 
 @dataclass(frozen=True, slots=True)
 class Effect:
-    """One thing that happens to the ledger or to its data. `name` is the value for ``--allow-destructive`` to propose.
+    """A single consequence for the ledger or its data.
 
-    `path`, `before` and `after` describe the field of the preset that causes it; all are empty if `reason` says enough.
-    `code` tells programs which effect it is, and `subject` whom it concerns. The gate judges the remaining fields.
+    `name` is the suggested value for ``--allow-destructive``. `path`, `before` and `after` describe the preset field
+    that causes the effect, and are empty if `reason` is enough. `code` identifies the effect for scripts, and `subject`
+    is what it applies to. The gate evaluates the remaining fields.
     """
 
     path: str = ""
@@ -107,34 +110,34 @@ class Effect:
     subject: str = ""
     _: KW_ONLY
     action: Action = "set-field"
-    #: the Kubernetes objects that it is about, as `locate_in_cluster` names them
+    #: the affected Kubernetes objects, formatted by `locate_in_cluster`
     objects: tuple[str, ...] = ()
-    #: it deletes keys or data that no deployment can create again
+    #: whether the effect deletes keys or data that a deployment cannot recreate
     is_loss: bool = False
-    #: the ids of the steps that cause it
+    #: the IDs of the steps that cause the effect
     steps: tuple[str, ...] = ()
     cluster: str = ""
     namespace: str = ""
     organization: str = ""
-    #: all values for ``--allow-destructive`` that consent to it
+    #: all values of ``--allow-destructive`` that allow the effect
     consents: frozenset[str] = frozenset()
-    #: another network to which the data belongs, or that shares the objects
+    #: another network that owns the data or shares the objects
     owner: str = ""
-    #: what else needs the objects, or runs with the keys
+    #: anything else that needs the objects or uses the keys
     users: tuple[str, ...] = ()
-    #: a reachable node that is known to have the ledger
+    #: a reachable node that is known to have a copy of the ledger
     holder: str = ""
     facts: Fact = Fact.NONE
-    #: further names and commands for the sentences of the gate
+    #: additional names and commands to insert into the gate's messages
     words: Mapping[str, str] = field(default_factory=dict, hash=False)
 
     @property
     def is_guarded(self) -> bool:
-        """Whether the gate judges the effect. Others are only announced."""
+        """Whether the gate evaluates the effect. Unguarded effects are only announced."""
         return self.kind not in {"warning", "note"}
 
     def with_facts(self, facts: Mapping[Fact, object]) -> Effect:
-        """A copy that has the facts with a true value, and lacks those with a false one."""
+        """Return a copy with each of the given facts set if its value is true, or cleared otherwise."""
         result = self.facts
         for fact, is_true in facts.items():
             result = result | fact if is_true else result & ~fact
@@ -148,9 +151,9 @@ class Effect:
 
 @dataclass(frozen=True, slots=True)
 class ShownEffects:
-    """What a user has seen before a yes. A run that gets it refuses to do more.
+    """The effects that the user saw before confirming. A run that is given this record refuses any other effect.
 
-    `stored_preset` is the text that the clusters stored at that time. None: it is not compared.
+    `stored_preset` is the preset text that was stored in the clusters at the time, or None to skip that comparison.
     """
 
     effects: frozenset[Effect] = frozenset()
@@ -158,8 +161,8 @@ class ShownEffects:
 
 
 def make_effect(code: str, subject: str, sentence: str, kind: Kind = "note", consent: str = "") -> Effect:
-    """Return an effect that one sentence describes, such as "insurer joins channel trade"."""
-    return Effect("", "", "", kind, consent, sentence, code, subject)
+    """Return an effect that is described by a single sentence, such as "insurer joins channel trade"."""
+    return Effect(kind=kind, name=consent, reason=sentence, code=code, subject=subject)
 
 
 def locate_in_cluster(cluster: str, ref: ObjectRef) -> str:
@@ -168,7 +171,7 @@ def locate_in_cluster(cluster: str, ref: ObjectRef) -> str:
 
 
 def format_value(value: object) -> str:
-    """A field's value as text for a list of changes."""
+    """Format a field's value for a list of changes."""
     if isinstance(value, bool):
         return "set" if value else "not set"
     return "none" if value is None else str(value)

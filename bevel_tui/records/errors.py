@@ -1,7 +1,7 @@
-"""All errors of bevel-tui: a stable code, an exit code and a remedy for each.
+"""Define bevel-tui's errors, each with a stable code, an exit code and a remedy.
 
-Users see only `BevelError`. Any other exception that reaches them is a bug. This module imports nothing heavy,
-because each command loads it at its start.
+Users should only ever see a `BevelError`; any other exception that reaches them is a bug. Every command loads this
+module at startup, so it must not have heavy imports.
 """
 
 from __future__ import annotations
@@ -12,19 +12,19 @@ from enum import IntEnum, StrEnum
 class ExitCode(IntEnum):
     """Exit codes of commands. Scripts depend on these numbers; docs/reference/exit-codes.md explains them."""
 
-    OK = 0  #: done; also when checks only warned
+    OK = 0  #: success, even if checks reported warnings
     FAILED = 1  #: the deployment failed
-    USAGE = 2  #: the command line or the preset is wrong
+    USAGE = 2  #: the command line or the preset is invalid
     CLUSTER = 3  #: a cluster cannot be used: unknown context, unreadable kubeconfig, unreachable, access denied
-    TIMEOUT = 4  #: the time budget ran out
+    TIMEOUT = 4  #: the time limit was exceeded
     UNREACHABLE = 5  #: deployed, but a reachability check failed
     CHANGES = 6  #: `plan --exit-code`: something would change
-    FINDINGS = 7  #: `diagnose`: something is wrong; `certificates --exit-code`: one ends soon
+    FINDINGS = 7  #: `diagnose`: a problem was found; `certificates --exit-code`: a certificate expires soon
     INTERRUPTED = 130  #: Ctrl-C
 
 
 class Code(StrEnum):
-    """Stable error codes. The value is printed. `EXIT` and `REMEDY` below hold the exit code and the remedy."""
+    """Stable error codes, as printed. `EXIT` and `REMEDY` below map each one to its exit code and remedy."""
 
     PRESET_MISSING = "preset-missing"
     PRESET_SYNTAX = "preset-syntax"
@@ -103,7 +103,7 @@ EXIT: dict[Code, ExitCode] = {
     Code.INTERRUPTED: ExitCode.INTERRUPTED,
 }
 
-#: The general remedy for each code. An error can carry a more specific one.
+#: The default remedy for each code. An error can override it with a more specific one.
 REMEDY: dict[Code, str] = {
     Code.PRESET_MISSING: "Specify a preset file or a shipped preset (`bevel-tui presets` lists them).",
     Code.PRESET_SYNTAX: "Correct the YAML at the line and column shown.",
@@ -127,7 +127,7 @@ REMEDY: dict[Code, str] = {
     Code.KUBECONFIG: "Check the file's path, permissions and YAML syntax. To set the path, use $KUBECONFIG or --kubeconfig.",
     Code.CONTEXT_UNKNOWN: "Use one of the listed contexts, or specify the kubeconfig that contains your context.",
     Code.CLUSTER_UNREACHABLE: "Check the network, the VPN and the context's server address in the kubeconfig.",
-    Code.ACCESS_DENIED: "Ask the cluster's owner for the permissions listed. To print the namespaces and roles that you lack, run: "
+    Code.ACCESS_DENIED: "Ask the cluster's owner for the permissions listed. To print the missing namespaces and roles, run: "
     "bevel-tui doctor --preset FILE --roles CLUSTER",
     Code.LEASE_HELD: "Wait until the other run has finished. If it was killed, its Lease expires after 60 s.",
     Code.HANDOFF_REFUSED: "Nothing was imported. Ask the sender for a new bundle (bevel-tui handoff export).",
@@ -141,21 +141,21 @@ REMEDY: dict[Code, str] = {
     Code.NOT_ADMITTED: "Fix each of the listed problems, then run the same command again.",
     Code.FIXED_FIELD: "Restore the old value, or delete the object with --cascade=orphan and deploy again.",
     Code.STEP_FAILED: "Fix the problem shown, then run the same command again. Completed steps are skipped.",
-    Code.BUILD_FAILED: "The clusters are unchanged. Fix the error that the build output shows, then run the same command again.",
+    Code.BUILD_FAILED: "The clusters are unchanged. Fix the error in the build output, then run the same command again.",
     Code.CONTRACT_REFUSED: "The ledger's data is unchanged. Check the arguments, and whether the sender may call the function.",
-    Code.LEDGER_UNREACHABLE: "To find out why the node does not respond, run `bevel-tui check`.",
+    Code.LEDGER_UNREACHABLE: "To find out why the node is not responding, run `bevel-tui check`.",
     Code.TIMEOUT: "Run the same command again to continue, or increase --timeout.",
     Code.SANDBOX: "Run `bevel-tui sandbox up` separately and check its output.",
-    Code.LOCAL: "Correct the cause, then run the same command again. See also https://kind.sigs.k8s.io/docs/user/known-issues/",
+    Code.LOCAL: "Fix the cause, then run the same command again. See also https://kind.sigs.k8s.io/docs/user/known-issues/",
     Code.INTERRUPTED: "Run the same command again to continue.",
 }
 
 
 class BevelError(Exception):
-    """An error with a message of one sentence, its place and its remedy.
+    """A user-facing error with a code, a one-sentence message and a remedy.
 
-    `details` are further lines, one fact each, for example all problems of a preset. Control characters in the
-    message are escaped, because it often quotes a file or a server.
+    `details` holds additional lines, such as one for each problem in a preset. Control characters in the message are
+    escaped, because it often quotes a file or a server.
     """
 
     def __init__(self, code: Code, message: str, *, remedy: str | None = None, details: tuple[str, ...] = ()) -> None:

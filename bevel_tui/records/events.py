@@ -1,7 +1,8 @@
-"""The events of a run, which all views read.
+"""The events that a run emits and that all views consume.
 
-`AnyEvent` is a union discriminated by `type`. ``-o jsonl`` prints one event per line. `EVENT_VERSION` is the version
-of the format: fields may be added within a version, never renamed. docs/reference/events.md is generated from this module.
+`AnyEvent` is a union discriminated by `type`. ``-o jsonl`` prints one event per line. `EVENT_VERSION` is the version of
+the format: within a version, fields may be added but are never renamed. docs/reference/events.md is generated from this
+module.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ StepOutcome = Literal["ok", "unchanged", "failed", "timed-out", "skipped", "canc
 RunOutcome = Literal["ok", "failed", "unusable", "timed-out", "unreachable", "interrupted"]
 
 
-#: A command uses few of these classes, so each builds its validator on first use.
+#: A command uses only a few of these classes, so validators are built on first use.
 _CONFIG = ConfigDict(frozen=True, extra="forbid", defer_build=True)
 
 
@@ -49,7 +50,7 @@ class PlannedStep(BaseModel):
     estimate: float = 0.0
     #: whether the release runs a node or another service of the ledger that has an endpoint
     is_node: bool = False
-    #: whether the clusters had the step's result before this run, such as an installed release
+    #: whether the step's result, such as an installed release, existed before this run
     existed: bool = False
 
 
@@ -92,8 +93,10 @@ class StepWaiting(Event):
 
 
 class StepFinished(Event):
-    """The step has finished. `unchanged` means that no changes were needed. `duration` is in seconds. `code` is an error code
-    ([Exit codes](exit-codes.md)). `kept_by` names the program, such as Flux, to which a removal has left a release.
+    """The step has finished. `unchanged` means that no changes were needed.
+
+    `duration` is in seconds. `code` is an error code ([Exit codes](exit-codes.md)). If a removal skipped the release
+    because another tool such as Flux manages it, `kept_by` is the name of that tool.
     """
 
     type: Literal["step-finished"] = "step-finished"
@@ -175,9 +178,9 @@ class DnsRecord(BaseModel):
 
 
 class DnsChange(BaseModel):
-    """The records that one name in `zone` should have (`wanted`), and those that it has (`present`; null if unknown).
+    """The desired records for a name in `zone` (`wanted`), and its current records (`present`; null if unknown).
 
-    `is_private` means that only resolvers know the zone, as with the private zones of a cloud.
+    `is_private` means that the zone is only visible through resolvers, as with a cloud provider's private zones.
     """
 
     model_config = _CONFIG
@@ -190,7 +193,8 @@ class DnsChange(BaseModel):
 
 
 class DnsWaiting(Event):
-    """The run is waiting for DNS records. The event lists the records to create and the current answer from each server.
+    """The run is waiting for DNS records. The event lists the records to create and the current response from each
+    server.
 
     `zone` is the DNS zone for the records, or null if the zone is not yet known. `mode` is the DNS mode. `service`
     (``namespace/name``) and `context` identify the gateway's Service and its kubeconfig context. `changes` compares the
@@ -231,7 +235,10 @@ class CheckDone(Event):
 
 
 class CheckRetried(Event):
-    """The result of one attempt of a check that is repeated for another `seconds_left`. It is not final: `check-done` follows."""
+    """The interim result of a check that will be retried for another `seconds_left` seconds.
+
+    The final result follows in a `check-done` event.
+    """
 
     type: Literal["check-retried"] = "check-retried"
     result: CheckResult
@@ -260,10 +267,11 @@ class LogLine(Event):
 
 
 class Notice(Event):
-    """An informational message, for example that a placeholder chart is in use. `code` is set for messages that programs act on.
+    """An informational message, for example that a placeholder chart is in use. `code` is set for messages that scripts
+    can act on.
 
-    `is_effect`: it announces what the run will do to the ledger, as `plan --diff` does. `objects` are the Kubernetes
-    objects that the effect is about, each as `CLUSTER/NAMESPACE/KIND/NAME`.
+    If `is_effect` is true, the message announces what the run will do to the ledger, as `plan --diff` does, and
+    `objects` lists the affected Kubernetes objects as `CLUSTER/NAMESPACE/KIND/NAME`.
     """
 
     type: Literal["notice"] = "notice"
@@ -276,9 +284,9 @@ class Notice(Event):
     objects: tuple[str, ...] = ()
 
 
-#: `Notice.code`: a removal has kept the volumes, keys and genesis
+#: `Notice.code`: a removal retained the volumes, keys and genesis
 DATA_KEPT = "data-kept"
-#: `Notice.code`: what a removal is about to delete in one cluster
+#: `Notice.code`: the notice lists what a removal is about to delete in one cluster
 REMOVAL_LISTED = "removal-listed"
 
 
@@ -341,9 +349,9 @@ class EndpointSummary(BaseModel):
     organization: str
     url: str
     exposed: bool = True
-    #: clients need the token and the CA certificate that `bevel-tui connect` writes
+    #: whether clients need the token and the CA certificate that `bevel-tui connect` writes
     needs_token: bool = False
-    #: the one endpoint of its organization that applications should try first
+    #: whether applications should try this endpoint first; true for one endpoint per organization
     is_main: bool = False
 
 
@@ -357,12 +365,12 @@ class RunFinished(Event):
     critical_path: float = 0.0
     steps: dict[str, int] = {}
     endpoints: tuple[EndpointSummary, ...] = ()
-    #: one sentence, and further facts on separate lines
+    #: one sentence, followed by details on separate lines
     error: str | None = None
     remedy: str | None = None
-    #: the error code (docs/reference/exit-codes.md) if no step was the cause
+    #: the error code (docs/reference/exit-codes.md) if the failure was not caused by a step
     code: str | None = None
-    #: whether the network was deployed completely before this run
+    #: whether the network was fully deployed before this run
     was_deployed: bool = False
 
 
@@ -392,5 +400,5 @@ AnyEvent = Annotated[
     Field(discriminator="type"),
 ]
 
-#: validates and dumps any event; pydantic builds it at the first use
+#: validates and serializes any event; pydantic builds it on first use
 EVENTS: TypeAdapter[AnyEvent] = TypeAdapter(AnyEvent, config=ConfigDict(defer_build=True))

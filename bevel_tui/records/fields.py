@@ -1,4 +1,4 @@
-"""Base class, string types and secret references for the Network's model."""
+"""The base class, constrained string types and secret references used by the `Network` model."""
 
 from __future__ import annotations
 
@@ -36,16 +36,16 @@ DnsMode = Literal["manual", "external-dns", "rfc2136", "skip"]
 
 
 class Model(BaseModel):
-    """The base class: unknown keys are errors, and instances are immutable."""
+    """Base class for immutable models that reject unknown keys."""
 
-    # The validator of a Network contains those of its parts, so few classes need their own.
+    # The `Network` validator includes the validators of its parts, so few classes need to build their own.
     model_config = ConfigDict(extra="forbid", frozen=True, defer_build=True)
 
 
 class SecretRef(Model):
     """A reference to a secret. bevel-tui reads the secret only when it is needed. Set either `env` or `file`."""
 
-    # Programs create these through `bevel_tui.api`, and a model has its signature only after it is built.
+    # Users of `bevel_tui.api` instantiate this class, and a model has no signature until it is built.
     model_config = ConfigDict(defer_build=False)
 
     env: str | None = Field(
@@ -59,7 +59,7 @@ class SecretRef(Model):
     )
 
     @model_validator(mode="after")
-    def _one(self) -> SecretRef:
+    def _require_one_source(self) -> SecretRef:
         if (self.env is None) == (self.file is None):
             raise ValueError("exactly one of env and file must be specified")
         return self

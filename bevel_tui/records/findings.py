@@ -1,4 +1,4 @@
-"""Findings of the diagnosis (code, object, cause, remedy), and the relations between them."""
+"""The findings of a diagnosis (code, object, cause and remedy), and the causal links between them."""
 
 from __future__ import annotations
 
@@ -11,46 +11,47 @@ from pydantic import BaseModel, ConfigDict, PrivateAttr
 from bevel_tui.records.text.shell import in_context
 
 Severity = Literal["error", "warning", "info"]
-#: effects of a command on a cluster, the least severe first
+#: the effects that a command can have on a cluster, from least to most severe
 Effect = Literal["reads", "restarts", "changes", "destroys"]
-#: what a known log line says about the present, if the diagnosis can compare that with other evidence
+#: what a known log line implies about the current state, where the diagnosis can check that against other evidence
 LogClaim = Literal["no-leader", "no-space", "unresolved-name", "wrong-certificate", "other-genesis"]
 
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Facts:
-    """What a rule knew when it wrote a finding. Later steps decide by these fields, never by the finding's sentences.
+    """The structured data behind a finding. Later stages must use these fields instead of parsing the finding's text.
 
-    Facts are not serialized. They do not count when findings are compared, so a stored finding equals its original.
+    Facts are not serialized, and they are ignored when findings are compared, so that a stored finding equals its
+    original.
     """
 
-    #: the names of the shared remedies in the remedy
+    #: the names of the shared remedies that the finding's remedy includes
     advice: frozenset[str] = frozenset()
-    #: the words of other programs on which the cause rests
+    #: the output of other software that the cause is based on
     quotation: str = ""
     #: if the cause has several parts: the first one, and the sentences that follow it
     problem: str = ""
     details: tuple[str, ...] = ()
-    #: the finding is about the log of a pod that is ready
+    #: whether the finding is about the log of a ready pod
     is_from_ready_pod: bool = False
-    #: what that log line claims
+    #: what that log line implies
     claim: LogClaim | None = None
-    #: the first sentence names the ledger node
+    #: whether the first sentence mentions the ledger node
     names_node: bool = False
-    #: the organization and the release of the one ledger node that a root cause is about; `adapt_findings` sets them
+    #: the organization and release of the ledger node, if a root cause affects exactly one; set by `adapt_findings`
     organization: str = ""
     node: str = ""
-    #: the state that the finding describes also occurs without a problem
+    #: whether the state that the finding describes can also occur when nothing is wrong
     is_guess: bool = False
-    #: a workload runs another image than its release says
+    #: whether a workload runs a different image than its release specifies
     is_image_changed: bool = False
-    #: the manual change that the finding is about, as a clause with the values, who and when
+    #: the manual change that the finding is about, as a clause with the values, the author and the time
     change: str = ""
-    #: the class of an Ingress, if the problem is that of all Ingresses of this class
+    #: the Ingress class, if the problem affects all Ingresses of that class
     ingress_class: str = ""
-    #: the Secret with a route's certificate, if the problem is that of all routes that use it
+    #: the Secret with a route's certificate, if the problem affects all routes that use it
     tls_secret: str = ""
-    #: a failed check: its code, its target, and the HTTP status of the response if there was one
+    #: the code and target of a failed check, and the HTTP status of the response if there was one
     check_code: str = ""
     check_target: str = ""
     http_status: int | None = None
@@ -92,7 +93,7 @@ class Finding(BaseModel):
 
     @property
     def facts(self) -> Facts:
-        """The facts behind the sentences. Empty for a finding that was read from a file."""
+        """The structured data behind the finding's text. Empty if the finding was read from a file."""
         # pydantic's lookup of private attributes is slow, and a diagnosis reads the facts thousands of times
         facts: Facts = (self.__pydantic_private__ or {})["_facts"]
         return facts
@@ -105,18 +106,20 @@ class Finding(BaseModel):
 
     @property
     def id(self) -> str:
-        """The code and the object. It stays the same from one snapshot to the next."""
+        """An identifier made of the code and the object, which is stable across snapshots."""
         return "/".join((self.code, self.cluster, self.namespace or "", self.kind, self.name))
 
     @property
     def anchor(self) -> str:
-        """The anchor of the code in the documentation."""
+        """The link to the documentation for the finding's code."""
         return f"docs/reference/diagnoses.md#{self.code.lower()}"
 
 
 class Diagnosis(BaseModel):
-    """All findings of a snapshot: each root cause, followed by its consequences. The causes of a ledger's broken path
-    come first, and then the most severe ones."""
+    """All findings for a snapshot, with each root cause followed by its consequences.
+
+    Root causes that keep the ledger from working come first, and the rest are ordered by severity.
+    """
 
     model_config = ConfigDict(frozen=True, extra="forbid")
 
@@ -124,15 +127,15 @@ class Diagnosis(BaseModel):
 
     @property
     def roots(self) -> tuple[Finding, ...]:
-        """The findings without a cause among the other findings."""
+        """The root causes, that is, the findings that are not caused by another finding."""
         return tuple(finding for finding in self.findings if finding.caused_by is None)
 
     def consequences(self, finding: Finding) -> tuple[Finding, ...]:
-        """The direct consequences of a finding."""
+        """Return the direct consequences of a finding."""
         return tuple(candidate for candidate in self.findings if candidate.caused_by == finding.id)
 
     def chain(self, finding: Finding) -> tuple[Finding, ...]:
-        """The finding, its cause, the cause of that, and so on."""
+        """Return the finding, followed by its chain of causes up to the root cause."""
         by_id = {candidate.id: candidate for candidate in self.findings}
         causes = [finding]
         while causes[-1].caused_by is not None and causes[-1].caused_by in by_id:
@@ -140,18 +143,18 @@ class Diagnosis(BaseModel):
         return tuple(causes)
 
     def tree(self) -> Iterator[tuple[int, Finding]]:
-        """Pairs (depth, finding) in display order. Root causes have depth 0."""
+        """Yield (depth, finding) pairs in display order. Root causes have depth 0."""
 
-        def under(finding: Finding, depth: int) -> Iterator[tuple[int, Finding]]:
+        def walk(finding: Finding, depth: int) -> Iterator[tuple[int, Finding]]:
             yield depth, finding
             for consequence in self.consequences(finding):
-                yield from under(consequence, depth + 1)
+                yield from walk(consequence, depth + 1)
 
         for root in self.roots:
-            yield from under(root, 0)
+            yield from walk(root, 0)
 
 
 def insert_context(finding: Finding, context: str) -> Finding:
-    """Return a copy of the finding with the real context in its commands."""
+    """Return a copy of the finding with the kubeconfig context inserted into its commands."""
     command = in_context(finding.command, context) if finding.command else None
     return finding.model_copy(update={"remedy": in_context(finding.remedy, context), "command": command})

@@ -1,4 +1,4 @@
-"""Labels and names of objects that bevel-tui creates in clusters. A later run finds its objects by them."""
+"""The labels and names of the objects that bevel-tui creates in clusters. Later runs use them to find those objects."""
 
 from __future__ import annotations
 
@@ -14,29 +14,30 @@ US = "bevel-tui"
 NETWORK = "bevel-tui.dev/network"
 #: on a release record: digest of the installed chart and values
 DIGEST = "bevel-tui.dev/digest"
-#: on a release record: the first digits of the chart's digest. Records of earlier versions do not have it
+#: on a release record: a prefix of the chart's digest; missing from records written by earlier versions
 CHART = "bevel-tui.dev/chart"
-#: on a release record: the first digits of the digest of the chart with its patches
+#: on a release record: a prefix of the patched chart's digest
 PATCHED = "bevel-tui.dev/patched"
-#: on a release record, followed by the name of a patch or a correction: its revision (`plan.corrections`)
+#: on a release record: label prefix for the revision of each patch or correction (`plan.corrections`)
 REVISION_PREFIX = "revision.bevel-tui.dev/"
-#: on a release record: the stamp of the Secret with its variables (`plan.decide.steps.secret_variables`)
+#: on a release record: the stamp of the Secret that holds its environment variables
+#: (`plan.decide.steps.secret_variables`)
 ENV_STAMP = "bevel-tui.dev/env-stamp"
-#: on a release record: another program installed the release, and the user permitted to replace it
+#: on a release record: another tool installed the release, and the user allowed bevel-tui to replace it
 TAKEN_OVER = "bevel-tui.dev/taken-over"
-#: on a release record: its organization is closed to strangers
+#: on a release record: the release's organization is closed to outside clients
 CLOSED = "bevel-tui.dev/closed"
 #: on the Helm record of a release that was planned with the current defaults; the value is their year
 DEFAULTS = "bevel-tui.dev/defaults"
 #: on a release record: its network addresses Services without the cluster domain
 SHORT_NAMES = "bevel-tui.dev/short-names"
-#: on what the commands for contracts create in an organization's namespace, which no step of a plan knows
+#: on objects that the contract commands create in an organization's namespace, which are not part of any plan
 FOR_CONTRACTS = "bevel-tui.dev/for-contracts"
-#: annotation on a CustomResourceDefinition that is being deleted: time of the last change that triggers the API server
+#: annotation on a CustomResourceDefinition that is being deleted: when it was last changed to nudge the API server
 REMINDED = "bevel-tui.dev/reminded"
-#: annotation on what a restore has created: time of the backup (RFC 3339). Records without it are newer
+#: annotation on restored objects: the time of the backup (RFC 3339); records without it are newer
 RESTORED = "bevel-tui.dev/restored"
-#: namespace of bevel-tui in every cluster, with inventory and Lease
+#: bevel-tui's own namespace in every cluster, which holds the inventory and the Lease
 HOME = network_record.HOME
 
 
@@ -55,17 +56,20 @@ def read_stored_revisions(labels: Mapping[str, str]) -> dict[str, int]:
 
 
 def is_ours(obj: Object, network: str | None = None) -> bool:
-    """Whether bevel-tui created an object (for that network, if one is given)."""
+    """Return whether bevel-tui created the object.
+
+    If `network` is given, the object must also belong to that network.
+    """
     labels = KubeObject(obj).labels
     return labels.get(MANAGED_BY) == US and (network is None or labels.get(NETWORK) == network)
 
 
 def object_name(network: str) -> str:
-    """Return the name of a network's inventory and Lease. The rule for network names keeps it below 63 characters."""
+    """Return the name of a network's inventory and Lease. The limit on network names keeps it under 63 characters."""
     return network_record.inventory_name(network)
 
 
-#: label of a claim whose volume is not filled yet
+#: on a PersistentVolumeClaim whose data has not been restored yet
 UNFINISHED = "bevel-tui.dev/restore"
-#: label of a workload that a backup has stopped; its value is the original number of pods
+#: on a workload that was stopped for a backup; the value is the original number of replicas
 STOPPED = "bevel-tui.dev/stopped-for-backup"

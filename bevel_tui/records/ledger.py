@@ -1,11 +1,11 @@
-"""What a ledger contains, in the same form for every platform: blocks, transactions, and the heights of nodes."""
+"""Platform-independent types for the contents of a ledger: blocks, transactions and node heights."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-#: a field of an opened block or transaction: one value, or a list of them
+#: a field in the detail view of a block or transaction, which is a single value or a list
 DetailValue = str | tuple[str, ...]
 
 
@@ -16,7 +16,7 @@ class LedgerTransaction:
     id: str
     """The hash or ID that identifies the transaction."""
     kind: str
-    """A short summary: chaincode and function, contract method, transaction type."""
+    """A short summary, such as the chaincode and function, the contract method or the transaction type."""
     sender: str = ""
     organization: str = ""
     """The sender's organization as named in the preset. Empty if it is unknown."""
@@ -48,10 +48,10 @@ class LedgerBlock:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NodeHeight:
-    """The newest block of one node in one channel."""
+    """The block height of one node in one channel."""
 
     node: str
-    """The node's release."""
+    """The name of the node's release."""
     organization: str
     cluster: str
     channel: str = ""
@@ -67,13 +67,13 @@ class NodeHeight:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class LedgerQuery:
-    """Which part of a ledger is read."""
+    """The part of a ledger to read."""
 
     blocks: int = 20
     """The number of recent blocks to return first for each channel."""
     since: float | None = None
     """If set, start with the first block at or after this time, in seconds since the epoch."""
     channel: str = ""
-    """Only this channel."""
+    """If set, read only this channel."""
     follow: bool = True
     """Whether to keep streaming new blocks. If false, the stream stops after the latest existing block."""

@@ -1,4 +1,7 @@
-"""The chart that a release would get. It stands apart from the code that finds it, so that pure decisions can import it."""
+"""The record of which chart a release would use.
+
+It is separate from the code that locates charts, so that the pure planning code can import it.
+"""
 
 from __future__ import annotations
 
@@ -7,7 +10,7 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True, slots=True)
 class LocatedChart:
-    """Source of a release's chart. `digest` covers its content without handed-off files."""
+    """Where a release's chart comes from. `digest` covers the chart's content, excluding files added by handoffs."""
 
     digest: str
     source: str

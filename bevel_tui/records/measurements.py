@@ -1,6 +1,6 @@
-"""CPU, memory, free space and heartbeats, as measured for the pods on a broken path.
+"""CPU, memory, free space and heartbeat measurements for the pods involved in a ledger outage.
 
-A value that is missing or None was not measured, for example because the user has no permission for it.
+A value that is missing or None was not measured, for example because the user does not have permission to read it.
 """
 
 from __future__ import annotations
@@ -11,9 +11,9 @@ from dataclasses import dataclass, field
 from pydantic import ConfigDict, with_config
 
 _STRICT = ConfigDict(extra="forbid")
-#: seconds after which a kubelet, which renews its Lease every 10 s, has missed a heartbeat even on a slow network
+#: A kubelet renews its Lease every 10 s, so after this many seconds it has missed a heartbeat, even on a slow network.
 _HEARTBEAT_TIMEOUT = 20.0
-#: a database cannot write its next file with less than this many bytes, or this share of a small volume
+#: a database cannot write its next file if fewer bytes are free (or, on a small volume, a smaller share)
 _MINIMUM_FREE_BYTES = 64 << 20
 _MINIMUM_FREE_SHARE = 0.02
 
@@ -21,7 +21,7 @@ _MINIMUM_FREE_SHARE = 0.02
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class ResourceUsage:
-    """What a container or a machine uses: `cpu` in cores, `memory` in bytes."""
+    """The resource usage of a container or machine, with `cpu` in cores and `memory` in bytes."""
 
     cpu: float | None = None
     memory: float | None = None
@@ -30,7 +30,7 @@ class ResourceUsage:
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class VolumeSpace:
-    """The file system of a volume. Sizes are in bytes."""
+    """The space on a volume's file system, in bytes."""
 
     capacity: int
     available: int
@@ -46,7 +46,11 @@ class VolumeSpace:
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class MachineState:
-    """A Kubernetes node. `heartbeat_age` is the age of its Lease in seconds. `has_responded`: its kubelet or a pod has."""
+    """The state of a Kubernetes node.
+
+    `heartbeat_age` is the age of its Lease in seconds. `has_responded` is true if its kubelet or one of its pods
+    responded.
+    """
 
     heartbeat_age: float | None = None
     has_responded: bool = False
@@ -54,14 +58,20 @@ class MachineState:
 
     @property
     def is_dead(self) -> bool:
-        """A Lease carries the machine's own time, so an old one on a machine that responds only shows a slow clock."""
+        """Whether the machine has missed its heartbeat and has not responded.
+
+        A Lease uses the machine's own clock, so a stale Lease on a responsive machine only means that its clock is
+        behind.
+        """
         return not self.has_responded and (self.heartbeat_age or 0.0) > _HEARTBEAT_TIMEOUT
 
 
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class Measurements:
-    """The keys are ``namespace/pod/container``, ``namespace/claim``, and the names of Kubernetes nodes."""
+    """Measurements for containers (by ``namespace/pod/container``), volumes (by ``namespace/claim``) and machines (by
+    name).
+    """
 
     containers: Mapping[str, ResourceUsage] = field(default_factory=dict)
     volumes: Mapping[str, VolumeSpace] = field(default_factory=dict)

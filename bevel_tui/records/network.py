@@ -1,10 +1,11 @@
-"""The Network: all settings of a deployment as one document. A preset is a Network in a YAML file.
+"""The `Network` model, which holds all settings of a deployment. A preset is a Network stored as YAML.
 
-Wizard answers, preset lines and command-line options are fields of these models. Secrets are always references. The
-models hold types, defaults and rules for single fields. `network.rules` holds rules for several fields.
+Wizard answers, preset entries and command-line options all map to fields of these models. Secrets are always
+references. The models define types, defaults and validation for individual fields; rules that span several fields are
+in `network.rules`.
 
-The platforms' folders define the settings of a ledger and of its nodes. `network.model` has the classes that read a
-document, which include these fields; code of platforms needs only the types in this module.
+Each platform package defines the settings for its ledger and nodes. `network.model` has the subclasses that parse a
+document, including those settings. Platform code needs only the types in this module.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ from bevel_tui.records.text import address_names
 
 GatewayName = Literal["haproxy", "ambassador", "gateway-api", "istio", "none"]
 
-#: values of `Network.defaults`: the pods and volumes of Bevel v1.3.0, and those that bevel-tui gives a new network
+#: values of `Network.defaults`: the pod and volume settings of Bevel v1.3.0, and bevel-tui's settings for new networks
 BEVEL_DEFAULTS: Final = 2024
 CURRENT_DEFAULTS: Final = 2026
 Defaults = Literal[2024, 2026]
@@ -43,22 +44,27 @@ _Roles = TypeVar("_Roles", bound=Model)
 
 
 class PlatformSettings(Model):
-    """The base class for the settings in `platform` of a preset. `type` selects the platform."""
+    """Base class for a preset's `platform` section. `type` selects the platform."""
 
     type: str
 
     def read_version(self) -> str:
-        """The version of the nodes. Empty for a platform without one."""
+        """Return the node version, or an empty string if the platform has no version setting."""
         return str(self.__dict__.get("version", ""))
 
     def choose_probe_image(self, network: Network) -> str | None:
-        """The image that replaces the default of `Probe.image`. It has sh, curl, jq, openssl and tar."""
+        """Return the platform's replacement for the default `Probe.image`, if any.
+
+        It must have sh, curl, jq, openssl and tar.
+        """
         return None
 
 
 class Storage(Model):
-    """The StorageClass of the ledger's volumes. Claims use `class`, or else the cluster's default class. With `provisioner`,
-    and in a network that was founded with `defaults: 2024`, Bevel's charts create a StorageClass for each node.
+    """The StorageClass for the ledger's volumes.
+
+    Claims use `class` if it is set, and the cluster's default class otherwise. If `provisioner` is set, or if the
+    network was created with `defaults: 2024`, Bevel's charts create a StorageClass for each node.
     """
 
     provisioner: Text | None = Field(None, description="CSI provisioner for StorageClasses that the charts create.")
@@ -72,7 +78,7 @@ class Storage(Model):
     model_config = ConfigDict(extra="forbid", frozen=True, populate_by_name=True)
 
     @model_validator(mode="after")
-    def _one(self) -> Storage:
+    def _check_exclusive(self) -> Storage:
         if self.class_name and self.provisioner:
             raise ValueError("class and provisioner cannot be used together")
         return self
@@ -89,7 +95,7 @@ class ExistingGateway(Model):
     address: IPv4 | DnsName | None = Field(
         None,
         description="Public IPv4 address or host name of the gateway. If you set it, bevel-tui does not read the Service, "
-        "so you need no permission in its namespace.",
+        "so you do not need permissions in its namespace.",
     )
     ingress_class: Name | None = Field(
         None, description="IngressClass of the gateway. Applies only to HAProxy. Default: `haproxy`."
@@ -97,7 +103,7 @@ class ExistingGateway(Model):
 
 
 def _allow_auto(schema: dict[str, Any]) -> None:
-    """Add ``auto`` to the JSON schema. `Network` replaces it before the field is validated."""
+    """Add ``auto`` to the field's JSON schema. `Network` replaces this value before the field is validated."""
     schema["anyOf"].append({"const": address_names.AUTO})
 
 
@@ -148,8 +154,8 @@ class Cluster(Model):
     )
     gateway_node_ports: dict[Annotated[str, Field(pattern=r"^[1-9][0-9]{0,4}$")], _Port] = Field(
         {},
-        description="Replacements for node ports that are taken, as a map from the outside port to the node port. "
-        "Default: 30000 plus the outside port modulo 2000.",
+        description="Overrides for node ports that are already in use, as a map from the external port to the node port. "
+        "Default: 30000 plus the external port modulo 2000.",
     )
     public_ip: IPv4 | None = Field(
         None,
@@ -178,8 +184,8 @@ class Gateway(Model):
     """The gateway in each cluster. It receives all external connections."""
 
     type: GatewayName = Field(
-        description="`haproxy` and `gateway-api` (a Gateway that the cluster has) serve Fabric, Besu and GoQuorum. "
-        "`ambassador` serves all but Fabric. `none` is for a single cluster."
+        description="`haproxy` and `gateway-api` (an existing Gateway) support Fabric, Besu and GoQuorum. "
+        "`ambassador` supports every platform except Fabric. `none` is for a single cluster."
     )
     edition: Literal["emissary", "edge-stack"] = Field(
         "emissary",
@@ -283,22 +289,27 @@ class ChartSource(Model):
     )
 
     @model_validator(mode="after")
-    def _one(self) -> ChartSource:
+    def _require_one_source(self) -> ChartSource:
         if sum(v is not None for v in (self.path, self.repository, self.oci)) != 1:
             raise ValueError("exactly one of path, repository and oci must be specified")
         return self
 
 
 class Charts(Model):
-    """Chart sources. The defaults are the source archive of Bevel v1.3.0 and the gateways' public repositories. Simulated clusters cause no download."""
+    """Chart sources. The defaults are the source archive of Bevel v1.3.0 and the gateways' public repositories.
+
+    Nothing is downloaded for simulated clusters.
+    """
 
     ledger: ChartSource | None = Field(None, description="Bevel's charts.")
     gateways: ChartSource | None = Field(None, description="Charts for the gateways.")
 
 
 class Registry(Model):
-    """The login to a private image registry. With a username and password, bevel-tui creates the pull secret in each
-    namespace. Without them, the pull secret must exist. To pull all images from the registry, also set `pods.mirror`.
+    """Credentials for a private image registry.
+
+    If you set a username and password, bevel-tui creates the pull secret in each namespace. Otherwise, the pull secret
+    must already exist. To pull all images from the registry, also set `pods.mirror`.
     """
 
     server: Text | None = Field(None, description="Registry host, for example registry.example.com.")
@@ -309,7 +320,7 @@ class Registry(Model):
     @model_validator(mode="after")
     def _check_login(self) -> Registry:
         if (self.username or self.password) and not (self.server and self.username and self.password):
-            raise ValueError("a login needs server, username and password; an existing Secret needs only pull_secret")
+            raise ValueError("set server, username and password together, or only pull_secret for an existing Secret")
         return self
 
 
@@ -325,7 +336,7 @@ class Vault(Model):
     auth_delegator: Literal["create", "existing"] = Field(
         "create",
         description="Set to `existing` if the cluster's administrator binds the ServiceAccount of each namespace to the "
-        "ClusterRole `system:auth-delegator`. You then need no permission for ClusterRoleBindings.",
+        "ClusterRole `system:auth-delegator`. You then do not need permissions for ClusterRoleBindings.",
     )
     kubernetes_urls: dict[Name, str] = Field(
         {},
@@ -366,7 +377,7 @@ def _check_range(text: str) -> str:
         addresses = ipaddress.ip_network(text, strict=False)
     except ValueError:
         raise ValueError("must be a range of IP addresses, such as 203.0.113.0/24") from None
-    if text != str(addresses):  # Kubernetes and the clouds read other spellings differently
+    if text != str(addresses):  # Kubernetes and cloud providers interpret non-canonical forms differently
         raise ValueError(f"must be written as {addresses}")
     return text
 
@@ -385,8 +396,8 @@ class Exposure(Model):
     rpc: Literal["public", "token", "none"] = Field(
         "public",
         description=(
-            "Besu and GoQuorum: who can read and send over JSON-RPC through the gateways. `public`: everybody, without TLS. "
-            "`token`: clients with a token, over TLS. `none`: nobody; only pods in the clusters can."
+            "Besu and GoQuorum: who can use JSON-RPC through the gateways to read and send transactions. `public`: anyone, without TLS. "
+            "`token`: clients with a token, over TLS. `none`: no external clients, only pods in the clusters."
         ),
     )
     rpc_token: SecretRef | None = Field(
@@ -438,24 +449,27 @@ class Organization(Model):
     exposure: Literal["closed", "open"] | None = Field(
         None,
         description="`closed`: passwords are random, and the gateway exposes no administration APIs. `open`: the defaults of "
-        "Bevel's charts, which are insecure. Default: a new organization is closed, and a running one stays as it is "
+        "Bevel's charts, which are insecure. Default: a new organization is closed, and a running one is unchanged "
         "until you run `bevel-tui close`. A closed organization cannot be opened.",
     )
 
     @property
     def is_closed(self) -> bool:
-        """Whether it is planned without the defaults that let strangers in. `plan.build` sets `exposure` for one that runs."""
+        """Whether the organization is planned without Bevel's insecure defaults.
+
+        For a running organization, `plan.build` fills in `exposure`.
+        """
         return self.exposure != "open" and self.state == "new"
 
     def nodes(self, field: str, roles: type[_Roles]) -> _Roles:
-        """Its nodes on the network's platform. Defaults replace missing values."""
-        stated_roles: _Roles | None = getattr(self, field)
-        return stated_roles if stated_roles is not None else roles()
+        """Return the organization's node settings for the platform in `field`, or the defaults if there are none."""
+        configured_roles: _Roles | None = getattr(self, field)
+        return configured_roles if configured_roles is not None else roles()
 
 
 @dataclass(frozen=True, slots=True)
 class _EarlierSettings:
-    """A shipped preset stays equal to a copy of its file."""
+    """Wraps the earlier settings so that comparisons ignore them, and a shipped preset still equals a copy of its file."""
 
     platform: PlatformSettings | None = field(default=None, compare=False)
 
@@ -470,8 +484,8 @@ class Network(Model):
     )
     defaults: Defaults | None = Field(
         None,
-        description="`2026`: maintained versions, hardened pods and volumes for production. `2024`: the versions, pods and "
-        "volumes of Bevel's charts. Default: a new network gets `2026`, a running one keeps what it has, and `export` uses `2024`.",
+        description="`2026`: maintained versions, hardened pods and production-ready volumes. `2024`: the versions, pods and "
+        "volumes of Bevel's charts. Default: a new network gets `2026`, a running one keeps its current value, and `export` uses `2024`.",
     )
     platform: PlatformSettings = Field(description="The ledger platform (`type`) and its settings.")
     gateway: Gateway = Field(description="The gateway in each cluster. It receives all external connections.")
@@ -501,14 +515,14 @@ class Network(Model):
 
     model_config = ConfigDict(extra="forbid", frozen=True, populate_by_name=True)
 
-    #: the `defaults` with which the ledger was founded, if they differ
+    #: the `defaults` that the ledger was created with, if they differ from the current value
     _founding_defaults: Defaults | None = PrivateAttr(None)
     _earlier: _EarlierSettings = PrivateAttr(_EarlierSettings())
 
     @model_validator(mode="before")
     @classmethod
     def _replace_auto(cls, data: object) -> object:
-        """Replace domain ``auto`` by a placeholder, so that all code finds a domain of the right length."""
+        """Replace the domain ``auto`` with a placeholder, so that other code always sees a domain of the right length."""
         if not isinstance(data, Mapping) or not isinstance(data.get("clusters"), list | tuple):
             return data
         dns = data.get("dns")
@@ -524,68 +538,77 @@ class Network(Model):
 
     @property
     def probe_image(self) -> str:
-        """The image of bevel-tui's own short-lived pods."""
+        """The image for bevel-tui's own short-lived pods."""
         if self.probe.image != Probe.model_fields["image"].default:
             return self.probe.image
         return self.platform.choose_probe_image(self) or self.probe.image
 
     @property
     def has_current_defaults(self) -> bool:
-        """Whether it gets hardened pods and maintained images. `plan.build` sets `defaults` if the preset omits it."""
+        """Whether the network uses hardened pods and maintained images.
+
+        `plan.build` sets `defaults` if the preset omits it.
+        """
         return self.defaults == CURRENT_DEFAULTS
 
     @property
     def founded_with_current_defaults(self) -> bool:
-        """Like `has_current_defaults`, for what cannot change in a running network, such as the class of a claim."""
+        """Like `has_current_defaults`, but for settings that are fixed at creation, such as a claim's StorageClass."""
         return (self._founding_defaults or self.defaults) == CURRENT_DEFAULTS
 
     def founded_with(self, defaults: Defaults) -> Self:
-        """A copy whose ledger was founded with these defaults."""
+        """Return a copy that records the defaults that the ledger was created with."""
         network = self.model_copy()
         network._founding_defaults = None if defaults == self.defaults else defaults
         return network
 
     @property
     def earlier_settings(self) -> PlatformSettings | None:
-        """The `platform` that earlier versions shipped under this preset's name. None for other presets."""
+        """The `platform` section that this shipped preset had in earlier versions, or None for other presets."""
         return self._earlier.platform
 
     def with_earlier_settings(self, settings: PlatformSettings | None) -> Self:
-        """A copy with these `earlier_settings`."""
+        """Return a copy with `earlier_settings` set to `settings`."""
         network = self.model_copy()
         network._earlier = _EarlierSettings(settings)
         return network
 
     def cluster(self, name: str) -> Cluster:
-        """The cluster of that name. Raises KeyError."""
+        """Return the cluster with the given name. Raise KeyError if there is none."""
         for cluster in self.clusters:
             if cluster.name == name:
                 return cluster
         raise KeyError(name)
 
     def pod_settings(self, cluster: str, role: Role) -> RoleSettings:
-        """What the preset states for the pods of a role in a cluster. `placement` and `registry` are the weakest place."""
+        """Return the preset's merged pod settings for a role in a cluster.
+
+        `placement` and `registry` have the lowest precedence.
+        """
         local = self.cluster(cluster).pods
-        stated = {
+        overrides = {
             "node_selector": self.placement.node_selector,
             "tolerations": self.placement.tolerations or None,
             "pull_secret": self.registry.pull_secret if self.registry else None,
         }
-        general = PodSettings().model_copy(update=stated)
+        general = PodSettings().model_copy(update=overrides)
         return combine_settings(general, self.pods, local, self.pods.roles.get(role), local.roles.get(role))
 
     def dns_mode(self, cluster: Cluster) -> DnsMode:
-        """The DNS mode of a cluster: its own, or else the network's. Names that contain the address need no records."""
+        """Return the cluster's DNS mode, falling back to the network's.
+
+        The mode is ``skip`` if the domain embeds the gateway's address, because such names need no records.
+        """
         if self.has_address_names(cluster):
             return "skip"
         return cluster.dns or self.dns.mode
 
     @property
     def has_undecided_domains(self) -> bool:
-        """Whether the address of a gateway will decide a domain (``auto``)."""
+        """Whether any cluster has an ``auto`` domain that is still waiting for its gateway's address."""
         return any(address_names.is_placeholder(cluster.domain) for cluster in self.clusters)
 
     def has_address_names(self, cluster: Cluster) -> bool:
-        """Whether the cluster's domain contains the address of its gateway, or will contain it (``auto``)."""
+        """Return whether the cluster's domain embeds its gateway's address, or will do so (``auto``)."""
         domain = cluster.domain
         return address_names.is_placeholder(domain) or address_names.read_address(domain, self.dns.service) is not None

@@ -1,25 +1,31 @@
-"""The names and labels of the ConfigMaps in which bevel-tui records a network, in each of its clusters.
+"""The names and labels of the ConfigMaps that record a network in each of its clusters.
 
-Snapshots contain these objects without their data.
+Snapshots include these ConfigMaps, but not their data.
 """
 
 from __future__ import annotations
 
 import os
 
-#: Namespace of the records. Teams that share a cluster each name their own. It is no field of the preset, because the
-#: commands that have no preset read it from there.
+#: The namespace for the records. Teams that share a cluster can each choose their own. It is not a preset field,
+#: because commands that are run without a preset load the preset from this namespace.
 HOME = os.environ.get("BEVEL_TUI_NAMESPACE") or "bevel-tui"
-#: prefix of the labels that name the organizations with keys, on the record that `destroy` keeps
+#: prefix of the labels that list the organizations with keys, on the record that `destroy` retains
 CREATED = "created.bevel-tui.dev/"
 FOUNDING_SUFFIX = ".founding"
 
 
 def inventory_name(network: str) -> str:
-    """The ConfigMap with the applied Network. It exists from the first change until `destroy`."""
+    """Return the name of the ConfigMap that holds the applied Network.
+
+    It exists from the first change until `destroy`.
+    """
     return f"bevel-tui-{network}"
 
 
 def founding_name(network: str) -> str:
-    """The ConfigMap with the permanent facts of the ledger. `destroy` keeps it without --purge-data, and adds the last inventory."""
+    """Return the name of the ConfigMap that holds the ledger's permanent settings.
+
+    Unless --purge-data is given, `destroy` retains this ConfigMap and adds the last inventory to it.
+    """
     return inventory_name(network) + FOUNDING_SUFFIX

@@ -1,8 +1,8 @@
-"""Typed views for reading Kubernetes objects and other JSON: ``Pod(obj).statuses[0].waiting.reason``.
+"""Typed views for reading Kubernetes objects and other JSON, as in ``Pod(obj).statuses[0].waiting.reason``.
 
-Objects stay plain JSON, because snapshots store them and most kinds are custom resources. A view wraps that JSON without
-a copy. The API omits empty fields, and manifests may hold null, so a view gives an empty value for both. A view of None is
-empty and false. Fields that many modules read have a name here; all others are read by their path.
+Objects are kept as plain JSON, because snapshots store them and most kinds are custom resources. A view wraps the JSON
+without copying it. The API omits empty fields and manifests may contain null, so a view returns an empty value in both
+cases. A view of None is empty and falsy. Commonly used fields are attributes, and all others are read by path.
 """
 
 from __future__ import annotations
@@ -13,15 +13,15 @@ from typing import Any, Generic, Literal, Self, TypeVar, get_args
 
 from bevel_tui.records.steps import ObjectRef
 
-#: an object, or a part of one, that the code only reads
+#: a read-only object, or part of one
 Object = Mapping[str, Any]
-#: an object, or a part of one, that the code builds or changes
+#: an object, or part of one, that is being built or modified
 MutableObject = dict[str, Any]
 #: the field selector that omits the large Secrets in which Helm stores its releases
 WITHOUT_HELM_RECORDS = "type!=helm.sh/release.v1"
-#: the API server gives every namespace this label with its name
+#: the API server sets this label on every namespace, with the namespace's name as the value
 NAMESPACE_LABEL = "kubernetes.io/metadata.name"
-#: where a container finds the token of its ServiceAccount
+#: where the ServiceAccount token is mounted in a container
 TOKEN_FOLDER = "/var/run/secrets/kubernetes.io/serviceaccount"  # noqa: S105 - a path
 
 WorkloadKind = Literal["Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job"]
@@ -30,10 +30,10 @@ View = TypeVar("View", bound="JsonView")
 
 
 class JsonView(Mapping[str, Any]):  # noqa: PLW1641 - like its JSON, a view has no hash
-    """A JSON object that is read by paths. `json` is the wrapped value, for code that stores or sends it."""
+    """A read-only view of a JSON object, with access by path. Use `json` to store or send the wrapped value."""
 
     def __init__(self, json: Object | None = None) -> None:
-        if json and not isinstance(json, dict) and isinstance(json, JsonView):  # a test for an abstract class is slow
+        if json and not isinstance(json, dict) and isinstance(json, JsonView):  # isinstance is slow for ABCs
             json = json.json
         self.json: Object = json or {}
 
@@ -41,7 +41,7 @@ class JsonView(Mapping[str, Any]):  # noqa: PLW1641 - like its JSON, a view has 
         return self.json[key]
 
     def __eq__(self, other: object) -> bool:
-        return self.json == (other.json if isinstance(other, JsonView) else other)  # Mapping's own would copy both
+        return self.json == (other.json if isinstance(other, JsonView) else other)  # Mapping.__eq__ would copy both
 
     def __bool__(self) -> bool:
         return bool(self.json)
@@ -56,11 +56,11 @@ class JsonView(Mapping[str, Any]):  # noqa: PLW1641 - like its JSON, a view has 
         return f"{type(self).__name__}({self.json!r})"
 
     def keys(self) -> KeysView[str]:
-        """Those of the JSON itself, so that ``{**view}`` needs no call for each."""
+        """Return the underlying JSON's keys directly, which makes ``{**view}`` faster."""
         return self.json.keys()
 
     def value(self, *path: str) -> Any:
-        """The plain value at a path. None if a part of the path is missing or is no object."""
+        """Return the raw value at a path, or None if part of the path is missing or is not an object."""
         value = self.json
         try:
             for key in path:
@@ -70,51 +70,51 @@ class JsonView(Mapping[str, Any]):  # noqa: PLW1641 - like its JSON, a view has 
         return value
 
     def text(self, *path: str) -> str:
-        """The value as a string. Empty if it is missing."""
+        """Return the value at a path as a string, which is empty if the value is missing."""
         value = self.value(*path)
         return "" if value is None else str(value)
 
     def number(self, *path: str, default: int = 0) -> int:
-        """The value as an integer."""
+        """Return the value at a path as an integer, or `default` if it is missing."""
         value = self.value(*path)
         return default if value is None else int(value)
 
     def flag(self, *path: str) -> bool:
-        """Whether the value is present, and neither false nor empty."""
+        """Return whether the value at a path is present and truthy."""
         return bool(self.value(*path))
 
     def time(self, *path: str) -> float | None:
-        """An RFC 3339 time as seconds since the epoch."""
+        """Return the RFC 3339 timestamp at a path as seconds since the epoch."""
         return parse_time(self.value(*path))
 
     def texts(self, *path: str) -> tuple[str, ...]:
-        """A list of strings."""
+        """Return the list at a path as a tuple of strings."""
         return tuple(map(str, self.value(*path) or ()))
 
     def mapping(self, *path: str) -> Mapping[str, str]:
-        """A plain map of strings, such as labels."""
+        """Return the string map at a path, such as a set of labels."""
         return self.value(*path) or {}
 
     def part(self, *path: str) -> JsonView:
-        """The object at a path. It is empty if there is none."""
+        """Return a view of the object at a path. The view is empty if there is no such object."""
         return self.part_as(JsonView, *path)
 
     def parts(self, *path: str) -> tuple[JsonView, ...]:
-        """The objects in the list at a path."""
+        """Return a view of each object in the list at a path."""
         return self.parts_as(JsonView, *path)
 
     def part_as(self, view: type[View], *path: str) -> View:
-        """Like `part`, with a more specific view."""
+        """Like `part`, but with a more specific view class."""
         value = self.value(*path)
         return view(value if value and isinstance(value, (dict, Mapping)) else None)
 
     def parts_as(self, view: type[View], *path: str) -> tuple[View, ...]:
-        """Like `parts`, with a more specific view."""
+        """Like `parts`, but with a more specific view class."""
         return tuple(map(view, self.value(*path) or ()))
 
 
 class JsonField(Generic[Value]):
-    """Gives a view an attribute, which one of its readers takes from a path."""
+    """A descriptor that exposes the value at a path as an attribute of a view."""
 
     def __init__(self, read: Callable[..., Value], *arguments: object) -> None:
         self._read = read
@@ -182,7 +182,7 @@ class ObjectReference(JsonView):
 
 
 class KubeObject(JsonView):
-    """An object of any kind. Items of lists and objects of snapshots can lack `kind`."""
+    """A Kubernetes object of any kind. `kind` may be missing from list items and from objects in snapshots."""
 
     api_version = _text("apiVersion")
     kind = _text("kind")
@@ -198,29 +198,29 @@ class KubeObject(JsonView):
     is_being_deleted = _flag("metadata", "deletionTimestamp")
     owners = _parts(ObjectReference, "metadata", "ownerReferences")
     conditions = _parts(ObjectCondition, "status", "conditions")
-    #: of a pod, a claim, a volume or a namespace
+    #: set for pods, claims, volumes and namespaces
     phase = _text("status", "phase")
-    #: of a ConfigMap, or of a Secret in base64
+    #: the data of a ConfigMap or Secret; a Secret's values are base64-encoded
     data = _mapping("data")
 
     @classmethod
     def maybe(cls, json: Object | None) -> Self | None:
-        """A view, or None for None."""
+        """Return a view of `json`, or None if `json` is None."""
         return None if json is None else cls(json)
 
     @property
     def namespace(self) -> str | None:
-        """None for an object of the whole cluster."""
+        """The object's namespace, or None if it is cluster-scoped."""
         return self.text("metadata", "namespace") or None
 
     @property
     def ref(self) -> ObjectRef:
-        """The reference for a request. The object must state its apiVersion and kind."""
+        """A reference to the object for API requests. The object must include its apiVersion and kind."""
         return ObjectRef(self["apiVersion"], self["kind"], self.name, self.value("metadata", "namespace"))
 
     @property
     def owner(self) -> ObjectReference:
-        """The controlling owner, or else the first one. It is empty if there is none."""
+        """The controlling owner, falling back to the first owner. Empty if the object has no owners."""
         owners = self.owners
         for owner in owners:
             if owner.flag("controller"):
@@ -233,7 +233,7 @@ class KubeObject(JsonView):
         return self.condition("Ready").is_true
 
     def condition(self, condition_type: str) -> ObjectCondition:
-        """The condition of a type, with any status. It is empty if it is missing."""
+        """Return the condition of the given type, whatever its status, or an empty view if it is missing."""
         for condition in self.conditions:
             if condition.type == condition_type:
                 return condition
@@ -241,7 +241,7 @@ class KubeObject(JsonView):
 
 
 class ContainerSpec(JsonView):
-    """A container in the spec of a pod."""
+    """A container in a pod's spec."""
 
     name = _text("name")
     image = _text("image")
@@ -264,7 +264,7 @@ class PodSpec(JsonView):
 
     @property
     def all_containers(self) -> tuple[ContainerSpec, ...]:
-        """The init containers, then the containers."""
+        """The init containers, followed by the regular containers."""
         return self.init_containers + self.containers
 
 
@@ -279,7 +279,7 @@ class ContainerState(JsonView):
 
 
 class ContainerStatus(JsonView):
-    """A container in the status of a pod."""
+    """The status of a container in a pod."""
 
     name = _text("name")
     image = _text("image")
@@ -300,12 +300,12 @@ class Pod(KubeObject):
 
     @property
     def all_statuses(self) -> tuple[ContainerStatus, ...]:
-        """Those of the init containers, then those of the containers."""
+        """The statuses of the init containers, followed by those of the regular containers."""
         return self.init_statuses + self.statuses
 
     @property
     def has_ended(self) -> bool:
-        """Whether the pod has ended or is being deleted."""
+        """Whether the pod has terminated or is being deleted."""
         return self.phase in {"Succeeded", "Failed"} or self.is_being_deleted
 
 
@@ -334,7 +334,7 @@ class KubeService(KubeObject):
 
 
 class KubeEvent(KubeObject):
-    """An event of the core API."""
+    """An Event from the core API group."""
 
     type = _text("type")
     reason = _text("reason")
@@ -361,12 +361,12 @@ _VIEWS: Mapping[str, type[KubeObject]] = {
 
 
 def view_object(kind: str, obj: Object) -> KubeObject:
-    """The most specific view for a kind."""
+    """Wrap an object in the most specific view for its kind."""
     return _VIEWS.get(kind, KubeObject)(obj)
 
 
 def get_mutable(obj: MutableObject, *path: str) -> MutableObject:
-    """The part at a path, to remove or replace fields in place. If it is missing, changes of the result have no effect."""
+    """Return the nested dict at a path, for editing in place. If it is missing or empty, return a throwaway dict."""
     part = obj
     for field in path:
         part = part.get(field) or {}
@@ -374,7 +374,9 @@ def get_mutable(obj: MutableObject, *path: str) -> MutableObject:
 
 
 def parse_time(timestamp: object) -> float | None:
-    """Convert an RFC 3339 time of the API server to seconds since the epoch. None without a time."""
+    """Convert an RFC 3339 timestamp from the API server to seconds since the epoch, or None if it is missing or
+    invalid.
+    """
     if not isinstance(timestamp, str) or not timestamp:
         return None
     try:
@@ -384,19 +386,22 @@ def parse_time(timestamp: object) -> float | None:
 
 
 def matches_selector(selector: Object, labels: Mapping[str, str]) -> bool:
-    """Whether labels match a label selector (matchLabels and matchExpressions). An empty selector matches all."""
+    """Return whether labels match a selector (matchLabels and matchExpressions).
+
+    An empty selector matches everything.
+    """
     selector = JsonView(selector)
     if not selector.mapping("matchLabels").items() <= labels.items():
         return False
     for rule in selector.parts("matchExpressions"):
         value = labels.get(rule.text("key"))
         values = rule.texts("values")
-        fits = {
+        is_match = {
             "In": value in values,
             "NotIn": value not in values,
             "Exists": value is not None,
             "DoesNotExist": value is None,
         }.get(rule.text("operator"), False)
-        if not fits:
+        if not is_match:
             return False
     return True

@@ -1,7 +1,8 @@
-"""The record of a patch, and the tables that say which release gets which.
+"""Define chart patches and select the ones that apply to a release.
 
-A patch changes a chart of Bevel that offers no value for a needed setting. It names the defect that it works around and
-changes as little text as possible. Plans and releases hold only the names of patches, so a name never changes.
+A patch modifies a Bevel chart that has no value for a setting that bevel-tui needs. Each patch documents the defect
+that it works around and changes as little text as possible. Plans and releases refer to patches by name only, so never
+rename a patch.
 """
 
 from __future__ import annotations
@@ -11,18 +12,18 @@ from dataclasses import dataclass
 
 from bevel_tui.records.chart_files import Tree
 
-#: the name of a patch, followed by the traits that a release must all have to get it
+#: the name of a patch, followed by the traits that a release must have for the patch to apply
 Row = tuple[str, ...]
 
 
 @dataclass(frozen=True, slots=True)
 class Patch:
-    """A change of a chart's files. `apply` raises UnexpectedError if the chart lacks the expected text.
+    """A change to a chart's files. `apply` raises UnexpectedError if the chart does not contain the expected text.
 
-    - `charts`: the charts of the releases that may get it. Empty: any chart.
-    - `after`: patches that are applied first if the release has them.
-    - `revision`: raise it when `apply` or a script of it gives another result. `reason` then tells the owner of a
-      running network what is wrong with the earlier revisions.
+    - `charts`: the charts that the patch can apply to. If empty, it can apply to any chart.
+    - `after`: patches that must be applied first if the release uses them.
+    - `revision`: increment this whenever the result of `apply`, or of one of its scripts, changes. `reason` must then
+      explain to the owner of a running network what is wrong with the earlier revisions.
     """
 
     name: str
@@ -41,7 +42,7 @@ class Patch:
 def define_patch(
     name: str, *charts: str, after: tuple[str, ...] = (), revision: int = 1, reason: str = "", is_security: bool = False
 ) -> Callable[[Callable[[Tree], Tree]], Patch]:
-    """Return a decorator that turns a function in a platform's folder ``patches`` into a `Patch`."""
+    """Return a decorator that turns a function in a platform's ``patches`` package into a `Patch`."""
     return lambda apply: Patch(name, charts, apply, after, revision, reason, is_security)
 
 

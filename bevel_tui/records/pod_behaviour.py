@@ -1,7 +1,7 @@
-"""The behaviour of a chart's pods as data, in one table for each chart.
+"""Describe the behaviour of a chart's pods as data, with one table per chart.
 
-The planner reads the products of a release and the condition for its readiness. `clusters.helm.generated_charts` renders charts with
-the same names and behaviour. The sandbox runs it.
+The planner uses the tables to find out what a release produces and when it is ready. `clusters.helm.generated_charts`
+renders charts with the same names and behaviour, and the sandbox simulates that behaviour.
 """
 
 from __future__ import annotations
@@ -14,29 +14,30 @@ WorkloadKind = Literal["Job", "StatefulSet", "Deployment", "DaemonSet"]
 
 @dataclass(frozen=True, slots=True)
 class ServedPort:
-    """A port of a running container, and its protocol for the gateway's listeners.
+    """A port that a running container listens on, and its protocol for the gateway's listeners.
 
-    Port 0 stands for all declared ports, if the chart takes them from its values (Indy).
-
-    `tls` is a Secret (``{release}-tls``) with the entries for certificate and key, for components that terminate TLS
-    themselves.
+    Port 0 means all declared ports, for charts that take them from their values (Indy). For components that terminate
+    TLS themselves, `tls` is the name of the Secret (``{release}-tls``) and its entries for the certificate and the key.
     """
 
     port: int
     #: "tcp", "tls", "grpc", "zmq", "http", or a protocol in `sandbox/ledgers/LEDGER/services.py`
     protocol: str
     tls: tuple[str, str, str] | None = None
-    #: nominal seconds after the pod is ready until the port accepts connections (charts without readiness probes)
+    #: nominal seconds between the pod becoming ready and the port accepting connections (for charts without readiness
+    #: probes)
     after: float = 0.0
-    #: the Secret and entry with the bearer token that HTTP requests need
+    #: the Secret and entry that hold the bearer token for HTTP requests
     token: tuple[str, str] | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class Leadership:
-    """Regular expressions for the log lines that show whether a node leads a channel. Their group is the channel.
+    """Regular expressions for the log lines that show whether a node is a channel's leader. Each captures the channel
+    name.
 
-    `held`: only the leader logs it. `changed`: every node logs it when it loses or finds a leader.
+    `held` matches a line that only the leader logs. `changed` matches a line that every node logs when it loses or
+    finds a leader.
     """
 
     held: str
@@ -45,11 +46,10 @@ class Leadership:
 
 @dataclass(frozen=True, slots=True)
 class Consensus:
-    """The log line of a ledger node that takes part in consensus: a regular expression for the whole line, and an
-    example.
+    """The log line that shows that a node is participating in consensus, as a full-line regex and an example.
 
-    `lost`: a regular expression for the error of a node without the blocks that the leader remembers. None: a node with an
-    empty volume gets them from the others. `leadership` is None if the nodes take turns with each block.
+    `lost` matches the error from a node that is missing blocks that the leader expects it to have. It is None if a node
+    with an empty volume syncs from the other nodes. `leadership` is None if the nodes take turns proposing blocks.
     """
 
     pattern: str
@@ -62,29 +62,31 @@ class Consensus:
 class Behaviour:
     """The behaviour of one container after its pod has started.
 
-    Kubernetes starts a pod only when its ServiceAccount, mounted ConfigMaps, Secrets and claims exist, so these are
-    not repeated here. `workload` and `container` are regular expressions for complete names; the simulation can use
-    the groups of `workload`. `program` is the name of a function in `sandbox/ledgers/LEDGER/programs.py`. It reads the
-    rendered pod spec and the cluster, writes the same objects as the real container, and fails with the real
-    container's message if an input is missing. None: the container only runs.
+    Kubernetes only starts a pod once its ServiceAccount and its mounted ConfigMaps, Secrets and claims exist, so those
+    are not repeated here. `workload` and `container` are regular expressions that match whole names, and the simulation
+    can use the groups that `workload` captures.
+
+    `program` is the name of a function in `sandbox/ledgers/LEDGER/programs.py`. That function reads the rendered pod
+    spec and the cluster, writes the same objects as the real container, and fails with the real container's message if
+    an input is missing. If `program` is None, the container runs without side effects.
     """
 
     kind: WorkloadKind
     workload: str
     container: str
     program: str | None = None
-    #: nominal seconds until the end (Jobs) or until it is ready (servers), at speed 1
+    #: nominal seconds, at speed 1, until a Job finishes or a server is ready
     seconds: float = 1.0
     serves: tuple[ServedPort, ...] = ()
-    #: Secrets for which the container polls the API before it continues, with the groups of `workload` inserted.
-    #: After `patience` seconds at speed 1, it exits with 1
+    #: Secrets that the container polls for before it continues, with the groups from `workload` substituted. The
+    #: container exits with code 1 after `patience` seconds at speed 1.
     waits_for: tuple[str, ...] = ()
     patience: float = 0.0
-    #: an initContainer, which ends before the other containers start
+    #: whether this is an init container, which finishes before the other containers start
     init: bool = False
-    #: for ledger nodes whose ledger stops if too many of them are missing
+    #: set for nodes that form a quorum, so that the ledger stops if too many of them are down
     consensus: Consensus | None = None
-    #: for a node that signs transactions for its organization: the text that it logs when it begins to do so
+    #: for a node that endorses transactions for its organization, the text that it logs once it starts doing so
     endorser_line: str = ""
 
 
@@ -100,13 +102,13 @@ class ChartBehaviour:
 
 
 def describe_pods(version: str, *pods: Behaviour) -> ChartBehaviour:
-    """The behaviour of the containers in a chart of this version (from the files in its folder ``templates``)."""
+    """Return the behaviour of the containers in this version of a chart, as derived from its ``templates`` folder."""
     return ChartBehaviour(version, pods)
 
 
 def job_container(workload: str, container: str, seconds: float, program: str | None = None) -> Behaviour:
-    """A container of a Job. ``{release}`` in `workload` stands for the release's name, here and below."""
-    return Behaviour("Job", _pattern(workload), container, program, seconds)
+    """Describe a Job's container. Here and below, ``{release}`` in `workload` stands for the release name."""
+    return Behaviour("Job", _expand_release(workload), container, program, seconds)
 
 
 def init_container(
@@ -119,9 +121,9 @@ def init_container(
     waits_for: tuple[str, ...] = (),
     patience: float = 0.0,
 ) -> Behaviour:
-    """A container that ends before the other ones start."""
+    """Describe an init container, which finishes before the other containers start."""
     return Behaviour(
-        kind, _pattern(workload), container, program, seconds, waits_for=waits_for, patience=patience, init=True
+        kind, _expand_release(workload), container, program, seconds, waits_for=waits_for, patience=patience, init=True
     )
 
 
@@ -135,19 +137,26 @@ def server_container(
     endorser_line: str = "",
     kind: WorkloadKind = "StatefulSet",
 ) -> Behaviour:
-    """A container that keeps running."""
+    """Describe a long-running container."""
     return Behaviour(
-        kind, _pattern(workload), container, program, seconds, serves, consensus=consensus, endorser_line=endorser_line
+        kind,
+        _expand_release(workload),
+        container,
+        program,
+        seconds,
+        serves,
+        consensus=consensus,
+        endorser_line=endorser_line,
     )
 
 
-def _pattern(workload: str) -> str:
+def _expand_release(workload: str) -> str:
     return workload.replace("{release}", "(?P<release>.+)")
 
 
 @dataclass(frozen=True, slots=True)
 class ChartFile:
-    """The content of a chart file from a handoff, as a placeholder in a manifest.
+    """A manifest placeholder for the content of a chart file that comes from a handoff.
 
     The content is unknown during planning, so placeholder charts use ``.Files.Get`` like the real ones.
     """

@@ -1,8 +1,8 @@
-"""The settings of pods in a preset: images, sizes, labels and scheduling, for the network, a cluster or a role.
+"""The pod settings in a preset (images, sizes, labels and scheduling), for the network, a cluster or a role.
 
-All three places take the same fields, and one rule combines them: the more specific place wins. From the weakest to
-the strongest, they are the network, the cluster, the role in the network, and the role in the cluster. Maps are merged
-key by key, and all other values are replaced.
+All levels accept the same fields, and the more specific level wins. From lowest to highest precedence, the levels are
+the network, the cluster, the role in the network, and the role in the cluster. Maps are merged key by key, and all
+other values are replaced.
 """
 
 from __future__ import annotations
@@ -22,8 +22,8 @@ Size = Literal["production", "small"]
 
 PUBLIC_REGISTRIES = frozenset({"docker.io", "index.docker.io", "ghcr.io", "quay.io", "gcr.io", "registry.k8s.io"})
 
-#: `job` is every pod that ends: hooks, Jobs, and the pods that bevel-tui starts for checks, backups and renewals
 ServiceMesh = Literal["linkerd", "istio-ambient"]
+#: `job` covers every pod that runs to completion: hooks, Jobs, and bevel-tui's pods for checks, backups and renewals
 Role = Literal[
     "ca",
     "orderer",
@@ -45,7 +45,7 @@ Role = Literal[
 ]
 
 
-def _write_number(value: object) -> object:
+def _stringify_number(value: object) -> object:
     return str(value) if type(value) in (int, float) else value
 
 
@@ -57,7 +57,7 @@ def _check_cores(text: str) -> str:
 
 
 def _check_bytes(text: str) -> str:
-    # Kubernetes accepts 512m and 512, which are half a byte and 512 bytes
+    # Kubernetes would accept 512m and 512, but they mean half a byte and 512 bytes
     if (number(text) or 0) >= 10**6:
         return text
     with_unit = re.fullmatch(r" *([0-9]+(?:[.,][0-9]+)?) *([kmgtp])i?b? *", text, re.IGNORECASE)
@@ -66,15 +66,15 @@ def _check_bytes(text: str) -> str:
     spelling = f"{with_unit[1].replace(',', '.')}{with_unit[2].upper()}i"
     if quantity(spelling) < 10**6:
         raise ValueError("must be at least 1Mi")
-    raise ValueError(f"is not a size as Kubernetes writes it; did you mean {spelling}?")
+    raise ValueError(f"is not a valid Kubernetes size; did you mean {spelling}?")
 
 
 Cores = Annotated[
     Annotated[str, Field(max_length=20)],
-    BeforeValidator(_write_number, json_schema_input_type=str | float),
+    BeforeValidator(_stringify_number, json_schema_input_type=str | float),
     AfterValidator(_check_cores),
 ]
-Bytes = Annotated[str, Field(max_length=20), BeforeValidator(_write_number), AfterValidator(_check_bytes)]
+Bytes = Annotated[str, Field(max_length=20), BeforeValidator(_stringify_number), AfterValidator(_check_bytes)]
 
 _HOST = r"[a-zA-Z0-9]([-a-zA-Z0-9.]*[a-zA-Z0-9])?(:[0-9]{1,5})?"
 _PATH = r"(/[a-z0-9]([-a-z0-9._]*[a-z0-9])?)*"
@@ -106,7 +106,7 @@ class Toleration(Model):
 
 
 class Amounts(Model):
-    """CPU and memory of a container."""
+    """Amounts of CPU and memory for a container."""
 
     cpu: Cores | None = Field(None, description="Number of cores, such as 2 or 500m.")
     memory: Bytes | None = Field(None, description="Memory, such as 512Mi or 4Gi.")
@@ -115,8 +115,8 @@ class Amounts(Model):
 class Resources(Model):
     """Requests and limits, as in a container's spec."""
 
-    requests: Amounts = Field(Amounts(), description="What the scheduler reserves for the container.")
-    limits: Amounts = Field(Amounts(), description="The most that the container can use.")
+    requests: Amounts = Field(Amounts(), description="Resources that the scheduler reserves for the container.")
+    limits: Amounts = Field(Amounts(), description="Maximum resources that the container can use.")
 
     @model_validator(mode="after")
     def _check_order(self) -> Resources:
@@ -124,12 +124,12 @@ class Resources(Model):
             request = getattr(self.requests, name)
             limit = getattr(self.limits, name)
             if request and limit and quantity(request) > quantity(limit):
-                raise ValueError(f"the request for {name} ({request}) is greater than its limit ({limit})")
+                raise ValueError(f"the {name} request ({request}) is greater than its limit ({limit})")
         return self
 
 
 class PodSettings(Model):
-    """The fields that the network, a cluster and a role have in common."""
+    """The pod settings that can be set for the network, a cluster or a role."""
 
     size: Size | None = Field(
         None,
@@ -137,7 +137,7 @@ class PodSettings(Model):
         "Default: `production` with `defaults: 2026`, otherwise the sizes of the charts.",
     )
     resources: Resources = Field(
-        Resources(), description="CPU and memory of each pod's main container. They replace those of `size`."
+        Resources(), description="CPU and memory of each pod's main container. Overrides `size`."
     )
     database_resources: Resources = Field(
         Resources(), description="CPU and memory of a node's database: CouchDB, Tessera's MySQL or Corda's H2."
@@ -147,9 +147,9 @@ class PodSettings(Model):
     )
     volume: Bytes | None = Field(
         None,
-        description="Size of the volume with a node's ledger. A larger size expands the claims of a running network.",
+        description="Size of the volume that holds a node's ledger. Increasing it expands the claims of a running network.",
     )
-    database_volume: Bytes | None = Field(None, description="Size of the volume of a node's database.")
+    database_volume: Bytes | None = Field(None, description="Size of a node's database volume.")
     mirror: Annotated[str, Field(pattern=MIRROR_PATTERN, max_length=200)] | None = Field(
         None,
         description="Registry and path from which all images are pulled. The image ghcr.io/a/b:1 becomes "
@@ -161,7 +161,7 @@ class PodSettings(Model):
         "tags. A replacement without a tag keeps the tag. `mirror` does not apply to replacements.",
     )
     pull_secret: ObjectName | None = Field(
-        None, description="Name of an existing pull secret in the pods' namespace. Default: that of `registry`."
+        None, description="Name of an existing pull secret in the pods' namespace. Default: `registry.pull_secret`."
     )
     labels: dict[Key, Annotated[str, Field(pattern=LABEL_PATTERN)]] = Field(
         {}, description="Additional labels for the pods and their workloads."
@@ -177,7 +177,7 @@ class PodSettings(Model):
     priority_class: ObjectName | None = Field(None, description="Name of an existing PriorityClass.")
 
 
-#: the field for each purpose of a container
+#: container purpose -> the field that holds its resources
 RESOURCE_FIELDS = {"main": "resources", "database": "database_resources", "sidecar": "sidecar_resources"}
 
 
@@ -186,19 +186,21 @@ class RoleSettings(PodSettings):
 
     env: Variables = Field(
         {},
-        description="Environment variables of the role's main container, as texts or secret references. A change "
-        "restarts its pods, one node at a time. Variables that bevel-tui relies on are refused.",
+        description="Environment variables for the role's main container, as strings or secret references. Changing them "
+        "restarts the pods, one node at a time. You cannot set variables that bevel-tui relies on.",
     )
     values: dict[str, Any] = Field(
         {},
-        description="Values for the role's Helm chart, as the last resort. Values that bevel-tui relies on are refused.",
+        description="Values for the role's Helm chart, as a last resort. You cannot set values that bevel-tui relies on.",
     )
 
 
 class Pods(PodSettings):
     """Settings for all pods, including hooks, gateways and the pods that bevel-tui starts itself."""
 
-    roles: dict[Role, RoleSettings] = Field({}, description="Settings for the pods of one role. They take precedence.")
+    roles: dict[Role, RoleSettings] = Field(
+        {}, description="Settings for individual roles, which override the general pod settings."
+    )
     disruption_budget: bool | None = Field(
         None,
         description="Whether a PodDisruptionBudget protects the quorum. Default: true with `defaults: 2026`, unless "
@@ -210,37 +212,37 @@ class Pods(PodSettings):
     )
     client_namespaces: Annotated[tuple[Name, ...], Field(max_length=100)] | None = Field(
         None,
-        description="Namespaces whose pods the NetworkPolicy admits to the nodes' endpoints. Default: none behind a "
+        description="Namespaces whose pods the NetworkPolicy allows to reach the nodes' endpoints. Default: none behind a "
         "gateway, and all without one.",
     )
     allow_mesh: ServiceMesh | None = Field(
         None,
-        description="Service mesh whose tunnel the NetworkPolicy admits. Clients in the mesh can then reach every port of "
-        "the nodes, including those for administration, unless a policy of the mesh prevents it.",
+        description="Service mesh whose tunnel the NetworkPolicy allows. Clients in the mesh can then reach every port of "
+        "the nodes, including those for administration, unless a mesh policy prevents it.",
     )
 
 
 def make_resources(requests: str, limits: str) -> Resources:
-    """Return the resources for two texts of the form ``500m 1Gi``."""
+    """Parse requests and limits, each in the form ``500m 1Gi``."""
     amounts = [Amounts(cpu=cpu, memory=memory) for cpu, memory in (requests.split(), limits.split())]
     return Resources(requests=amounts[0], limits=amounts[1])
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PodDefaults:
-    """What the pods of a platform get without asking. Its charts' scripts must work as any user."""
+    """A platform's default pod settings. The scripts in its charts must be able to run as any user."""
 
-    #: of the main container
+    #: the resources of the main container
     resources: Mapping[Role, Mapping[Size, Resources]]
     database_resources: Mapping[Size, Resources]
-    #: the role whose nodes form the quorum, and the smallest number of them that tolerates the loss of one
+    #: the role whose nodes form the quorum, and the minimum number of nodes needed to tolerate one failure
     voters: tuple[Role, int]
-    #: prefixes of the names of workloads that only run as root
+    #: name prefixes of the workloads that must run as root
     root_workloads: tuple[str, ...] = ()
 
 
 def merge_trees(weaker: Mapping[str, Any], stronger: Mapping[str, Any]) -> dict[str, Any]:
-    """Merge maps key by key. All other values of `stronger` replace those of `weaker`."""
+    """Merge maps recursively. Any other value in `stronger` replaces the one in `weaker`."""
     merged = dict(weaker)
     for key, value in stronger.items():
         are_maps = isinstance(value, Mapping) and isinstance(merged.get(key), Mapping)
@@ -249,7 +251,7 @@ def merge_trees(weaker: Mapping[str, Any], stronger: Mapping[str, Any]) -> dict[
 
 
 def merge_resources(weaker: Resources, stronger: Resources) -> Resources:
-    """Merge requests and limits. An amount of `weaker` gives way if a request would exceed its limit."""
+    """Merge requests and limits. If a request would exceed its limit, the value from `weaker` is adjusted to match."""
     requests = {}
     limits = {}
     for name in Amounts.model_fields:
@@ -262,15 +264,15 @@ def merge_resources(weaker: Resources, stronger: Resources) -> Resources:
     return Resources(requests=Amounts(**requests), limits=Amounts(**limits))
 
 
-def combine_settings(*places: PodSettings | None) -> RoleSettings:
-    """Return the settings that result from several places, the weakest first."""
+def combine_settings(*levels: PodSettings | None) -> RoleSettings:
+    """Merge the pod settings from several levels, given in order of increasing precedence."""
     tree: dict[str, object] = {}
     resources = dict.fromkeys(RESOURCE_FIELDS.values(), Resources())
-    for place in places:
-        if place is None or not place.model_fields_set:
+    for level in levels:
+        if level is None or not level.model_fields_set:
             continue
         tree = merge_trees(
-            tree, place.model_dump(mode="json", include=set(RoleSettings.model_fields) - {"env"}, exclude_defaults=True)
+            tree, level.model_dump(mode="json", include=set(RoleSettings.model_fields) - {"env"}, exclude_defaults=True)
         )
-        resources = {field: merge_resources(weaker, getattr(place, field)) for field, weaker in resources.items()}
+        resources = {field: merge_resources(weaker, getattr(level, field)) for field, weaker in resources.items()}
     return RoleSettings.model_validate({**tree, **resources})

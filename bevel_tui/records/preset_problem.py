@@ -1,4 +1,4 @@
-"""Problems of a preset. The reader, the schema and the rules all report this type."""
+"""The record for errors and warnings in a preset, which the parser, the schema and the rules all report."""
 
 from __future__ import annotations
 
@@ -6,10 +6,10 @@ import re
 from dataclasses import dataclass
 from typing import Literal
 
-#: the place in the document: keys and list positions
+#: a location in the document, as keys and list indexes
 YamlPath = tuple[str | int, ...]
 
-#: `PresetProblem.code` of a part that deploys but cannot work. Only a network that already has it may keep it
+#: `PresetProblem.code` for a component that deploys but cannot work; only allowed in a network that already has it
 UNUSABLE = "unusable"
 
 _WORD = re.compile(r"[\w./-]+")
@@ -17,9 +17,9 @@ _WORD = re.compile(r"[\w./-]+")
 
 @dataclass(frozen=True, slots=True)
 class PresetProblem:
-    """A problem of a preset: an `error` or a `warning`. `code` is stable; `message` is one sentence.
+    """An error or warning in a preset. `code` is stable, and `message` is one sentence.
 
-    `field` is the field that a mapping lacks (code `missing`), or that a mistyped key resembles (`unknown-key`).
+    `field` is the missing field (code `missing`), or the field that a mistyped key resembles (code `unknown-key`).
     """
 
     severity: Literal["error", "warning"]
@@ -30,17 +30,17 @@ class PresetProblem:
 
 
 def error(code: str, path: YamlPath, message: str, field: str = "") -> PresetProblem:
-    """A problem that stops a deployment."""
+    """Return a problem that blocks the deployment."""
     return PresetProblem("error", code, path, message, field)
 
 
 def warning(code: str, path: YamlPath, message: str) -> PresetProblem:
-    """A problem that the user can accept."""
+    """Return a problem that the user can choose to accept."""
     return PresetProblem("warning", code, path, message)
 
 
 def format_path(path: YamlPath) -> str:
-    """A YAML path as text: ``organizations[0].besu.validators``. The empty path is ``(document)``."""
+    """Format a YAML path, such as ``organizations[0].besu.validators``. The empty path is shown as ``(document)``."""
     text = ""
     for part in path:
         if isinstance(part, int):
@@ -53,6 +53,8 @@ def format_path(path: YamlPath) -> str:
 
 
 def printable(text: str, limit: int = 60) -> str:
-    """Text from a preset, safe for a terminal: at most `limit` characters, with control characters escaped."""
+    """Make text from a preset safe for a terminal, by truncating it to `limit` characters and escaping control
+    characters.
+    """
     shortened = text if len(text) <= limit else f"{text[: limit - 1]}…"
     return "".join(c if c.isprintable() else c.encode("unicode_escape").decode() for c in shortened)

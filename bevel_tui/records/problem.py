@@ -1,8 +1,10 @@
-"""The one way to say that something is wrong.
+"""The common type for reporting that something is wrong.
 
-`BevelError`, `Finding`, `CheckResult` and the events are released formats, so they keep their own fields. All other code
-passes a `Problem`. `views/problems.py` converts the released types, and is the only place that lays a problem out.
-This module imports nothing heavy, because each command loads it to print an error.
+`BevelError`, `Finding`, `CheckResult` and the events are public formats, so they keep their own fields. All other code
+passes a `Problem`. `views/problems.py` converts the public types, and is the only module that formats problems for
+display.
+
+Every command loads this module to print errors, so it must not have heavy imports.
 """
 
 from __future__ import annotations
@@ -15,28 +17,31 @@ Severity = Literal["error", "warning", "info"]
 
 @dataclass(frozen=True, slots=True)
 class Problem:
-    """What is wrong (`cause`), and what the user can do about it (`remedy`). Programs decide by `code`."""
+    """What is wrong (`cause`), and what the user can do about it (`remedy`).
+
+    `code` identifies the problem for scripts.
+    """
 
     cause: str
     remedy: str = ""
     _: KW_ONLY
     code: str = ""
     severity: Severity = "error"
-    #: who has the problem, in the user's words, such as ``peer0 of carrier``
+    #: what is affected, as shown to the user, such as ``carrier/peer0``
     places: tuple[str, ...] = ()
-    #: the manual change that is the first suspect
+    #: the manual change that is the most likely cause
     change: str = ""
     #: what fails as a consequence, such as ``3 pods``
     consequences: tuple[str, ...] = ()
-    #: further facts that the reader needs, one each
+    #: additional facts that the reader needs, one per entry
     details: tuple[str, ...] = ()
-    #: what was observed, such as log lines; short views leave it out
+    #: what was observed, such as log lines; omitted from short views
     evidence: tuple[str, ...] = ()
     #: the command that applies the remedy, ready to paste
     command: str = ""
-    #: what the command does besides reading: ``restarts``, ``changes`` or ``destroys``
+    #: the command's side effect: ``restarts``, ``changes`` or ``destroys``
     effect: str = ""
-    #: whether the problem stays until somebody acts, so that waiting is useless
+    #: whether the problem persists until someone intervenes, so that there is no point in waiting
     is_final: bool = False
 
 

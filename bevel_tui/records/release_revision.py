@@ -1,4 +1,7 @@
-"""A revision of a Helm release. It stands apart from the code that reads it, so that pure decisions can import it."""
+"""The record for a revision of a Helm release.
+
+It is separate from the code that fetches releases, so that the pure planning code can import it.
+"""
 
 from __future__ import annotations
 
@@ -39,21 +42,21 @@ class Record:
     modified: float | None = None
     taken_over: bool = False
     is_closed: bool = False
-    #: it was planned with `defaults: 2026`
+    #: whether the release was planned with `defaults: 2026`
     has_current_defaults: bool = False
     has_short_names: bool = False
     has_chart_label: bool = False
     patched_digest: str | None = None
     env_stamp: str | None = None
-    #: of its patches and corrections, by their names
+    #: the revisions of the release's patches and corrections, by name
     revisions: Mapping[str, int] = field(default_factory=dict, hash=False)
     release: str = field(default="", compare=False)
-    #: the Secret of the newest revision, so that nobody reads it again. It may contain passwords
+    #: the Secret of the latest revision, cached to avoid a second read; it may contain passwords
     stored: Object | None = field(default=None, compare=False, repr=False)
 
 
 def group_revisions(secrets: Iterable[Object]) -> dict[str, tuple[Record, ...]]:
-    """Return the revisions of each release, the oldest first. Only the labels of Helm's Secrets are read."""
+    """Return the revisions of each release, oldest first. Only the labels of Helm's Secrets are read."""
     records_by_release: dict[str, list[Record]] = {}
     for secret in map(KubeObject, secrets):
         if secret.name.startswith(_RELEASE_PREFIX) and "name" in secret.labels:

@@ -11,18 +11,19 @@ State = Literal["due", "left", "enrolled", "published", "restarted", "renewed", 
 
 
 class Renewal(BaseModel):
-    """One identity of an organization (its CA, a node or a person) with the certificates in its Secrets.
+    """The renewal status of one of an organization's identities (its CA, a node or a user).
 
-    `state`:
-    - ``due``: it will be renewed.
-    - ``left``: it cannot be renewed; `text` has the reason.
-    - ``enrolled``: its new certificates are in its Secrets.
-    - ``published``: the ledger's configuration holds its new certificate.
-    - ``restarted``: a new pod has read them.
-    - ``renewed``: it works with the new certificates.
-    - ``restored``: it did not work with them and has the old ones again.
+    `state` is one of:
 
-    `ends` is the time at which its first certificate expires, in seconds since the epoch.
+    - ``due``: the identity will be renewed.
+    - ``left``: the identity cannot be renewed, and `text` gives the reason.
+    - ``enrolled``: the new certificates are stored in the identity's Secrets.
+    - ``published``: the ledger's configuration contains the new certificate.
+    - ``restarted``: a new pod has loaded the new certificates.
+    - ``renewed``: the new certificates work.
+    - ``restored``: the new certificates did not work, so the old ones were restored.
+
+    `ends` is the earliest expiry time of the identity's certificates, in seconds since the epoch.
     """
 
     model_config = ConfigDict(frozen=True, extra="forbid")

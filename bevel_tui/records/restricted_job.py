@@ -1,9 +1,11 @@
-"""Build a Kubernetes Job that runs one shell script in an unprivileged pod, and read the script's results.
+"""Build a Kubernetes Job that runs a shell script in an unprivileged pod, and read the script's results.
 
-The cluster ends the pod after its `activeDeadlineSeconds`, which begin on a node, and the Job some minutes later: an
-autoscaler may have to add the node first. It deletes both after `ttlSecondsAfterFinished`, even if bevel-tui was killed.
-The pod meets Pod Security "restricted" and mounts no token. It has requests and limits, because a
-ResourceQuota can require them.
+The cluster terminates the pod after its `activeDeadlineSeconds`, which count from when it starts on a node. The Job's
+own deadline is several minutes longer, because an autoscaler may have to add that node first. The cluster deletes both
+after `ttlSecondsAfterFinished`, even if bevel-tui was killed.
+
+The pod meets the "restricted" Pod Security Standard and does not mount a token. It sets requests and limits, because a
+ResourceQuota may require them.
 """
 
 from __future__ import annotations
@@ -15,9 +17,9 @@ from bevel_tui.records.objects import MutableObject
 
 #: seconds after which the cluster deletes a finished Job
 KEPT = 60
-#: seconds that the pod may wait for a node
+#: seconds that the pod may wait to be scheduled
 NODE_WAIT = 960
-#: any user that is not root
+#: an arbitrary non-root user
 _USER = 10001
 
 
@@ -29,20 +31,23 @@ class JobVolume(NamedTuple):
     source: Mapping[str, object]
 
 
-#: a /tmp of the pod's own, in memory
+#: a private, in-memory /tmp for the pod
 SCRATCH = JobVolume("tmp", "/tmp", {"emptyDir": {"medium": "Memory"}})  # noqa: S108 - only in the pod
 #: prefix of the log lines in which a script reports its results
 MARK = "bevel-tui:"
 
 
 def project_secret(name: str, paths: Mapping[str, str]) -> MutableObject:
-    """The source of a projected volume with some values of a Secret, if they exist. `paths` are the files by key."""
+    """Return a projected volume source for selected keys of an optional Secret.
+
+    `paths` maps each key to a file path.
+    """
     items = [{"key": key, "path": path} for key, path in paths.items()]
     return {"secret": {"name": name, "items": items, "optional": True}}
 
 
 def read_reports(lines: Iterable[str]) -> Iterator[tuple[str, str]]:
-    """The results in a script's log: the first word of each, and the rest of its line. Other lines are skipped."""
+    """Yield each result in a script's log as (first word, rest of the line), skipping all other log lines."""
     for line in lines:
         mark, _, report = line.partition(" ")
         if mark == MARK:
@@ -65,10 +70,10 @@ def restricted_job(
     volumes: Sequence[JobVolume] = (),
     pod: Mapping[str, object] | None = None,
 ) -> MutableObject:
-    """The Job as JSON.
+    """Return the manifest for a Job that runs `script`.
 
-    `image` needs /bin/sh. `memory` is the container's limit. `deadline` is the pod's timeout in seconds. `pod` is added to
-    the pod's spec.
+    `image` must contain /bin/sh. `memory` is the container's memory limit, and `deadline` is the pod's timeout in
+    seconds. `pod` is merged into the pod's spec.
     """
     spec: MutableObject = {
         "restartPolicy": "Never",

@@ -1,8 +1,7 @@
-"""The description that a simulated cluster stores about itself, so that any bevel-tui process can recognize and reach
-it.
+"""The metadata that a simulated cluster publishes, so that any bevel-tui process can recognize it and connect to it.
 
-It is JSON in the key ``description.json`` of the ConfigMap ``bevel-tui-sandbox`` in ``kube-system``. A real cluster
-has no such ConfigMap.
+It is stored as JSON under the key ``description.json`` of the ConfigMap ``bevel-tui-sandbox`` in ``kube-system``. Real
+clusters do not have this ConfigMap.
 """
 
 from __future__ import annotations
@@ -15,13 +14,13 @@ CONFIGMAP_KEY = "description.json"
 
 
 class Simulation(BaseModel):
-    """How to reach a simulated cluster.
+    """How to connect to a simulated cluster.
 
-    - `dns`: ``address:port`` of the sandbox's authoritative name server.
-    - `dial`: from ``host:port`` in the simulated network to ``address:port`` on loopback, like curl's --connect-to.
-    - `speed`: factor for simulated time (2.0: twice as fast).
-    - `external_dns`: the sandbox itself reads external-dns' annotations, so the clusters have no Deployment of it.
-    - `load_balancer`: the sandbox itself gives addresses to Services, so the cluster shows no controller for that.
+    - `dns`: the ``address:port`` of the sandbox's authoritative name server.
+    - `dial`: maps ``host:port`` in the simulated network to a loopback ``address:port``, like curl's --connect-to.
+    - `speed`: the speed of simulated time, where 2.0 is twice as fast.
+    - `external_dns`: whether the sandbox handles external-dns annotations itself, without an external-dns Deployment.
+    - `load_balancer`: whether the sandbox assigns addresses to Services itself, without a load balancer controller.
     """
 
     model_config = ConfigDict(frozen=True, extra="ignore")

@@ -1,8 +1,9 @@
-"""The observed state of one or several clusters at one moment. The diagnosis reads only this.
+"""The observed state of one or more clusters at a point in time. This is the only input to the diagnosis.
 
-A `ClusterSnapshot` holds the objects of one cluster as JSON from the API server, without unused fields and without
-the values of Secrets and ConfigMaps. A `Snapshot` holds all clusters, their networks and plans, the results of
-checks, and the answers and figures of ledger nodes. Snapshots from watches, files and tests give the same findings.
+A `ClusterSnapshot` holds one cluster's objects as JSON from the API server, without unused fields and without the
+values of Secrets and ConfigMaps. A `Snapshot` holds all clusters, their networks and plans, the check results, and the
+responses and metrics of the ledger nodes. A snapshot produces the same findings whether it comes from a watch, a file
+or a test.
 """
 
 from __future__ import annotations
@@ -48,12 +49,12 @@ AccessState = Literal[
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class Access:
-    """How the API server of a cluster answers.
+    """The state of the connection to a cluster's API server.
 
-    - `latency`: seconds for one small request.
-    - `skew`: seconds by which the server's clock is ahead of this machine's.
-    - `version`: its ``gitVersion``.
-    - `uid`: uid of the namespace kube-system, which identifies the cluster.
+    - `latency`: the duration of one small request, in seconds.
+    - `skew`: how many seconds the server's clock is ahead of this machine's.
+    - `version`: the server's ``gitVersion``.
+    - `uid`: the UID of the kube-system namespace, which identifies the cluster.
     - `message`: the error if `state` is not ``ok``.
     """
 
@@ -69,8 +70,11 @@ class Access:
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class ReleaseState:
-    """The newest revision of a Helm release. `modified` is seconds since the epoch. `description` is Helm's message;
-    it is read only for releases that are not ``deployed``. `revisions` are those of its corrections, by name."""
+    """The latest revision of a Helm release.
+
+    `modified` is in seconds since the epoch. `description` is Helm's message, which is only read for releases that are
+    not ``deployed``. `revisions` maps the name of each correction to its revision.
+    """
 
     namespace: str
     name: str
@@ -85,10 +89,10 @@ class ReleaseState:
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class CertificateFacts:
-    """Public facts of a certificate in a Secret or ConfigMap.
+    """The public details of a certificate in a Secret or ConfigMap.
 
-    `not_after` is seconds since the epoch. `fingerprint` is its SHA-256 in hex, empty if not known. `authority`: it
-    may sign other certificates.
+    `not_after` is in seconds since the epoch. `fingerprint` is the SHA-256 hash in hex, or empty if unknown.
+    `authority` is true for a CA certificate.
     """
 
     namespace: str
@@ -106,10 +110,11 @@ class CertificateFacts:
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class ChangedObject:
-    """An object that differs from its release: the changed fields, and the last change.
+    """An object that differs from its release, with the changed fields and details of the latest change.
 
-    `by` is the name of the field manager and `when` an RFC 3339 time; both are empty if Kubernetes does not record
-    them. `revision` is that of the release. `values` has the old and the new value of fields, shortened and with secrets masked.
+    `by` is the name of the field manager and `when` is an RFC 3339 time; both are empty if Kubernetes did not record
+    them. `revision` is the release's revision. `values` holds the old and new value of each field, shortened and with
+    secrets masked.
     """
 
     kind: str
@@ -121,7 +126,7 @@ class ChangedObject:
     by: str = ""
     when: str = ""
     values: Mapping[str, tuple[str, str]] = field(default_factory=dict)
-    #: a JSON patch that removes what people added, which Helm would leave alone
+    #: a JSON patch that removes manually added fields, which Helm would ignore
     undo: str = ""
 
 
@@ -131,8 +136,10 @@ VaultState = Literal["ok", "standby", "sealed", "uninitialised", "unreachable", 
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class VaultHealth:
-    """The answer of a Vault to ``/v1/sys/health``, requested from this machine. `namespaces` are those that use the
-    Vault."""
+    """Vault's response to a ``/v1/sys/health`` request from this machine.
+
+    `namespaces` lists the namespaces that use it.
+    """
 
     address: str
     state: VaultState
@@ -145,12 +152,12 @@ class VaultHealth:
 class ClusterSnapshot:
     """The state of one cluster.
 
-    - `objects`: by kind.
-    - `logs`: from ``namespace/pod/container`` to the last lines; after a restart, those of the last failed run.
-      A failed container without an entry has a log that could not be read.
-    - `now`: seconds since the epoch on the cluster's clock, so that rules about age can be tested.
-    - `unreadable`: kinds that could not be read, or not in every namespace, with the reason. A kind that is in
-      neither mapping was not requested.
+    - `objects`: the observed objects, by kind.
+    - `logs`: the last lines for each ``namespace/pod/container``, taken from the last failed run if the container
+      restarted. If a failed container has no entry, its log could not be read.
+    - `now`: the cluster's time in seconds since the epoch, stored so that age-based rules can be tested.
+    - `unreadable`: the kinds that could not be read in some or all namespaces, with the reason. A kind that is in
+      neither `objects` nor `unreadable` was not requested.
     """
 
     cluster: str
@@ -164,18 +171,18 @@ class ClusterSnapshot:
     certificates: tuple[CertificateFacts, ...] = ()
     vaults: tuple[VaultHealth, ...] = ()
     simulated: bool = False
-    #: the sandbox itself reads external-dns' annotations
+    #: whether the sandbox handles external-dns annotations itself
     external_dns: bool = False
-    #: namespaces that were read completely; empty: all. Other namespaces contribute only objects that affect the
-    #: whole cluster
+    #: The namespaces that were read in full; empty means all. From other namespaces, the snapshot only includes objects
+    #: that affect the whole cluster.
     namespaces: tuple[str, ...] = ()
-    #: objects that differ from their releases, and policies that somebody added
+    #: objects that differ from their releases, and policies that were added manually
     changed: tuple[ChangedObject, ...] = ()
-    #: path of the kubeconfig with `context`, if only this cluster uses it; empty: the one of all clusters
+    #: the path of the kubeconfig that defines `context`, if only this cluster uses it; empty for the shared kubeconfig
     kubeconfig: str = ""
-    #: empty unless a ledger has a broken path in this cluster
+    #: empty unless this cluster is involved in a ledger outage
     measurements: Measurements = field(default_factory=Measurements)
-    #: a cache for values computed from this snapshot: indexes, findings
+    #: a cache for values derived from this snapshot, such as indexes and findings
     memo: dict[Any, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
 
     @overload
@@ -189,7 +196,7 @@ class ClusterSnapshot:
     @overload
     def of(self, kind: str) -> tuple[KubeObject, ...]: ...
     def of(self, kind: str) -> tuple[KubeObject, ...]:
-        """All observed objects of a kind. Each call returns the same views."""
+        """Return all observed objects of a kind. Repeated calls return the same views."""
         key = ("views", kind)
         if key not in self.memo:
             self.memo[key] = tuple(view_object(kind, obj) for obj in self.objects.get(kind, ()))
@@ -205,7 +212,7 @@ class ClusterSnapshot:
     @overload
     def find(self, kind: str, namespace: str | None, name: str) -> KubeObject | None: ...
     def find(self, kind: str, namespace: str | None, name: str) -> KubeObject | None:
-        """One object, or None."""
+        """Return the object with the given kind, namespace and name, or None if it was not observed."""
         key = ("by-name", kind)
         if key not in self.memo:
             self.memo[key] = {(obj.namespace, obj.name): obj for obj in self.of(kind)}
@@ -213,22 +220,24 @@ class ClusterSnapshot:
         return observed_object
 
     def covers(self, namespace: str | None) -> bool:
-        """Whether all objects of a namespace were read."""
+        """Return whether the snapshot includes all objects in a namespace."""
         return not namespace or not self.namespaces or namespace in self.namespaces
 
     def knows(self, kind: str) -> bool:
-        """Whether a missing object of this kind is really missing. False if the kind could be read only in part."""
+        """Return whether the kind was read in full, so that an object that is not in the snapshot really does not
+        exist.
+        """
         return kind in self.objects and kind not in self.unreadable
 
 
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class SnapshotStep:
-    """The parts of a planned step that links between findings need.
+    """The parts of a planned step that the diagnosis needs to link findings.
 
-    `renders` and `produces` are objects in `cluster` as ``Kind/namespace/name``; the namespace is empty for
-    cluster-scoped ones. `needs` are step ids. `corrections` are (name, revision, whether it is for security) of
-    those that a running release can lack.
+    `renders` and `produces` list objects in `cluster` as ``Kind/namespace/name``, with an empty namespace for
+    cluster-scoped objects. `needs` lists step IDs. `corrections` holds (name, revision, is_security) for each
+    correction that a running release might not have yet.
     """
 
     id: str
@@ -247,8 +256,11 @@ class SnapshotStep:
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class PlannedEndpoint:
-    """An address of the ledger. `service` is ``name.namespace:port`` in `cluster`. `gateway` is the gateway's Service
-    as ``namespace/name``, empty without a gateway."""
+    """A planned endpoint of the ledger.
+
+    `service` is ``name.namespace:port`` in `cluster`. `gateway` is the gateway's Service as ``namespace/name``, or
+    empty if there is no gateway.
+    """
 
     id: str
     cluster: str
@@ -261,21 +273,22 @@ class PlannedEndpoint:
 
     @property
     def service_name(self) -> str:
-        """The name in `service`."""
+        """The name of the backend Service."""
         return self.service.partition(":")[0].partition(".")[0]
 
     @property
     def service_namespace(self) -> str:
-        """The namespace in `service`."""
+        """The namespace of the backend Service."""
         return self.service.partition(":")[0].partition(".")[2]
 
 
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class ListedVoters:
-    """The voters that a ledger counts in a channel ("" on a ledger without channels), of which `needed` must work.
+    """The voters that the ledger lists for a channel, of which `needed` must be working.
 
-    `nodes` are (organization, release). `strangers` are the ledger's names for voters that are no nodes of the network.
+    `channel` is empty on a ledger without channels. `nodes` holds (organization, release) pairs. `strangers` holds the
+    ledger's names for voters that do not match any node in the network.
     """
 
     channel: str
@@ -287,10 +300,12 @@ class ListedVoters:
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class NetworkFacts:
-    """A network from the ConfigMaps of its clusters or from a preset. `document` is the applied Network as YAML;
-    references replace its secrets. `clusters` maps the names of its clusters in the snapshot to contexts.
-    `other_contexts` are those that differ from `document`, as ``cluster=context`` for the option --context.
-    `voters` outweigh those of `document`."""
+    """A network, as read from the ConfigMaps in its clusters or from a preset.
+
+    `document` is the applied Network as YAML, with references in place of secrets. `clusters` maps each cluster's name
+    in the snapshot to its context. `other_contexts` lists the contexts that differ from `document`, as
+    ``cluster=context`` for the --context option. `voters` takes precedence over the voters in `document`.
+    """
 
     name: str
     platform: str = ""
@@ -305,27 +320,33 @@ class NetworkFacts:
     voters: tuple[ListedVoters, ...] = ()
 
     def list_endpoints(self, organization: str, release: str) -> list[PlannedEndpoint]:
-        """The endpoints of one node."""
+        """Return the endpoints of one node."""
         return [one for one in self.endpoints if (one.organization, one.release) == (organization, release)]
 
 
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class LedgerFigures:
-    """Figures that a ledger node reports.
+    """The metrics that a ledger node reports.
 
-    - `asked`: time of the request, in seconds since the epoch.
-    - `since`: seconds for which `height` has not changed, as observed.
-    - `channels`, `expected_channels`: unused. Stored snapshots have these fields.
-    - `channel`: the channel to which the figures apply. A node with channels has one record for each.
-    - `has_leader`: whether a voter leads or follows a leader; None for other nodes. Its `peers` are the other active voters.
-    - `is_leader`, `active_voters`, `voters`: whether such a voter leads, and how many of all voters it counts as active.
-    - `block_age`: seconds from the newest block until `asked`, on a chain that makes blocks all the time.
-    - `waiting`: transactions in the node's pool that are ready for a block. `committed`: all that it has seen in blocks.
-    - `gapped`: transactions in its pool that wait for an earlier nonce of their sender.
-    - `waited`: seconds for which transactions have waited while none was committed, as observed.
-    - `hashes`: of recent blocks, by their number. `longest_interval`: the most seconds between two of the newest ones.
-    - `is_unlisted`: the newest block does not list the node's key among its validators. Only asked while blocks are late.
+    - `asked`: the time of the request, in seconds since the epoch.
+    - `since`: how many seconds `height` has been observed to stay the same.
+    - `channels`, `expected_channels`: unused, but present in stored snapshots.
+    - `channel`: the channel that the metrics apply to. A node with several channels has one record for each.
+    - `has_leader`: whether a voter is the leader or follows one; None for other nodes. A voter's `peers` are the other
+      active voters.
+    - `is_leader`, `active_voters`, `voters`: whether the voter is the leader, and how many voters it considers active
+      out of the total.
+    - `block_age`: the age of the latest block in seconds at the time `asked`, on a chain that produces blocks
+      continuously.
+    - `waiting`: the transactions in the node's pool that are ready to be included in a block.
+    - `committed`: the total number of transactions that the node has seen in blocks.
+    - `gapped`: the transactions in the pool that are waiting for an earlier nonce from their sender.
+    - `waited`: how many seconds transactions have been observed waiting without any being committed.
+    - `hashes`: the hashes of recent blocks, by block number.
+    - `longest_interval`: the longest gap between recent blocks, in seconds.
+    - `is_unlisted`: whether the node's key is missing from the latest block's validators. This is only queried while
+      blocks are overdue.
     """
 
     cluster: str
@@ -354,25 +375,29 @@ class LedgerFigures:
     gapped: int = 0
 
 
-#: what a node does for the transaction of a client
+#: the stages at which a node processes a client's transaction
 RequestStep = Literal["endorsement", "chaincode", "ordering", "commit", "pool", "block"]
 
 
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class RequestCounts:
-    """The requests of clients at one step of a node. Only the step ``chaincode`` has a channel and a contract.
+    """Counters for client requests at one processing step on a node. Only the ``chaincode`` step has a channel and
+    contract.
 
-    - `passed`, `failed`, `refused`: since the node's start. A failure is the fault of the way, and a refusal may be the client's.
-    - `waiting`: the requests that have not ended. `errors`: the node's names for the failures, or else for the refusals.
-    - `expired`, `expired_seconds`: the failures at a deadline, and the sum of their durations.
+    - `passed`, `failed`, `refused`: totals since the node started. A failure points to a problem in the network, while
+      a rejection may be the client's fault.
+    - `waiting`: the requests that are still in progress.
+    - `errors`: the node's names for the failures or, if there are none, for the rejections.
+    - `expired`, `expired_seconds`: the number of requests that timed out, and their total duration.
 
-    The other fields come from earlier readings:
+    The other fields are derived from earlier samples:
 
-    - `recent_failed`, `recent_refused`: since the last request that passed. `failed_at`: when one was last added.
-    - `recent_hasty`: those of `recent_failed` whose deadline was too short for any ledger.
-    - `waited`: seconds for which requests have waited while none passed or was refused.
-    - `is_passing`: a request has passed since the reading before.
+    - `recent_failed`, `recent_refused`: counts since the last successful request.
+    - `failed_at`: when one of those counts last increased.
+    - `recent_hasty`: how many of `recent_failed` had a deadline that is too short for any ledger.
+    - `waited`: how many seconds requests have been waiting without any succeeding or being rejected.
+    - `is_passing`: whether a request has succeeded since the previous sample.
     """
 
     step: RequestStep
@@ -394,20 +419,22 @@ class RequestCounts:
     recent_hasty: int = 0
 
 
-#: ``silent``: its port took a request and gave no answer. ``unasked``: the request did not reach it
+#: ``silent``: the port accepted the request but did not respond; ``unasked``: the request did not reach the process
 ProgramState = Literal["answers", "silent", "unasked"]
 
 
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class ProgramAnswer:
-    """Whether a program in the pod of a ledger node has answered. `detail` says why not, for example which right is missing.
+    """The result of querying a process in a ledger node's pod.
 
-    `start` identifies the start of the pod's containers, so that an answer does not outlive a restart.
-    `partner` is set if the node has passed the request on: it is the organization whose answer this is. With a `contract`, it is
-    the answer of that organization's chaincode in `channel`.
-    `has_metrics`: whether the answer was a page of metrics, with `requests`. None for other programs and in earlier snapshots.
-    `is_unreachable`: the API server could not connect to the pod's machine.
+    - `detail`: why there was no response, for example which permission is missing.
+    - `start`: identifies the current run of the pod's containers, so that the result is discarded after a restart.
+    - `partner`: if the node forwarded the request, the organization that the result is for. If `contract` is also set,
+      the result is for that organization's chaincode in `channel`.
+    - `has_metrics`: whether the response was a metrics page that provides `requests`. None for other processes and in
+      older snapshots.
+    - `is_unreachable`: whether the API server could not connect to the pod's machine.
     """
 
     network: str
@@ -428,7 +455,7 @@ class ProgramAnswer:
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class Snapshot:
-    """All clusters at one moment. `taken` is seconds since the epoch on this machine's clock."""
+    """The state of all clusters at a point in time. `taken` is in seconds since the epoch, by this machine's clock."""
 
     taken: float
     clusters: tuple[ClusterSnapshot, ...] = ()
@@ -439,28 +466,27 @@ class Snapshot:
     memo: dict[Any, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
 
     def cluster(self, name: str) -> ClusterSnapshot | None:
-        """The cluster of that name, or None."""
+        """Return the cluster with the given name, or None."""
         return next((c for c in self.clusters if c.cluster == name), None)
 
     def list_endpoints(self, cluster: str) -> list[PlannedEndpoint]:
-        """The endpoints of all networks in a cluster."""
+        """Return the endpoints of all networks in a cluster."""
         return [endpoint for network in self.networks for endpoint in network.endpoints if endpoint.cluster == cluster]
 
     @property
     def unseen(self) -> dict[str, str]:
-        """Clusters of the networks that were not looked at, because the kubeconfig has no context for them: name ->
-        context."""
+        """The networks' clusters that were skipped because their context is not in the kubeconfig, as name -> context."""
         names = {cluster.cluster for cluster in self.clusters}
         return {
             name: context
             for network in self.networks
             for name, context in network.clusters.items()
             if name not in names
-            # snapshots of earlier versions may name a cluster by its context
+            # snapshots from earlier versions may use the context as the cluster's name
             and not any(c.context == context and c.cluster not in network.clusters for c in self.clusters)
         }
 
 
 def object_key(kind: str, namespace: str | None, name: str) -> str:
-    """The object as `SnapshotStep` writes it."""
+    """Return the ``Kind/namespace/name`` key that `SnapshotStep` uses for an object."""
     return f"{kind}/{namespace or ''}/{name}"

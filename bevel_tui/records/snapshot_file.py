@@ -1,8 +1,7 @@
-"""Snapshots in files: JSON, gzipped if the name ends in .gz. YAML can be read, too, so that people can write a
-snapshot by hand.
+"""Save and load snapshots as JSON files, gzipped if the name ends in .gz.
 
-The format has a version. Fields may be added within a version. Missing fields get their defaults, so a snapshot that
-is written by hand needs only the relevant ones.
+YAML is also accepted, so that snapshots can be written by hand. The format is versioned, and fields may be added within
+a version. Missing fields get their defaults, so a handwritten snapshot only needs the relevant ones.
 """
 
 from __future__ import annotations
@@ -21,30 +20,30 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text import bounded_parsers, text_files
 
 VERSION = 1
-#: the most bytes of a decompressed snapshot; 48,000 objects need about 60 MiB
+#: maximum size of a decompressed snapshot in bytes; 48,000 objects take about 60 MiB
 MAX_SIZE = 256 << 20
-#: the most values of a snapshot in JSON, and in YAML after its aliases are expanded
+#: maximum number of values in a JSON snapshot, and in a YAML snapshot after aliases are expanded
 MAX_JSON_VALUES = 10_000_000
 MAX_YAML_VALUES = 2_000_000
-#: pydantic can only list all errors, which needs about a kilobyte for each
+#: pydantic can only list all errors at once, and each takes about a kilobyte
 _MAX_LISTED_ERRORS = 10_000
 
-_KIND = TypeAdapter(Snapshot)
+_ADAPTER = TypeAdapter(Snapshot)
 #: fields that are computed from the others
 _NOT_SAVED: Any = {"memo": True, "clusters": {"__all__": {"memo"}}}
 
 
 def to_tree(snapshot: Snapshot) -> dict[str, Any]:
-    """The snapshot as a JSON tree."""
-    return {"version": VERSION, **_KIND.dump_python(snapshot, mode="json", exclude=_NOT_SAVED)}
+    """Convert a snapshot to a JSON tree."""
+    return {"version": VERSION, **_ADAPTER.dump_python(snapshot, mode="json", exclude=_NOT_SAVED)}
 
 
 def from_tree(tree: Mapping[str, object]) -> Snapshot:
-    """The snapshot in a tree. Raises ValueError with the path of an invalid part."""
+    """Build a snapshot from a JSON tree. If it is invalid, raise ValueError with the path of the first error."""
     if tree.get("version") != VERSION:
-        raise ValueError(f"version {tree.get('version')!r} is not {VERSION}")
+        raise ValueError(f"its version is {tree.get('version')!r}, not {VERSION}")
     try:
-        return _KIND.validate_python({k: v for k, v in tree.items() if k != "version"})
+        return _ADAPTER.validate_python({k: v for k, v in tree.items() if k != "version"})
     except ValidationError as error:
         if error.error_count() > _MAX_LISTED_ERRORS:
             raise ValueError(f"it has {error.error_count():,} invalid values") from None
@@ -54,14 +53,16 @@ def from_tree(tree: Mapping[str, object]) -> Snapshot:
 
 
 def save(snapshot: Snapshot, path: Path) -> None:
-    """Write a file that only its owner can read, because it contains names of hosts and objects. Secrets in logs and
-    messages are masked. Raises OSError."""
+    """Write a snapshot to a file, masking secrets in logs and messages. Raise OSError on failure.
+
+    Only the owner can read the file, because it contains hostnames and object names.
+    """
     text = json.dumps(Redaction().tree(path.name, to_tree(snapshot)), separators=(",", ":"), sort_keys=True).encode()
     text_files.replace_file(path, gzip.compress(text, mtime=0) if path.suffix == ".gz" else text, is_private=True)
 
 
 def load(path: Path) -> Snapshot:
-    """Read a file. Raises BevelError(snapshot-unreadable)."""
+    """Load a snapshot from a file. Raise BevelError(snapshot-unreadable) on failure."""
     try:
         tree = _parse_text(text_files.decompress(text_files.read_bytes(path, MAX_SIZE), MAX_SIZE), path.suffix)
         if not isinstance(tree, dict):

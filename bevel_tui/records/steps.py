@@ -1,7 +1,7 @@
-"""The parts of a plan: steps, their objects, and the endpoints of the network.
+"""The building blocks of a plan: steps, their objects, and the network's endpoints.
 
-Platforms and gateways create steps, `plan/` connects them into a graph, the engine runs them, and views show them.
-Steps are plain data without secret values, file contents or open connections.
+Platforms and gateways create steps, `plan/` connects them into a graph, the engine runs them, and views display them.
+Steps are plain data, and never hold secret values, file contents or open connections.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ HandoffPolicy = Literal["frozen", "follow"]
 
 @dataclass(frozen=True, slots=True, order=True)
 class ObjectRef:
-    """One Kubernetes object. `namespace` is None for cluster-scoped kinds."""
+    """A reference to a Kubernetes object. `namespace` is None for cluster-scoped kinds."""
 
     api_version: str
     kind: str
@@ -30,7 +30,7 @@ class ObjectRef:
 
 @dataclass(frozen=True, slots=True)
 class Expected:
-    """An object that a chart renders. `hook` is Helm's list of hooks (``pre-install``...), or None."""
+    """An object that a chart renders. `hook` is its list of Helm hooks, such as ``pre-install``, or None."""
 
     ref: ObjectRef
     hook: str | None = None
@@ -38,28 +38,28 @@ class Expected:
 
 @dataclass(frozen=True, slots=True)
 class Produced:
-    """An object that the pods or Jobs of a release write.
+    """An object that a release's pods or Jobs create.
 
-    `keys` are its data keys, if known. `private` are the keys with private material; they never leave the cluster.
-    `keep`: the object is deleted only if data is purged.
+    `keys` lists its data keys, if known. `private` lists the keys that hold private material, which never leaves the
+    cluster. If `keep` is true, the object is deleted only when data is purged.
     """
 
     ref: ObjectRef
     keys: tuple[str, ...] = ()
     private: tuple[str, ...] = ()
     keep: bool = False
-    #: data keys that are written after the object, at most `within` seconds after the pods start (0: together with
-    #: the object)
+    #: data keys that are added after the object is created, at most `within` seconds after the pods start (0 means
+    #: together with the object)
     awaited: tuple[str, ...] = ()
     within: float = 0.0
 
 
 @dataclass(frozen=True, slots=True)
 class Recorded:
-    """The place where a ledger stores an address permanently after the installation.
+    """The location where a ledger permanently records an address after installation.
 
-    The value of `key` in the object `ref` is JSON, one document per line. `address_at` is the dotted path of the
-    address in the document that has `name` at `name_at`.
+    The value of `key` in the object `ref` contains one JSON document per line. The relevant document has `name` at the
+    dotted path `name_at`, and the address at `address_at`.
     """
 
     ref: ObjectRef
@@ -71,16 +71,17 @@ class Recorded:
 
 @dataclass(frozen=True, slots=True)
 class ClusterFact:
-    """A chart value that only the cluster knows. The engine inserts it before Helm or a placeholder chart reads the values.
+    """A placeholder for a chart value that has to be read from the cluster.
 
-    `what`:
-    - ``provisioner`` (a string) or ``parameters`` (a mapping of strings) of the StorageClass `storage_class`; None is
-      the default StorageClass.
-    - ``server``: the URL of the API server in the context.
+    The engine fills it in before Helm or a placeholder chart reads the values. `what` is one of:
+
+    - ``provisioner`` (a string) or ``parameters`` (a mapping of strings): that field of the StorageClass
+      `storage_class`, or of the default StorageClass if `storage_class` is None.
+    - ``server``: the URL of the context's API server.
     - ``gateway-address``: the IPv4 address of the gateway's Service, as in the cluster's AddressStep.
-    - ``node-address``: the IPv4 address of a node, for networks without a gateway.
+    - ``node-address``: the IPv4 address of a Kubernetes node, for networks without a gateway.
 
-    `cluster` is the name of another cluster in the Network; None is the step's own cluster.
+    `cluster` is the name of another cluster in the Network, or None for the step's own cluster.
     """
 
     what: Literal["provisioner", "parameters", "server", "gateway-address", "node-address"]
@@ -99,11 +100,12 @@ class ClusterFact:
 
 @dataclass(frozen=True, slots=True)
 class Endpoint:
-    """An address of the network for clients and peers, and how to check it.
+    """An address at which clients and peers reach the network, and how to check it.
 
-    - `host`: the DNS name, or for Indy an IP address (see `address`). `port`: the port on the gateway.
-    - `trust`: the object and data key with the CA certificate (PEM) for the server's certificate. None: TLS is not
-      expected, or its certificate is only reported.
+    - `host`: the DNS name, or an IP address for Indy (see `address`).
+    - `port`: the port on the gateway.
+    - `trust`: the object and data key that hold the CA certificate (PEM) for verifying the server. None if TLS is not
+      expected, or if the server's certificate is reported without being verified.
     - `service`: the backend inside the cluster, as ``name.namespace:port``.
     """
 
@@ -114,30 +116,30 @@ class Endpoint:
     host: str
     port: int
     protocol: Literal["http", "https", "tls", "tcp", "ws", "wss"]
-    #: selects the questions of the platform's checks; "tls" and "tcp" are plain connections on every platform
+    #: selects which of the platform's checks to run; on every platform, "tls" and "tcp" only test the connection
     probe: str
     service: str
     trust: tuple[ObjectRef, str] | None = None
-    #: reachable through the gateway; False: only inside the cluster (gateway none)
+    #: whether the endpoint is reachable through the gateway, and not just inside the cluster (gateway type `none`)
     exposed: bool = True
     #: other names that the server's certificate may have instead of `host`
     certificate_names: tuple[str, ...] = ()
-    #: the host is an IP address that is not known yet; `host` then only names its owner
+    #: set if the host is an IP address that is not known yet, in which case `host` only identifies its owner
     address: ClusterFact | None = None
-    #: where the ledger stores its own address; peers use that one, even if the present address differs
+    #: where the ledger records the address; peers use the recorded address even if the current one differs
     recorded: Recorded | None = None
-    #: reached at a port of the cluster's nodes, so there are no gateway addresses, ports and names to check
+    #: whether the endpoint is a node port, in which case there are no gateway addresses, ports or names to check
     node_port: bool = False
-    #: the interface that reports the component's state, as ``name.namespace:port``, if only pods of its own cluster can
-    #: reach it (a Substrate node's RPC, a Tessera node's third-party API)
+    #: the component's health interface, as ``name.namespace:port``, if it is only reachable from inside its cluster (a
+    #: Substrate node's RPC, or a Tessera node's third-party API)
     health: str | None = None
-    #: parts whose failure in the component's own health report is normal
+    #: subsystems that are expected to fail in the component's own health report
     unused_parts: tuple[str, ...] = ()
     #: the Secret and data key with the bearer token that clients must send
     token: tuple[ObjectRef, str] | None = None
-    #: the component's interface for administration, as ``name.namespace:port``; no route leads to it
+    #: the component's administration interface, as ``name.namespace:port``; no route exposes it
     administration: str | None = None
-    #: the only paths that a route may publish; empty: all
+    #: the only paths that a route may expose; empty means all
     paths: tuple[str, ...] = ()
 
     @property
@@ -147,7 +149,7 @@ class Endpoint:
 
     @property
     def url(self) -> str:
-        """The URL, or host and port if the gateway passes TLS through."""
+        """The endpoint's URL, or ``host:port`` if the gateway passes TLS through."""
         default = {"http": 80, "ws": 80, "https": 443, "wss": 443}.get(self.protocol)
         host = f"[{self.host}]" if ":" in self.host else self.host
         address = host if self.port == default else f"{host}:{self.port}"
@@ -156,16 +158,18 @@ class Endpoint:
 
 @dataclass(frozen=True, slots=True)
 class StepNeed:
-    """A condition on `step` that is less than its end.
+    """A dependency on a milestone of `step` other than its completion.
 
-    - ``begun``: its installation has started.
+    `until` is one of:
+
+    - ``begun``: the installation has started.
     - ``applied``: Helm has applied the release.
     - ``made``: the `objects` exist.
     - ``ready``: the `objects` are ready.
-    - ``resolved``: the step has ended, and pods in the waiting step's cluster can resolve the `names`.
+    - ``resolved``: the step has finished, and pods in the waiting step's cluster can resolve the `names`.
 
-    If an installed release is changed, its objects exist already. The waiting step then waits for the end of the
-    change.
+    When an installed release is upgraded, its objects already exist, so the waiting step waits for the upgrade to
+    finish.
     """
 
     step: str
@@ -175,14 +179,17 @@ class StepNeed:
 
     @property
     def early(self) -> bool:
-        """Whether the waiting step can start before `step` has ended."""
+        """Whether the waiting step can start before `step` has finished."""
         return self.until != "resolved"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Step:
-    """The fields of all steps. `needs` are step ids. `estimate` is the expected duration in seconds, for the critical
-    path."""
+    """Base class for all steps.
+
+    `needs` lists the IDs of the steps that this one depends on. `estimate` is the expected duration in seconds, which
+    is used to find the critical path.
+    """
 
     id: str
     cluster: str
@@ -192,12 +199,12 @@ class Step:
     organization: str | None = None
     #: False if another operator runs this step with their own credentials
     managed: bool = True
-    #: conditions for some of `needs`, and for steps whose end is not needed
+    #: finer-grained conditions for some of `needs`, and for steps that do not have to finish first
     waits: tuple[StepNeed, ...] = ()
 
     @property
     def kind(self) -> StepKind:
-        """The kind of this step in plans, events and screens."""
+        """The step's kind, as shown in plans, events and screens."""
         return KIND_OF[type(self)]
 
 
@@ -210,11 +217,11 @@ class NamespaceStep(Step):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SecretValue:
-    """The source of a secret's value: an environment variable or a file. Only the engine reads it.
+    """A reference to a secret in an environment variable or a file. Only the engine reads the value.
 
-    `word`: the chart puts the value into a shell script without quotes. The engine refuses values with blanks or
-    shell characters before it changes anything. `url`: the script also puts the value into a URL
-    (``https://user:password@ca``), which allows fewer characters.
+    `word` means that the chart inserts the value unquoted into a shell script, so the engine refuses values with
+    whitespace or shell metacharacters before it changes anything. `url` means that the script also inserts the value
+    into a URL (``https://user:password@ca``), which allows even fewer characters.
     """
 
     env: str | None = None
@@ -228,11 +235,11 @@ class SecretValue:
 
 @dataclass(frozen=True, slots=True)
 class ObjectValue:
-    """A short public text from an object in the step's cluster. The engine reads it before it starts Helm.
+    """A placeholder for a short public string from an object in the step's cluster, which is read before Helm starts.
 
-    `key` is the data key. With `field` (a dotted path), the value is JSON and the text is at that path. The whole
-    text must match the regular expression `pattern`, so that neither keys nor shell code can get into values. It
-    replaces ``{}`` in `form`.
+    `key` is the data key. If `field` is set, the value is parsed as JSON and the string is taken from that dotted path.
+    The whole string must match the regular expression `pattern`, which keeps private keys and shell code out of the
+    values. The string is substituted for ``{}`` in `form`.
     """
 
     ref: ObjectRef
@@ -248,7 +255,9 @@ class ObjectValue:
 
 @dataclass(frozen=True, slots=True)
 class ContainerLog:
-    """A text from a container's log: the first group of `pattern` in the last line that it matches completely."""
+    """A string to extract from a container's log, which is the first group of `pattern` in the last fully matching
+    line.
+    """
 
     container: str
     pattern: str
@@ -262,37 +271,40 @@ class SecretStep(Step):
     secret_type: Literal["Opaque", "kubernetes.io/dockerconfigjson"] = "Opaque"  # noqa: S105 - a type name
     #: data key -> reference; for a docker config: server, username, password, email
     data: tuple[tuple[str, SecretValue | str], ...] = ()
-    #: a pod that reads the Secret only when it starts; it is replaced when the content changes
+    #: a pod that reads the Secret only at startup, and is therefore replaced when the content changes
     applied_by: ObjectRef | None = None
-    #: why a running network cannot apply other content; empty if it can. Such a Secret is kept with the data
+    #: why the content cannot be changed in a running network, or empty if it can; such a Secret is retained with the
+    #: data
     fixed_reason: str = ""
-    #: the Unix time from which the Secret must not be created, because pods have gone on without it; 0: no limit
+    #: the Unix time after which the Secret must not be created, because pods have continued without it; 0 means no
+    #: limit
     too_late_at: int = 0
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class KeysStep(Step):
-    """Create the keys of a node in the Secret `name`, because its chart would create unusable ones.
+    """Generate a node's keys in the Secret `name`, because its chart would generate unusable ones.
 
-    The step runs only if the Secret does not exist. Keys are an identity: they are never replaced, and they are
-    deleted only if data is purged. `keys` lists the data keys and their formats. `password` protects the account key;
-    None: the step generates one and stores it in the Secret.
+    The step runs only if the Secret does not exist. The keys are the node's identity, so they are never replaced, and
+    are deleted only if data is purged. `keys` lists the data keys and their formats. `password` protects the account
+    key; if it is None, the step generates a password and stores it in the Secret.
     """
 
     name: str
     keys: str
     password: SecretValue | None = None
-    #: only the run that founds the ledger has this step; afterwards a release's `produces` describes the Secret
+    #: whether the step only exists in the run that creates the ledger; after that, a release's `produces` lists the
+    #: Secret
     is_for_genesis: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class Password:
-    """A data key whose value is random.
+    """A data key that gets a randomly generated value.
 
-    `former` replaces the random value if the object `former_if` exists when the value is made. That object was created
-    with the former password, and cannot be read with another one. The Secret then also gets the data key
-    ``<key>.former``, which the checks of exposure report.
+    If the object `former_if` exists when the value is generated, `former` is used instead, because that object was
+    created with the old password and cannot be read with any other. In that case, the Secret also gets the data key
+    ``<key>.former``, which the exposure checks report.
     """
 
     key: str
@@ -302,9 +314,10 @@ class Password:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PasswordsStep(KeysStep):
-    """Generate the passwords that the Secret `name` lacks. Like keys, they are never replaced and are kept with the data.
+    """Generate the passwords that are missing from the Secret `name`.
 
-    `protects_keys`: keys cannot be read without these passwords, so the loss of the Secret is a loss of keys.
+    Like keys, passwords are never replaced, and are retained with the data. `protects_keys` means that keys cannot be
+    read without these passwords, so losing the Secret also loses those keys.
     """
 
     keys: str = "passwords"
@@ -312,16 +325,16 @@ class PasswordsStep(KeysStep):
     protects_keys: bool = False
     #: a pod that applies the passwords when it starts; it is replaced if it mounts a Secret that was deleted
     applied_by: ObjectRef | None = None
-    #: a host name: the `passwords` are then ``tls.crt`` and ``tls.key``, a self-signed certificate for it and its key
+    #: if set, the `passwords` are ``tls.crt`` and ``tls.key``, a self-signed certificate for this hostname and its key
     certificate_for: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class EarlierForm:
-    """The values and patches of a release in an earlier version of bevel-tui.
+    """The values and patches that an earlier version of bevel-tui used for a release.
 
-    A release that is installed in this form counts as unchanged, unless `correction` gives a reason for an upgrade. Add
-    no further forms: later changes are marked as a `Correction`.
+    A release that is installed in this form counts as unchanged, unless `correction` gives a reason to upgrade. Do not
+    add more forms; mark new changes as a `Correction` instead.
     """
 
     values: Mapping[str, Any]
@@ -331,9 +344,10 @@ class EarlierForm:
 
 @dataclass(frozen=True, slots=True)
 class Correction:
-    """An improvement that a running release gets only with an upgrade. Releases store its name, which never changes.
+    """An improvement that is applied to a running release only when it is upgraded.
 
-    `reason` tells the owner of a running network, in a sentence, what is wrong without it.
+    Releases store `name`, so it must never change. `reason` is a sentence that explains to the owner of a running
+    network what is wrong without the correction.
     """
 
     name: str
@@ -344,7 +358,7 @@ class Correction:
 
 @dataclass(frozen=True, slots=True)
 class MarkedChange:
-    """What a correction has changed in one step (`records.corrections`)."""
+    """The changes that a correction made to one step (see `records.corrections`)."""
 
     correction: Correction
     has_effect: bool
@@ -358,9 +372,10 @@ class ReleaseStep(Step):
     """Install a Helm release and wait until it is ready.
 
     - `values`: a JSON tree. It may contain `SecretValue`, `ObjectValue` and `ClusterFact`, which the engine replaces.
-    - `files`: chart files that handoffs fill, for example ``files/genesis.json``.
-    - `patches`: names of patches for the private copy of the chart.
-    - `expects`: objects that the chart renders. `produces`: objects that its pods write.
+    - `files`: the chart files that handoffs provide, for example ``files/genesis.json``.
+    - `patches`: the names of the patches to apply to the private copy of the chart.
+    - `expects`: the objects that the chart renders.
+    - `produces`: the objects that the release's pods create.
     """
 
     release: str
@@ -373,43 +388,45 @@ class ReleaseStep(Step):
     expects: tuple[Expected, ...] = ()
     produces: tuple[Produced, ...] = ()
     endpoints: tuple[Endpoint, ...] = ()
-    #: releases with the same lane are installed one after the other
+    #: releases in the same lane are installed one at a time
     lane: str | None = None
-    #: its result is permanent (a genesis): after the installation, other values or another chart have no effect
+    #: whether the result is permanent, like a genesis, so that changing the values or chart later has no effect
     once: bool = False
-    #: its Jobs create only missing objects and can succeed without them, so they may run again
+    #: whether the Jobs are safe to rerun, because they only create missing objects and can succeed without creating
+    #: them
     rerun: bool = False
     #: objects that become ready only after a later step, so this step does not wait for them
     later: tuple[ObjectRef, ...] = ()
-    #: seconds for which its Job may wait for the ledger, in addition to the step's timeout. The last line of the Job's
-    #: log then tells the user what it waits for
+    #: Seconds that the Job may wait for the ledger, on top of the step's timeout. Meanwhile, the last line of the Job's
+    #: log shows the user what it is waiting for.
     waits_up_to: float = 0
-    #: its purpose, if the name does not say it
+    #: the release's purpose, if that is not obvious from its name
     about: str = ""
-    #: objects of earlier releases in the same namespace that must be ready before this step ends
+    #: objects of earlier releases in the same namespace that must be ready before this step finishes
     awaits: tuple[ObjectRef, ...] = ()
-    #: StatefulSets of earlier releases whose volumes store the results of its Jobs
+    #: StatefulSets of earlier releases whose volumes store the results of this release's Jobs
     stores_in: tuple[ObjectRef, ...] = ()
-    #: forms of earlier versions of bevel-tui, the newest first
+    #: the forms that earlier versions of bevel-tui installed, newest first
     earlier: tuple[EarlierForm, ...] = ()
-    #: the parts of `values` and `patches` that a running release may lack, in the order in which they were made
+    #: the changes to `values` and `patches` that a running release might not have yet, oldest first
     corrections: tuple[MarkedChange, ...] = ()
-    #: the preset's variables for this release alone; `plan.stated_variables` adds them to `values` with those of its role
+    #: the preset's environment variables for this release only; `plan.stated_variables` adds them to `values`, together
+    #: with the role's variables
     env: Mapping[str, str | SecretRef] = field(default_factory=dict)
-    #: the Secret with the secret ones of these variables
+    #: the Secret that holds the variables with secret values
     env_secret: ObjectRef | None = None
-    #: hook Jobs that only these forms have
+    #: hook Jobs that exist only in the `earlier` forms
     earlier_hooks: tuple[ObjectRef, ...] = ()
-    #: for a release of an organization that bevel-tui did not deploy: dotted paths of the values that the preset
-    #: controls. All other values stay as they are. None: the preset controls all values
+    #: If bevel-tui did not deploy the organization, the dotted paths of the values that the preset controls; all other
+    #: values are left unchanged. None means that the preset controls all values.
     decided: tuple[str, ...] | None = None
-    #: its organization is closed to strangers (`Organization.is_closed`)
+    #: whether the release's organization is closed (`Organization.is_closed`)
     is_closed: bool = False
     #: `Network.has_current_defaults`
     has_current_defaults: bool = False
 
     def __hash__(self) -> int:
-        """Only the id counts, because values cannot be hashed."""
+        """Hash only the ID, because `values` is not hashable."""
         return hash(self.id)
 
 
@@ -417,17 +434,18 @@ class ReleaseStep(Step):
 class HandoffStep(Step):
     """Copy public material from a release in one cluster to a release or object in another.
 
-    The source is one object in `cluster` and `namespace`:
-    - `key` None copies the whole object as JSON, with only the data keys in `keep`.
-    - Otherwise the value of `key` is copied, decoded unless `keep_base64` is set.
-    - `member`: the value is a JSON object, and only this member is copied, as JSON.
-    - `keep_fields`: the value is JSON, and only these dotted paths are copied, each at its place. So public fields of
-      a private key can be copied.
-    - `log`: the source is a Pod. A text from its container's log is copied under `key`, and the policy is frozen,
-      because the log can disappear.
+    The source is a single object in `cluster` and `namespace`:
+
+    - If `key` is None, the whole object is copied as JSON, with only the data keys in `keep`.
+    - Otherwise, the value of `key` is copied, and decoded unless `keep_base64` is set.
+    - If `member` is set, the value is a JSON object, and only that member is copied, as JSON.
+    - If `keep_fields` is set, the value is JSON, and only those dotted paths are copied, preserving the structure. This
+      makes it possible to copy the public fields of a private key.
+    - If `log` is set, the source is a Pod, and a string from its container's log is copied under `key`. The policy is
+      then frozen, because the log can disappear.
 
     The target is a chart file (`target_step`, `target_file`) or an object (`target_object` in `target_cluster`). The
-    step refuses texts that look like private keys, whatever `keep` contains.
+    step refuses to copy anything that looks like a private key, regardless of `keep`.
     """
 
     source: ObjectRef
@@ -442,7 +460,8 @@ class HandoffStep(Step):
     target_file: str | None = None
     target_object: ObjectRef | None = None
     policy: HandoffPolicy = "follow"
-    #: ``export``: to another operator, who imports the file; ``import``: from one; None: within this run
+    #: ``export`` if the material goes to another operator, ``import`` if it comes from one, or None if it stays within
+    #: this run
     crossing: Literal["export", "import"] | None = None
     #: the organizations that receive the material
     receivers: tuple[str, ...] = ()
@@ -450,40 +469,43 @@ class HandoffStep(Step):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AddressStep(Step):
-    """Wait until the gateway's Service has an address; `ports` must be on the Service. `service` may be a Gateway."""
+    """Wait until the gateway's Service has an address.
+
+    The Service must expose `ports`. `service` may also be a Gateway.
+    """
 
     service: ObjectRef
     ports: tuple[int, ...] = ()
-    #: the address that the preset states; the Service is then not read
+    #: the address from the preset; if set, the Service is not read
     address: str | None = None
-    #: a Service of the network that tells external-dns the names and the address, because a Gateway is never changed
+    #: a Service that passes the names and address to external-dns, because bevel-tui never modifies a Gateway
     names_service: ObjectRef | None = None
     #: the router or load balancer in front of an installed gateway; clients use it instead of the Service's own address
     public_address: str | None = None
-    #: the node port of each of `ports`; empty with a load balancer
+    #: the node port for each of `ports`; empty if the gateway has a load balancer
     node_ports: Mapping[int, int] = field(default_factory=dict, hash=False)
-    #: only nodes with a gateway pod respond on the node ports (``externalTrafficPolicy: Local``)
+    #: whether only Kubernetes nodes with a gateway pod serve the node ports (``externalTrafficPolicy: Local``)
     is_traffic_local: bool = False
 
     @property
     def forwarding_targets(self) -> str:
-        """The machines that respond on the node ports."""
+        """A description of the machines that serve the node ports."""
         return "the nodes that run a gateway pod" if self.is_traffic_local else "any node"
 
     @property
     def annotated_service(self) -> ObjectRef:
-        """The Service from which external-dns makes the records."""
+        """The Service that external-dns creates the records from."""
         return self.names_service or self.service
 
     @property
     def title(self) -> str:
-        """``Service namespace/name``, or the same for a Gateway."""
+        """The gateway's object as text, such as ``Service namespace/name`` or ``Gateway namespace/name``."""
         return f"{self.service.kind} {self.service.namespace}/{self.service.name}"
 
 
 @dataclass(frozen=True, slots=True)
 class DnsUpdate:
-    """The server that takes dynamic updates (RFC 2136), ``host`` or ``host:port``, and the TSIG key it knows."""
+    """A server (``host`` or ``host:port``) that accepts dynamic updates (RFC 2136), and the TSIG key to sign them with."""
 
     server: str
     key_name: str
@@ -493,9 +515,9 @@ class DnsUpdate:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class DnsStep(Step):
-    """Wait until the hosts of `domain` lead to the gateway of `cluster`, in the Network's DNS mode.
+    """Wait until the hosts in `domain` resolve to the gateway of `cluster`, using the Network's DNS mode.
 
-    With `update` (mode rfc2136), the step first writes the records. They are removed together with the network.
+    If `update` is set (mode rfc2136), the step first creates the records. They are removed together with the network.
     """
 
     domain: str
@@ -503,13 +525,13 @@ class DnsStep(Step):
     mode: Literal["manual", "external-dns", "rfc2136", "skip"] = "manual"
     address_step: str = ""
     update: DnsUpdate | None = None
-    #: external-dns is used, and the gateway's Service belongs to others: the step adds the domain to its annotation
+    #: whether to add the domain to the external-dns annotation of a gateway Service that bevel-tui does not own
     annotate: bool = False
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CheckStep(Step):
-    """Check a cluster's endpoints from this machine after the installation."""
+    """Check a cluster's endpoints from this machine after installation."""
 
     endpoints: tuple[Endpoint, ...] = ()
     domain: str | None = None
@@ -534,7 +556,7 @@ Placeholder = TypeVar("Placeholder", SecretValue, ObjectValue, ClusterFact)
 
 
 def find_placeholders(tree: object, kind: type[Placeholder]) -> Iterator[Placeholder]:
-    """Yield the placeholders of one kind in a release's values, in their order."""
+    """Yield all placeholders of the given type in a release's values, in order."""
     if isinstance(tree, kind):
         yield tree
     elif isinstance(tree, Mapping):

@@ -1,4 +1,4 @@
-"""Facts about a kubeconfig context and about this machine, for screens and prompts."""
+"""Survey results for kubeconfig contexts and for this machine, as shown in screens and prompts."""
 
 from __future__ import annotations
 
@@ -10,15 +10,15 @@ from pydantic import BaseModel, ConfigDict
 from bevel_tui.records.checks import CheckStatus
 from bevel_tui.records.problem import Problem
 
-#: the progress of the survey; `login`: a credential plugin needs the terminal and was not started
+#: the progress of the survey; `login` means that a credential plugin needs the terminal and was not started
 SurveyState = Literal["waiting", "asking", "login", "reachable", "dead"]
-#: providers of Kubernetes clusters, as users call them
+#: Kubernetes providers, by their common names
 Provider = Literal["EKS", "AKS", "GKE", "DOKS", "OpenShift", "kind", "minikube", "k3s", "plain"]
 
 
 @dataclass(frozen=True, slots=True)
 class FoundGateway:
-    """An installed gateway: its kind as in presets, the name of its Service or Gateway, and its address."""
+    """A gateway found in a cluster, with its type (as in presets), the name of its Service or Gateway, and its address."""
 
     kind: Literal["haproxy", "ambassador", "gateway-api", "istio"]
     namespace: str
@@ -28,11 +28,11 @@ class FoundGateway:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SurveyRow:
-    """Facts about one context. A later row for the same context replaces the earlier one. `complete`: no further row
-    follows.
+    """The survey results for one context.
 
-    None and empty texts are unknown values; `unread` lists those that could not be read. `cpu` is in cores and
-    `memory` in bytes, both as allocatable on the nodes. `seconds` is the time until the first answer.
+    A later row for the same context replaces the earlier one, and `complete` marks the last. None and empty strings
+    mean unknown, and `unread` lists the values that could not be read. `cpu` (in cores) and `memory` (in bytes) are the
+    nodes' allocatable resources. `seconds` is the time until the first response.
     """
 
     context: str
@@ -41,14 +41,14 @@ class SurveyRow:
     file: str = ""
     current: bool = False
     insecure: bool = False
-    #: whether a credential plugin provides the login
+    #: whether a credential plugin provides the credentials
     has_plugin: bool = False
     state: SurveyState = "waiting"
     complete: bool = False
-    #: for contexts that cannot be used: the reason, and the remedy
+    #: if the context cannot be used, the reason and the remedy
     cause: str = ""
     remedy: str = ""
-    #: the server has refused the credentials, or the credential plugin has given none
+    #: whether the server rejected the credentials, or the credential plugin did not return any
     is_denied: bool = False
     seconds: float | None = None
     version: str = ""
@@ -60,19 +60,19 @@ class SurveyRow:
     storage_class: str | None = None
     storage_classes: tuple[str, ...] | None = None
     load_balancer: bool | None = None
-    #: the source of that fact
+    #: the evidence for `load_balancer`
     load_balancer_why: str = ""
     #: a self-managed cluster whose load balancers or nodes have only private addresses, so it may be behind NAT
     has_private_addresses: bool = False
-    #: what the checks of a deployment would report for a network with a gateway and the default StorageClass
+    #: the problems that the deployment checks would report for a network with a gateway and the default StorageClass
     problems: tuple[Problem, ...] = ()
-    #: missing rights that a deployment needs; empty: none; None: not checked
+    #: permissions that a deployment needs but the user does not have; None if they were not checked
     missing_rights: tuple[str, ...] | None = None
     gateways: tuple[FoundGateway, ...] | None = None
     external_dns: bool | None = None
     #: names of bevel-tui's networks in the cluster
     networks: tuple[str, ...] = ()
-    #: uid of the namespace kube-system, equal for all contexts of one cluster
+    #: the UID of the kube-system namespace, which is the same for all contexts of a cluster
     uid: str = ""
     #: other contexts for the same cluster
     same_as: tuple[str, ...] = ()
@@ -80,7 +80,7 @@ class SurveyRow:
 
     @property
     def is_planned(self) -> bool:
-        """Whether the row stands for a local cluster that the deployment will create."""
+        """Whether the row represents a local cluster that the deployment will create."""
         return self.provider == "kind" and not self.server
 
     #: facts that could not be read, as text
@@ -88,7 +88,7 @@ class SurveyRow:
 
 
 class Answer(BaseModel):
-    """A fact about this machine. `topic` groups facts; `subject` is the examined part."""
+    """The result of a check of this machine. `topic` groups related results, and `subject` is what was checked."""
 
     model_config = ConfigDict(frozen=True, extra="forbid")
 

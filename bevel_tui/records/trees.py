@@ -1,4 +1,4 @@
-"""Trees of JSON whose leaves may be placeholders, such as the values of a release."""
+"""Helpers for JSON trees whose leaves may be placeholders, such as a release's values."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 
 
 def map_leaves(tree: object, change: Callable[[object], object]) -> Any:
-    """Return a copy of plain dicts and lists, with each other value replaced by the result of `change`."""
+    """Return a copy of the tree as plain dicts and lists, with `change` applied to every leaf."""
     if isinstance(tree, Mapping):
         return {key: map_leaves(value, change) for key, value in tree.items()}
     if isinstance(tree, list | tuple):

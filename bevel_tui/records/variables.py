@@ -1,4 +1,4 @@
-"""The field ``env`` of a preset: environment variables for a program that the preset has no other setting for."""
+"""Validate a preset's ``env`` field, which sets environment variables for options that have no preset field."""
 
 from __future__ import annotations
 
@@ -12,8 +12,11 @@ from bevel_tui.records.fields import SecretRef
 _SECRET_NAME = re.compile(r"(?:.*_)?(?:PASSWORD|PASSWD|SECRET|TOKEN|API_KEY|PRIVATE_KEY)", re.IGNORECASE)
 
 
-def _write_scalar(value: object) -> object:
-    """Take whole numbers and truth values as text. YAML has already lost the spelling of other numbers, such as 1.10."""
+def _coerce_value(value: object) -> object:
+    """Validate a value, converting integers and booleans to strings.
+
+    Floats are rejected, because the YAML parser has already lost their original spelling, such as 1.10.
+    """
     if isinstance(value, bool):
         return str(value).lower()
     if isinstance(value, int):
@@ -22,12 +25,12 @@ def _write_scalar(value: object) -> object:
         return value
     if isinstance(value, dict):
         if len(value) != 1 or not value.keys() <= {"env", "file"}:
-            raise ValueError("must be a text, or a secret reference: {env: NAME} or {file: PATH}")
+            raise ValueError("must be a string or a secret reference: {env: NAME} or {file: PATH}")
         return SecretRef.model_validate(value)
     if not isinstance(value, str):
-        raise ValueError("must be a text in quotes, or a secret reference: {env: NAME} or {file: PATH}")
+        raise ValueError("must be a quoted string or a secret reference: {env: NAME} or {file: PATH}")
     if "\0" in value or len(value) > 65536:
-        raise ValueError("must have at most 65536 characters, and no null character")
+        raise ValueError("must be at most 65536 characters long, with no null characters")
     return value
 
 
@@ -41,7 +44,7 @@ def _refuse_plain_secrets(variables: dict[str, str | SecretRef]) -> dict[str, st
 Variables = Annotated[
     dict[
         Annotated[str, Field(pattern=r"^[A-Za-z_][A-Za-z0-9_]*$", max_length=200)],
-        Annotated[str | SecretRef, BeforeValidator(_write_scalar, json_schema_input_type=str | int | bool | SecretRef)],
+        Annotated[str | SecretRef, BeforeValidator(_coerce_value, json_schema_input_type=str | int | bool | SecretRef)],
     ],
     Field(max_length=200),
     AfterValidator(_refuse_plain_secrets),

@@ -1,1 +1,1 @@
-"""What all layers know of gateways: their facts, and their routes as one record."""
+"""Gateway types that all layers share, such as each gateway's capabilities and a common route record."""

@@ -1,4 +1,4 @@
-"""What external-dns needs: the annotations from which it makes a Service's DNS records, and the Secret with its credentials."""
+"""Helpers for the Service annotations that external-dns creates DNS records from, and for its credentials Secret."""
 
 from __future__ import annotations
 
@@ -7,15 +7,14 @@ from collections.abc import Iterable
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.text.shell import kubectl, quoted
 
-#: The prefixes before and since version 0.22. A version reads only its own prefix (kubernetes-sigs/external-dns, PR
-#: 6424).
+#: The prefix changed in version 0.22, and each version reads only its own (kubernetes-sigs/external-dns, PR 6424).
 OLD_PREFIX = "external-dns.alpha.kubernetes.io/"
 NEW_PREFIX = "external-dns.kubernetes.io/"
-#: both are written; each holds names joined by commas
+#: bevel-tui sets both annotations, each to a comma-separated list of names
 ANNOTATIONS = OLD_ANNOTATION, NEW_ANNOTATION = f"{OLD_PREFIX}hostname", f"{NEW_PREFIX}hostname"
-#: the addresses for the records, in place of the Service's own
+#: these annotations override the Service's own addresses in the records
 TARGETS = f"{OLD_PREFIX}target", f"{NEW_PREFIX}target"
-#: provider -> the key of the Secret that holds its credentials
+#: provider -> the Secret key that holds its credentials
 CREDENTIAL_KEYS = {
     "aws": "credentials",
     "azure": "azure.json",
@@ -27,32 +26,35 @@ CREDENTIAL_KEYS = {
 
 
 def list_names(domain: str | None, hosts: Iterable[str]) -> tuple[str, ...]:
-    """The names that a gateway's Service announces: the domain's wildcard, and each host outside the domain."""
+    """Return the DNS names to publish for a gateway's Service: the domain's wildcard and any hosts outside the domain."""
     if not domain:
         return tuple(hosts)
     return (f"*.{domain}", *(host for host in hosts if not host.endswith(f".{domain}")))
 
 
 def advise_credentials(context: str, namespace: str, secret: str, key: str, *, exists: bool = False) -> str:
-    """The command that fills a Secret from a file named `key`, so that no credential is an argument. `exists`: the Secret lacks only the key."""
+    """Return a command that creates the Secret from a file named `key`, which keeps credentials off the command line.
+
+    If `exists` is true, the command adds the missing key to the existing Secret instead.
+    """
     start = kubectl(context, namespace)
     command = f"{start} create secret generic {quoted(secret)} --from-file={quoted(key or 'FILE')}"
     if not exists:
         return command
-    # `kubectl apply`, also on the server's side, would remove the keys that the Secret's owner has applied.
+    # `kubectl apply`, even server-side, would remove the keys that the Secret's owner has applied.
     patch = f"{start} patch secret {quoted(secret)} --type merge --patch-file /dev/stdin"
     return f"{command} --dry-run=client -o json | {patch}"
 
 
 def announced(service: Object | None, *annotations: str) -> tuple[str, ...]:
-    """The names in these annotations of a Service, unchanged. Default: `ANNOTATIONS`."""
-    stated = KubeObject(service).annotations
-    texts = (stated.get(annotation) or "" for annotation in annotations or ANNOTATIONS)
+    """Return the names listed in the given annotations of a Service (by default, `ANNOTATIONS`), exactly as written."""
+    present = KubeObject(service).annotations
+    texts = (present.get(annotation) or "" for annotation in annotations or ANNOTATIONS)
     return tuple(dict.fromkeys(name.strip() for text in texts for name in text.split(",") if name.strip()))
 
 
 def has_common_domain(first_filter: str, second_filter: str) -> bool:
-    """Whether two lists of domain filters allow a common domain. An empty list allows all."""
+    """Return whether two lists of domain filters overlap. An empty list matches every domain."""
     if not first_filter or not second_filter:
         return True
     pairs = ((a.strip("."), b.strip(".")) for a in first_filter.split(",") for b in second_filter.split(","))

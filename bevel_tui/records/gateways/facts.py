@@ -1,6 +1,7 @@
-"""What each gateway is called, and what it can carry.
+"""The name and capabilities of each gateway type.
 
-A platform lists the protocols of its endpoints, so the possible pairs follow from two records, and no rule names a pair.
+Each platform lists the protocols of its endpoints, so compatibility is derived from the two records, and no rule has to
+hard-code a combination of platform and gateway.
 """
 
 from __future__ import annotations
@@ -11,8 +12,8 @@ from dataclasses import dataclass, field
 AMBASSADOR_API = "getambassador.io/v3alpha1"
 GATEWAY_GROUP = "gateway.networking.k8s.io"
 GATEWAY_API = f"{GATEWAY_GROUP}/v1"
-#: Plans name only `GATEWAY_API`. Clients and charts take the first of these versions in which a cluster serves a kind; the
-#: fields that bevel-tui uses are the same in all.
+#: Plans only use `GATEWAY_API`. Clients and charts pick the first of these versions that the cluster serves for a kind.
+#: The fields that bevel-tui uses are the same in all versions.
 GATEWAY_API_VERSIONS = (GATEWAY_API, *(f"{GATEWAY_GROUP}/{name}" for name in ("v1beta1", "v1alpha3", "v1alpha2")))
 GATEWAY_API_ROUTES = ("HTTPRoute", "TLSRoute", "TCPRoute")
 
@@ -21,16 +22,17 @@ _ALL_PROTOCOLS = frozenset({"http", "https", "ws", "wss", "tls", "tcp"})
 
 @dataclass(frozen=True, slots=True)
 class GatewayFacts:
-    """One value of ``gateway.type``."""
+    """The properties of one ``gateway.type``."""
 
     title: str
-    #: the API version of each kind of object that leads to a Service
+    #: the API version of each kind of object that routes traffic to a Service
     route_kinds: Mapping[str, str] = field(default_factory=dict)
-    #: the values of `Endpoint.protocol` for which its module writes routes. Empty: it serves only those in Bevel's charts
+    #: the `Endpoint.protocol` values that bevel-tui generates routes for; if empty, only the routes in Bevel's charts
+    #: are used
     protocols: frozenset[str] = frozenset()
-    #: ports that its pods use themselves
+    #: ports that the gateway's own pods use
     taken_ports: frozenset[int] = frozenset({80, 443})
-    #: whether bevel-tui can install it
+    #: whether bevel-tui can install the gateway
     is_installable: bool = True
 
 

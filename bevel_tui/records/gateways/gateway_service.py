@@ -1,7 +1,7 @@
-"""The one place that decides what a gateway's address is.
+"""Determine a gateway's address, so that no other module has to.
 
-A Gateway and an address from the preset are both converted to the form of a Service, so that DNS records, automatic domains
-and the checks all read the address with `balancer_addresses` and need no special cases.
+Gateway objects and addresses from the preset are both converted to the shape of a Service. DNS records, automatic
+domains and checks can then all read the address with `balancer_addresses`, without special cases.
 """
 
 from __future__ import annotations
@@ -13,8 +13,8 @@ from bevel_tui.records.steps import AddressStep
 def convert_to_service(step: AddressStep, gateway: Object | None, names: Object | None = None) -> MutableObject | None:
     """Return the gateway as a Service with the addresses that clients use, or None if it does not exist.
 
-    `gateway` and `names` are the objects `step.service` and `step.names_service`. `gateway` is ignored if `step.address` is
-    set; the result then has the planned ports, and the checks find out whether they are open.
+    `gateway` and `names` are the objects that `step.service` and `step.names_service` refer to. If `step.address` is
+    set, `gateway` is ignored and the result has the planned ports; the checks later test whether they are open.
     """
     service: MutableObject
     if step.address is not None:
@@ -33,7 +33,7 @@ def convert_to_service(step: AddressStep, gateway: Object | None, names: Object 
 
 
 def _use_public_address(step: AddressStep, service: KubeService) -> MutableObject:
-    """The public address only counts once the Service offers something to forward to."""
+    """Return the Service with the preset's public address, if any, but only once there is a target to forward to."""
     if step.public_address is None:
         return dict(service)
     has_target = (

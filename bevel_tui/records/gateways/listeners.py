@@ -1,6 +1,6 @@
-"""The listeners that a Gateway needs for a network's routes. Pure.
+"""Work out which listeners a Gateway needs for a network's routes. This module does no I/O.
 
-The Gateway has another owner, so a proposal only adds to it, and takes no host name from the owner's routes.
+Someone else owns the Gateway, so proposals only add listeners and never take over a hostname from the owner's routes.
 [Gateway API: Listener, AllowedRoutes, ParentReference]
 """
 
@@ -25,7 +25,7 @@ _KINDS = {"HTTP": "HTTPRoute", "HTTPS": "HTTPRoute", "TLS": "TLSRoute", "TCP": "
 #: the protocols that can share a port with each protocol
 _COMPATIBLE = {"HTTP": {"HTTP"}, "HTTPS": {"HTTPS", "TLS"}, "TLS": {"HTTPS", "TLS"}, "TCP": set()}
 
-#: the labels of namespaces by their names
+#: namespace name -> labels
 NamespaceLabels = Mapping[str, Mapping[str, str]]
 
 
@@ -38,12 +38,12 @@ def _get_hostname(listener: Object) -> str:
 
 
 def list_listeners(gateway: Object, port: int | None) -> list[Object]:
-    """The listeners on a TCP port."""
+    """Return the Gateway's listeners on a TCP port."""
     return [entry for entry in _read_listeners(gateway) if entry["port"] == port and entry["protocol"] != "UDP"]
 
 
 def find_listener(gateway: Object, port: int | None, host: str) -> Object | None:
-    """The listener that gets the connections for a host and port: the one with the most specific name."""
+    """Return the listener that receives connections for a host and port, which is the most specific match."""
     matching = (listener for listener in list_listeners(gateway, port) if covers_host(_get_hostname(listener), host))
     return max(matching, key=lambda listener: _rank(_get_hostname(listener)), default=None)
 
@@ -53,7 +53,9 @@ def _rank(pattern: str) -> tuple[bool, int]:
 
 
 def list_parents(gateway: Object, route: Route) -> list[Object]:
-    """The listeners that a route asks for, by their name, by their port, or all that carry its kind."""
+    """Return the listeners that a route attaches to, based on its kind and on the listener name or port that it
+    specifies.
+    """
     return [
         listener
         for listener in _read_listeners(gateway)
@@ -63,7 +65,7 @@ def list_parents(gateway: Object, route: Route) -> list[Object]:
 
 
 def is_admitted(gateway: Object, listener: Object, kind: str, namespace: str, labels: NamespaceLabels) -> bool:
-    """Whether a listener takes routes of a kind from a namespace."""
+    """Return whether a listener accepts routes of the given kind from a namespace."""
     allowed = JsonView(listener).part("allowedRoutes")
     if allowed.flag("kinds") and all(entry["kind"] != kind for entry in allowed.parts("kinds")):
         return False
@@ -78,14 +80,17 @@ def _list_labels(namespace: str, labels: NamespaceLabels) -> dict[str, str]:
 
 
 def list_certificates(gateway: Object, listener: Object) -> list[tuple[str, str]]:
-    """The (namespace, name) of the Secrets with which a listener ends TLS."""
+    """Return the (namespace, name) of each Secret that a listener uses to terminate TLS."""
     refs = JsonView(listener).parts("tls", "certificateRefs")
     own_namespace = str(KubeObject(gateway).namespace)
     return [(ref.text("namespace") or own_namespace, ref.text("name")) for ref in refs]
 
 
 def find_carrier(gateway: Object, need: RouteNeed) -> Object | None:
-    """The listener for a need, if it has the right protocol and certificate. It may not admit the namespace."""
+    """Return the listener for a required route if its protocol and certificate match, or None.
+
+    This does not check whether the listener accepts routes from the namespace.
+    """
     listener = find_listener(gateway, need.port, need.host)
     if listener is None or listener["protocol"] != _PROTOCOLS[need.protocol]:
         return None
@@ -97,13 +102,16 @@ def find_carrier(gateway: Object, need: RouteNeed) -> Object | None:
 
 
 def is_served(gateway: Object, need: RouteNeed, labels: NamespaceLabels) -> bool:
-    """Whether a listener carries a need and admits its route."""
+    """Return whether the Gateway has a matching listener that accepts the required route."""
     listener = find_carrier(gateway, need)
     return listener is not None and is_admitted(gateway, listener, choose_kind(need), need.namespace, labels)
 
 
 def find_admitting_labels(gateway: Object, need: RouteNeed, labels: NamespaceLabels) -> dict[str, str]:
-    """The further labels with which the need's namespace would be admitted. Empty if no addition helps."""
+    """Return the labels to add to the route's namespace so that the listener accepts it.
+
+    Empty if adding labels cannot help.
+    """
     selector = JsonView(find_carrier(gateway, need)).part("allowedRoutes", "namespaces", "selector")
     wanted = dict(selector.mapping("matchLabels"))
     for rule in selector.parts("matchExpressions"):
@@ -121,9 +129,9 @@ def list_missing_listeners(
     labels: NamespaceLabels,
     others: Iterable[Route] = (),
 ) -> list[Object]:
-    """The listeners that the Gateway's owner can add for needs that are not served. `others` are the routes that it has.
+    """Return the listeners that the Gateway's owner can add for the required routes that are not served yet.
 
-    A need gets none if existing listeners leave no room for it.
+    `others` are the Gateway's existing routes. No listener is proposed if it would conflict with the existing ones.
     """
     others = tuple(others)
     places: dict[tuple[int, str], None] = {}
@@ -133,7 +141,7 @@ def list_missing_listeners(
     names = {listener["name"] for listener in _read_listeners(gateway)}
     missing: list[Object] = []
     for port, hostname in places:
-        # also those that are served, because a more specific listener takes them over
+        # include routes that are already served, because the more specific listener takes them over
         own_needs = [need for need in needs if need.port == port and covers_host(hostname, need.host)]
         name = _choose_name(f"{own_needs[0].namespace}-{port}", names)
         names.add(name)
@@ -151,7 +159,7 @@ def _choose_name(base: str, taken_names: set[str]) -> str:
 
 
 def _choose_hostname(gateway: Object, need: RouteNeed, domain: str | None, others: Sequence[Route]) -> str | None:
-    """The widest name of a new listener that gets the need's connections, and none of the other routes'."""
+    """Return the broadest hostname for a new listener that serves `need` without taking traffic from `others`."""
     neighbours = list_listeners(gateway, need.port)
     if any(listener["protocol"] not in _COMPATIBLE[_PROTOCOLS[need.protocol]] for listener in neighbours):
         return None
@@ -166,7 +174,7 @@ def _choose_hostname(gateway: Object, need: RouteNeed, domain: str | None, other
 
 
 def _takes_routes(gateway: Object, port: int, hostname: str, routes: Sequence[Route]) -> bool:
-    """Whether a new listener would get the connections of one of these routes."""
+    """Return whether a new listener would take over the traffic of any of these routes."""
     covered = [route for route in routes if covers_host(hostname, route.host)]
     return any(parent["port"] == port for route in covered for parent in list_parents(gateway, route))
 
@@ -186,32 +194,32 @@ def _build_listener(name: str, hostname: str, needs: Sequence[RouteNeed]) -> Mut
 
 
 def find_listener_status(gateway: Object, name: str) -> Object:
-    """What the controller reports about a listener. Empty if it has not."""
+    """Return the status that the controller reports for a listener, or an empty mapping if there is none."""
     statuses = KubeObject(gateway).status.parts("listeners")
     return next((status.json for status in statuses if status["name"] == name), {})
 
 
 def list_refused_listeners(gateway: Object, needs: Sequence[RouteNeed]) -> list[str]:
-    """One line for each needed listener that the controller does not serve.
+    """Return one line for each required listener that the controller has rejected.
 
-    For a listener with a certificate, only a conflict counts: some controllers refuse it until its Secret exists.
+    For a listener with a certificate, only conflicts count, because some controllers reject it until its Secret exists.
     """
     lines = {}
     for need in needs:
         name = JsonView(find_carrier(gateway, need)).text("name")
-        reason = _describe_refusal(JsonView(find_listener_status(gateway, name)), need)
+        reason = _describe_rejection(JsonView(find_listener_status(gateway, name)), need)
         if reason:
             lines[name] = f"{name} ({reason})"
     return list(lines.values())
 
 
-def _describe_refusal(status: JsonView, need: RouteNeed) -> str:
+def _describe_rejection(status: JsonView, need: RouteNeed) -> str:
     kinds = [entry["kind"] for entry in status.parts("supportedKinds")]
-    refusals = {("Conflicted", "True")} if need.certificate else {("Conflicted", "True"), ("Accepted", "False")}
+    rejections = {("Conflicted", "True")} if need.certificate else {("Conflicted", "True"), ("Accepted", "False")}
     for condition in reversed(status.parts_as(ObjectCondition, "conditions")):
         is_unsupported = condition.reason == "InvalidRouteKinds" and not kinds
-        if is_unsupported or (condition.type, condition.status) in refusals:
+        if is_unsupported or (condition.type, condition.status) in rejections:
             return f"{condition.reason}: {condition.message}"
     if kinds and choose_kind(need) not in kinds:
-        return f"it serves only {', '.join(kinds)}"
+        return f"only supports {', '.join(kinds)}"
     return ""

@@ -1,7 +1,8 @@
-"""Node ports of a gateway that has no load balancer.
+"""Choose and describe the node ports of a gateway that has no load balancer.
 
-A node port depends only on the outside port, which the network's record keeps. It therefore stays the same when nodes are
-added or removed, after a stop, and in `export`. Users copy these numbers into their routers, so the formula must never change.
+A node port depends only on the external port, which is stored in the network's record. It therefore stays the same when
+nodes are added or removed, after a stop, and in `export`. Users copy these numbers into their routers, so the formula
+must never change.
 """
 
 from __future__ import annotations
@@ -19,19 +20,22 @@ _MAX_NAMED_MACHINES = 8
 
 
 def choose_node_port(cluster: Cluster, port: int) -> int:
-    """Return the node port for an outside port: 30443 for 443, and 31010 for 15010, unless the preset sets another."""
+    """Return the node port for an external port, such as 30443 for 443 or 31010 for 15010. The preset can override it."""
     return cluster.gateway_node_ports.get(str(port), _FIRST + port % _COUNT)
 
 
 def map_node_ports(cluster: Cluster, ports: Iterable[int]) -> dict[int, int]:
-    """Return the node port of each outside port. Empty if the gateway has a load balancer."""
+    """Map each external port to its node port. The result is empty if the gateway has a load balancer."""
     return {port: choose_node_port(cluster, port) for port in ports} if cluster.uses_node_ports else {}
 
 
 def list_machines(
     step: AddressStep, service: KubeService, nodes: Iterable[Object], pods: Iterable[Object]
 ) -> list[str]:
-    """Return the nodes that respond on the node ports, as ``name (address)``. `pods` are those of the gateway's namespace."""
+    """Return the Kubernetes nodes that serve the node ports, as ``name (address)``.
+
+    `pods` are the pods in the gateway's namespace.
+    """
     responding = [KubeObject(node) for node in nodes]
     if step.is_traffic_local:
         selected = [pod for pod in map(Pod, pods) if service and service.selector.items() <= pod.labels.items()]
@@ -47,7 +51,7 @@ def _describe_node(node: KubeObject) -> str:
 
 
 def describe_forwarding(step: AddressStep, machines: Sequence[str] = ()) -> str:
-    """Return what the user must set up for a gateway with a public address, as a sentence without a full stop."""
+    """Describe the port forwarding that a gateway with a public address needs, as a sentence without a full stop."""
     if step.node_ports:
         ports = format_forwarding(step.node_ports)
         target = step.forwarding_targets
@@ -59,7 +63,7 @@ def describe_forwarding(step: AddressStep, machines: Sequence[str] = ()) -> str:
 
 
 def format_forwarding(node_ports: Mapping[int, int]) -> str:
-    """Return ``443 -> 30443, 15010-15012 -> 31010-31012``."""
+    """Format a port mapping as ranges, such as ``443 -> 30443, 15010-15012 -> 31010-31012``."""
     runs: list[list[tuple[int, int]]] = []
     for port, node_port in sorted(node_ports.items()):
         if runs and runs[-1][-1] == (port - 1, node_port - 1):

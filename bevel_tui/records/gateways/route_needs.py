@@ -1,4 +1,7 @@
-"""What an endpoint needs of any gateway. The record is also the values of a release with routes, so it holds plain data."""
+"""Describe the route that an endpoint needs, independently of the gateway type.
+
+The record is also passed as Helm values to the release that creates the routes, so it holds only plain data.
+"""
 
 from __future__ import annotations
 
@@ -8,13 +11,17 @@ from dataclasses import dataclass
 from bevel_tui.records.gateways.routes import Backend
 from bevel_tui.records.steps import Endpoint
 
-#: A call that traces a block or reads many logs takes minutes. Emissary's routes have the same limit.
+#: Tracing a block or reading many logs can take minutes. Emissary's routes use the same timeout.
 REQUEST_TIMEOUT = "300s"
 
 
 @dataclass(frozen=True, slots=True)
 class RouteNeed:
-    """`protocol` and `paths` are those of `Endpoint`. `certificate` is the Secret with which the gateway ends TLS."""
+    """A route that an endpoint needs.
+
+    `protocol` and `paths` are copied from the `Endpoint`. `certificate` is the Secret that the gateway uses to
+    terminate TLS.
+    """
 
     name: str
     namespace: str
@@ -28,9 +35,9 @@ class RouteNeed:
 
     @classmethod
     def of(cls, endpoint: Endpoint) -> RouteNeed:
-        """The need of an exposed endpoint."""
+        """Return the route that an exposed endpoint needs."""
         backend = Backend.planned(endpoint.service)
-        is_ended = endpoint.protocol in ("https", "wss")
+        terminates_tls = endpoint.protocol in ("https", "wss")
         return cls(
             name=f"{endpoint.release}-{endpoint.id.rpartition('/')[2]}",
             namespace=backend.namespace,
@@ -40,10 +47,10 @@ class RouteNeed:
             service=backend.service,
             service_port=int(backend.port),
             paths=list(endpoint.paths),
-            certificate=endpoint.trust[0].name if is_ended and endpoint.trust else "",
+            certificate=endpoint.trust[0].name if terminates_tls and endpoint.trust else "",
         )
 
 
 def choose_kind(need: RouteNeed) -> str:
-    """The kind of the Gateway API that carries a protocol."""
+    """Return the Gateway API route kind for the required protocol."""
     return {"tls": "TLSRoute", "tcp": "TCPRoute"}.get(need.protocol, "HTTPRoute")

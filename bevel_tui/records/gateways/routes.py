@@ -1,6 +1,7 @@
-"""One record for the routes of all gateways, and the readers of their objects. Pure.
+"""Parse the routing objects of every gateway type into a common `Route` record. This module does no I/O.
 
-Checks, diagnosis, exposure and the sandbox ask where a host or a port leads. Only this module knows how each kind says it.
+The checks, the diagnosis, the exposure report and the sandbox all need to know where a host or port is routed. Only
+this module knows how each kind of object expresses that.
 [haproxy-ingress: configuration keys; Emissary-ingress: getambassador.io/v3alpha1; Gateway API: API reference]
 """
 
@@ -18,7 +19,7 @@ _HAPROXY_PREFIXES = (HAPROXY_PREFIX, "ingress.kubernetes.io/")
 
 @dataclass(frozen=True, slots=True)
 class Backend:
-    """The port of a Service in a route. `port` is a number or a name."""
+    """The Service port that a route forwards to. `port` is a number or a name."""
 
     namespace: str
     service: str
@@ -37,17 +38,17 @@ class Backend:
 
 @dataclass(frozen=True, slots=True)
 class Route:
-    """One way through a gateway. An object has one for each of its hosts, paths and backends."""
+    """A single route through a gateway. An object yields one route per combination of host, path and backend."""
 
     kind: str
     object: Object
-    #: None: it leads to no Service of the cluster
+    #: None if the route does not point to a Service in the cluster
     backend: Backend | None = None
-    #: a name or a wildcard; empty if the route takes no request by name
+    #: a hostname or wildcard; empty if the route does not match requests by hostname
     host: str = ""
-    #: the gateway's port, if the object names one
+    #: the gateway's port, if the object specifies one
     port: int | None = None
-    #: all connections to `port` are forwarded unchanged
+    #: whether all connections to `port` are forwarded unchanged
     is_tcp: bool = False
     passthrough: bool = False
     path: str = "/"
@@ -55,28 +56,28 @@ class Route:
     allows_websocket: bool = True
     #: the IngressClass, or ``namespace/name`` of the Gateway
     gateway: str | None = None
-    #: the name of the Gateway's listener, if the object names one
+    #: the name of the Gateway's listener, if the object specifies one
     listener: str | None = None
-    #: the (namespace, name) of the Secret with which the gateway ends TLS, if the route names it
+    #: the (namespace, name) of the Secret that the gateway uses to terminate TLS, if the route specifies one
     certificate: tuple[str, str] | None = None
 
     @property
     def words(self) -> str:
-        """``Ingress namespace/name``."""
+        """The route's object as text, such as ``Ingress namespace/name``."""
         obj = KubeObject(self.object)
         return f"{self.kind} {obj.namespace}/{obj.name}"
 
     def serves(self, host: str) -> bool:
-        """Whether requests for a host match. An asterisk in an Ingress stands for one label."""
+        """Return whether the route matches requests for a host. In an Ingress, a wildcard matches exactly one label."""
         if self.kind == "Ingress" and self.host.startswith("*.") and self.host.count(".") != host.count("."):
             return False
         return not self.is_tcp and bool(self.host) and covers_host(self.host, host)
 
 
 def read_routes(kind: str, objects: Iterable[Object]) -> Iterator[Route]:
-    """Yield the routes in objects of one of `ROUTE_KINDS`."""
+    """Yield the routes that the objects define. `kind` must be one of `ROUTE_KINDS`."""
     for obj in objects:
-        # a route keeps the object as the caller gave it
+        # the route stores the caller's object, not the view
         common = Route(kind, obj)
         view = KubeObject(obj)
         if kind == "Ingress":
@@ -88,7 +89,7 @@ def read_routes(kind: str, objects: Iterable[Object]) -> Iterator[Route]:
 
 
 def covers_host(pattern: str, host: str) -> bool:
-    """Whether a name or wildcard matches a host. The asterisk stands for any number of labels."""
+    """Return whether a hostname or wildcard pattern matches a host. The wildcard matches any number of labels."""
     pattern = pattern.lower()
     host = host.lower()
     if pattern == "*":
@@ -99,9 +100,9 @@ def covers_host(pattern: str, host: str) -> bool:
 
 
 def describe_refusal(obj: Object) -> str | None:
-    """Why the Gateway does not serve a route of the Gateway API, from the route's status. None if it does.
+    """Return why the Gateway has not accepted a Gateway API route, based on its status, or None if it is accepted.
 
-    A missing backend is no refusal, because routes are created before their Services.
+    A missing backend does not count as a rejection, because routes are created before their Services.
     """
     route = KubeObject(obj)
     generation = route.meta.number("generation")
@@ -112,18 +113,18 @@ def describe_refusal(obj: Object) -> str | None:
         if condition.type == "Accepted" and condition.number("observedGeneration", default=generation) >= generation
     ]
     if not conditions:
-        return "no controller has reported on it"
+        return "no controller has set its status"
     if any(condition.is_true or condition.reason == "BackendNotFound" for condition in conditions):
         return None
     return ": ".join(text for text in (conditions[0].reason, conditions[0].message) if text)
 
 
 def advise_listener(route: Route) -> str:
-    """The remedy for a route that its Gateway does not accept."""
+    """Return the remedy for a route that its Gateway does not accept."""
     place = f" on port {route.port}" if route.port else ""
     return (
-        f"Ask the owner of Gateway {route.gateway} for a listener{place} that admits a {route.kind} from namespace "
-        f"{KubeObject(route.object).namespace}, and check that its controller serves this kind."
+        f"Ask the owner of Gateway {route.gateway} for a listener{place} that allows {route.kind}s from namespace "
+        f"{KubeObject(route.object).namespace}, and check that its controller supports this kind."
     )
 
 
@@ -185,7 +186,7 @@ def _read_mapping(common: Route, mapping: KubeObject) -> Route:
 
 
 def _parse_service(spec: JsonView, namespace: str) -> Backend | None:
-    """Parse ``[http[s]://]service[.namespace[.svc...]][:port]`` like Ambassador."""
+    """Parse ``[http[s]://]service[.namespace[.svc...]][:port]`` the way Ambassador does."""
     text = spec.text("service")
     scheme, _, address = text.rpartition("://")
     host, _, port = address.partition(":")

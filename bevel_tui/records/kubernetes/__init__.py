@@ -1,1 +1,1 @@
-"""Facts about Kubernetes objects that need no cluster: their kinds, their readiness, and the permit to destroy one."""
+"""Kubernetes logic that needs no cluster access, such as kinds, readiness and permits for destructive changes."""

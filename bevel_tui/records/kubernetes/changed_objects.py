@@ -1,6 +1,7 @@
-"""The result of the comparison as it may be shown and stored: short values without secrets, and their sentences.
+"""Summarize manual changes to objects in a form that is safe to display and store.
 
-Passwords also sit in ConfigMaps, arguments and scripts, so a value is only kept if its form is known to be harmless.
+Passwords can also appear in ConfigMaps, arguments and scripts, so a value is masked unless its format is known to be
+harmless.
 """
 
 from __future__ import annotations
@@ -18,21 +19,21 @@ from bevel_tui.records.snapshot import ChangedObject
 from bevel_tui.records.steps import ObjectRef
 
 WORKLOADS = ("StatefulSet", "Deployment", "DaemonSet")
-#: the only field of an object that is gone, and of one that belongs to no release
+#: placeholder field names for an object that was deleted, and for an object that belongs to no release
 DELETED = "(deleted)"
 CREATED = "(created)"
-#: the ends of the names of fields
+#: suffixes for field names
 ADDED = " (added)"
 REMOVED = " (removed)"
-#: maximum number of lines or items that are shown of a value
+#: maximum number of lines or items to show for a value
 _SHOWN_PARTS = 4
-#: the fields by which an item is shown. It may have secrets under any other name
+#: the fields that are used to display a list item; any other field may contain secrets
 _SHOWN_FIELDS = ("value", "port", "containerPort", "host", "name")
 
 
 def record_changes(blank: ChangedObject, changes: Sequence[FieldChange]) -> ChangedObject:
-    """Return `blank`, which names an object and its release, with these changes."""
-    values = {_name_field(change): _describe_values(blank.kind, change) for change in changes}
+    """Return a copy of `blank`, which identifies an object and its release, with the changes filled in."""
+    values = {_format_field_name(change): _describe_values(blank.kind, change) for change in changes}
     last = max(changes, key=lambda change: (change.time, change.manager))
     undo = list_undo_operations(changes)
     patch = json.dumps(undo, separators=(",", ":")) if undo else ""
@@ -40,14 +41,17 @@ def record_changes(blank: ChangedObject, changes: Sequence[FieldChange]) -> Chan
 
 
 def list_undo_operations(changes: Sequence[FieldChange]) -> list[Object]:
-    """Return one JSON patch. Later items of a list are removed first, because a removal shifts them."""
+    """Return a JSON patch that undoes the changes. Later list items go first, because a removal shifts the indexes."""
     patches = [change.undo for change in changes if change.undo]
     patches.sort(key=lambda patch: [step.zfill(6) for step in patch[-1]["path"].split("/")], reverse=True)
     return [operation for patch in patches for operation in patch]
 
 
 def describe_field(change: ChangedObject, field: str) -> str:
-    """``type: LoadBalancer -> ClusterIP``, or only the field if its values are masked or unknown."""
+    """Describe a changed field, such as ``type: LoadBalancer -> ClusterIP``.
+
+    If the values are masked or unknown, return only the field name.
+    """
     name = _shorten_field(field)
     old, new = change.values.get(field, ("", ""))
     if {old, new} <= {"", MASK}:
@@ -57,7 +61,10 @@ def describe_field(change: ChangedObject, field: str) -> str:
 
 
 def describe_edit(change: ChangedObject, field: str) -> str:
-    """``replicas was set to 0``. Where a change is undone, an arrow would read as what is about to happen."""
+    """Describe a changed field in the past tense, such as ``replicas was set to 0``.
+
+    Use this when offering to undo the change, where an arrow would look like what is about to happen.
+    """
     name = _shorten_field(field).removesuffix(ADDED).removesuffix(REMOVED).removesuffix(".value")
     value = change.values.get(field, ("", ""))[1]
     if field.endswith(REMOVED):
@@ -72,35 +79,39 @@ def _shorten_field(field: str) -> str:
 
 
 def describe_fields(change: ChangedObject) -> str:
-    """The first field with its values. The others are counted."""
+    """Describe the first changed field with its values, followed by the number of other changed fields."""
     others = len(change.fields) - 1
     more = f", and {others} more field{'s' if others > 1 else ''}" if others > 0 else ""
     return "".join(describe_field(change, field) for field in change.fields[:1]) + more
 
 
 def name_object(change: ChangedObject | ObjectRef) -> str:
-    """``Service ingress/gateway``."""
+    """Return the object's kind and name, such as ``Service ingress/gateway``."""
     return f"{change.kind} {change.namespace}/{change.name}" if change.namespace else f"{change.kind} {change.name}"
 
 
 def is_in_pod_template(change: ChangedObject, field: str) -> bool:
-    """Whether another value of the field replaces the pods of a workload."""
+    """Return whether the field is in a workload's pod template, so that changing it replaces the pods."""
     return change.kind in WORKLOADS and field.startswith("template.")
 
 
-def _name_field(change: FieldChange) -> str:
+def _format_field_name(change: FieldChange) -> str:
     path = change.path[1:] if change.path[0] in ("spec", "metadata") and len(change.path) > 1 else change.path
-    suffix = ADDED if change.old is None else REMOVED if change.new is None else ""
-    return ".".join(path).replace(".[", "[") + suffix
+    name = ".".join(path).replace(".[", "[")
+    if change.old is None:
+        return name + ADDED
+    if change.new is None:
+        return name + REMOVED
+    return name
 
 
 def _describe_values(kind: str, change: FieldChange) -> tuple[str, str]:
-    """The old and the new value as texts. Of a file or a list, only the lines or items that differ count."""
+    """Return the old and new values as text. For a file or a list, include only the lines or items that differ."""
     if kind == "Secret" or is_secret_field(change.path):
         return "" if change.old is None else MASK, "" if change.new is None else MASK
     old = list(_split_value(change.old, change.path))
     new = list(_split_value(change.new, change.path))
-    if old == new:  # they differ in fields that are not shown
+    if old == new:  # they differ only in fields that are not shown
         return MASK, MASK
     return _join_parts(part for part in old if part not in new), _join_parts(part for part in new if part not in old)
 

@@ -1,4 +1,4 @@
-"""Mask what others have written into a live object, before the whole object is shown."""
+"""Mask the values that third parties have written to a live object, so that the whole object can be displayed."""
 
 from __future__ import annotations
 
@@ -9,9 +9,10 @@ from bevel_tui.records.objects import KubeObject, MutableObject, Object
 
 
 def mask_foreign_values(live: Object) -> MutableObject:
-    """Return a copy in which the variables, arguments and annotations of others are masked unless they are harmless.
+    """Return a copy with third-party environment variables, arguments and annotations masked, unless they are harmless.
 
-    So is what others have written into a release's ConfigMap. A pod doesn't record who set its values, so all of them count.
+    Third-party data in a release's ConfigMap is masked too. Pods do not record who set their values, so all of their
+    values are treated as third-party.
     """
     masks_data = "meta.helm.sh/release-name" in KubeObject(live).annotations and live.get("kind") != "Secret"
 

@@ -1,6 +1,6 @@
-"""Resources of the kinds that bevel-tui uses: ``(apiVersion, kind)`` -> plural name and scope.
+"""Map the kinds that bevel-tui uses to their API resources: ``(apiVersion, kind)`` -> plural name and scope.
 
-The table avoids discovery requests in every run. A client discovers other kinds once.
+This table saves discovery requests on every run. Other kinds are discovered once per client.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 
 class Resource(NamedTuple):
-    """Resource of a kind. `plural` is its name in URLs; `namespaced` is False for cluster-scoped kinds."""
+    """The API resource for a kind. `plural` is its name in URLs, and `namespaced` is False if it is cluster-scoped."""
 
     plural: str
     namespaced: bool = True
@@ -78,12 +78,12 @@ _GROUPS: dict[str, dict[str, Resource]] = {
 
 
 def known_resource(api_version: str, kind: str) -> Resource | None:
-    """Return the resource of a kind, or None if it must be discovered."""
+    """Return the API resource for a kind, or None if it has to be discovered."""
     return _GROUPS.get(api_version, {}).get(kind)
 
 
 def find_kind(word: str) -> tuple[str, str] | None:
-    """Return (apiVersion, kind) for the name or the plural of a kind, in any case. None if the table lacks it."""
+    """Look up (apiVersion, kind) by a kind's name or plural, ignoring case. Return None if it is not in the table."""
     for api_version, resources in _GROUPS.items():
         for kind, resource in resources.items():
             if word.lower() in (kind.lower(), resource.plural):

@@ -1,7 +1,8 @@
-"""The permit for changes that cannot be undone. Only `plan.decide.loss_gate` issues one.
+"""Permits for irreversible changes. Only `plan.decide.loss_gate` issues them.
 
-The client and Helm's driver ask for it at the moment of the change, so a code path that forgets the gate fails and loses
-nothing. The permit in use is a context variable, because it must reach them through helpers that know nothing of it.
+The Kubernetes client and the Helm driver check the permit right before making a change, so a code path that skips the
+gate fails without losing data. The active permit is a context variable, because it has to reach them through helper
+functions that are unaware of it.
 """
 
 from __future__ import annotations
@@ -18,36 +19,36 @@ from bevel_tui.records.errors import BevelError, Code
 Verb = Literal["create", "uninstall", "delete"]
 _VERBS: tuple[Verb, ...] = ("create", "uninstall", "delete")
 
-#: verb, context and namespace; None stands for all namespaces
-_IN_USE: ContextVar[frozenset[tuple[Verb, str, str | None]]] = ContextVar("permit", default=frozenset())
+#: (verb, context, namespace) tuples, where a namespace of None means all namespaces
+_ACTIVE_GRANTS: ContextVar[frozenset[tuple[Verb, str, str | None]]] = ContextVar("permit", default=frozenset())
 
 
 @dataclass(frozen=True, slots=True)
 class Permit:
-    """What the gate allows: pairs of a verb and the id of a step."""
+    """The operations that the gate has allowed, as (verb, step ID) pairs."""
 
     grants: frozenset[tuple[Verb, str]] = frozenset()
 
     def allows(self, verb: Verb, step: str) -> bool:
-        """Whether a step may do this."""
+        """Return whether the step is allowed to perform `verb`."""
         return (verb, step) in self.grants
 
     @contextlib.contextmanager
     def use(self, step: str, context: str, namespace: str | None = None) -> Iterator[None]:
-        """Let the block, and the tasks that it starts, do what the step may do in a cluster or in one of its namespaces."""
-        acts = {(verb, context, namespace) for verb in _VERBS if self.allows(verb, step)}
-        token = _IN_USE.set(_IN_USE.get() | acts)
+        """Activate the step's grants in a cluster or namespace, for the `with` block and any tasks that it starts."""
+        granted = {(verb, context, namespace) for verb in _VERBS if self.allows(verb, step)}
+        token = _ACTIVE_GRANTS.set(_ACTIVE_GRANTS.get() | granted)
         try:
             yield
         finally:
-            _IN_USE.reset(token)
+            _ACTIVE_GRANTS.reset(token)
 
 
 def require_permit(verb: Verb, subject: str, context: str, namespace: str | None) -> None:
-    """Raises BevelError(DESTRUCTIVE) unless a permit is in use that allows the change."""
-    if _IN_USE.get().isdisjoint({(verb, context, namespace), (verb, context, None)}):
+    """Raise BevelError(DESTRUCTIVE) unless an active permit allows the change."""
+    if _ACTIVE_GRANTS.get().isdisjoint({(verb, context, namespace), (verb, context, None)}):
         raise BevelError(
             Code.DESTRUCTIVE,
-            f"bevel-tui did not {verb} {subject} in context {context!r}, because it had not checked that this loses nothing.",
+            f"bevel-tui did not {verb} {subject} in context {context!r}, because it had not checked for data loss.",
             remedy="This is a bug in bevel-tui; please report it and attach the journal for this run.",
         )

@@ -1,7 +1,8 @@
-"""Predict an object after Helm has applied a manifest to it, without asking the cluster.
+"""Predict what an object will look like after Helm applies a manifest, without querying the cluster.
 
-Helm sets the fields of the new manifest and removes those that only the old one had. Everything else stays: the API server's
-defaults, and what people and controllers added. A dry run would tell the same, but it needs the right to write.
+Helm sets the fields in the new manifest and removes those that were only in the old one. Everything else is preserved,
+including the API server's defaults and whatever users and controllers added. A dry run would give the same result, but
+it requires write permission.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ _EMPTY: tuple[object, ...] = (None, "", [], {})
 
 
 def predict_object(installed: Object | None, wanted: Object, live: Object) -> Object:
-    """Return `live` as it will be when the manifest `wanted` has replaced the manifest `installed`. It has no status."""
+    """Return `live` as it will be after upgrading from the manifest `installed` to `wanted`, without its status."""
     merged = _merge(*(select_fields(KubeObject(obj)) for obj in (installed, wanted, live)))
     metadata = {key: value for key, value in live["metadata"].items() if key not in ("labels", "annotations")}
     return {"kind": wanted["kind"], **merged, "metadata": metadata | merged["metadata"]}
@@ -42,7 +43,7 @@ def _merge_maps(installed: Object, wanted: Object, live: Object) -> Object:
 
 
 def _find_item_key(*lists: object) -> str | None:
-    """The field by which these lists are merged. None for values that Helm replaces as a whole."""
+    """Return the field to merge these lists by, or None if Helm replaces the value as a whole."""
     items: list[Any] = [item for each in lists for item in (each if isinstance(each, list) else [None])]
     return choose_item_key(items) if all(isinstance(item, dict) for item in items) else None
 
@@ -56,7 +57,7 @@ def _merge_items(key: str, installed: list[Object], wanted: list[Object], live: 
 
 
 def _is_stored_as(wanted: object, live: object) -> bool:
-    """Whether the API server stores `wanted` as `live`. It adds defaults and omits zero values."""
+    """Return whether the API server would store `wanted` as `live`, given that it adds defaults and omits zero values."""
     if isinstance(wanted, dict) and isinstance(live, dict):
         keys = wanted.keys() | (live.keys() - SERVER_DEFAULTS)
         return all(_is_stored_as(wanted.get(key), live.get(key)) for key in keys)

@@ -1,8 +1,8 @@
-"""Readiness of objects by kind, judged from the object alone. Objects of other kinds count as ready.
+"""Evaluate whether a Kubernetes object is ready, using only the object itself. Kinds without a rule count as ready.
 
-The rules follow kstatus (kubernetes-sigs/cli-utils): a status older than the spec is ignored. Unlike in kstatus, a Job
-must complete, because some of Bevel's Jobs are plain objects without hooks, for which Helm does not wait. There is no
-generic rule for custom resources, because a wait would never end for those that set no conditions.
+The rules follow kstatus (kubernetes-sigs/cli-utils), so a status that is older than the spec is ignored. Unlike in
+kstatus, a Job must complete, because some of Bevel's Jobs are not hooks and Helm does not wait for them. There is no
+generic rule for custom resources, because bevel-tui would wait forever for those that set no conditions.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ MISSING = Readiness("pending", "not there yet")
 
 
 def judge_readiness(kind: str, obj: Object | None) -> Readiness:
-    """Return the readiness of an object of a kind. `obj` is None if the object does not exist."""
+    """Return the readiness of an object of the given kind. Pass None as `obj` if the object does not exist."""
     if obj is None:
         return MISSING
     if is_being_deleted(obj):
@@ -45,19 +45,20 @@ def judge_readiness(kind: str, obj: Object | None) -> Readiness:
 
 
 def has_exited_successfully(pod: Object) -> bool:
-    """Whether all containers of a Job's pod have exited with code 0.
+    """Return whether all containers of a Job's pod have exited with code 0.
 
-    The pod only gets the phase Succeeded after the kubelet has removed its network, and the Job completes after that.
+    This is true before the Job completes, because the pod only reaches the Succeeded phase after the kubelet has torn
+    down its network.
     """
     pod = Pod(pod)
     exit_codes = {status.terminated.value("exitCode") for status in pod.statuses}
-    # a script that is told to stop may exit with 0 before its work is done
+    # a script that is terminated may exit with 0 before it has finished its work
     is_stopped = pod.is_being_deleted or pod.status.flag("reason") or pod.condition("DisruptionTarget")
     return exit_codes == {0} and not is_stopped
 
 
 def is_job_finishing(job: Object, pods: Iterable[Object]) -> bool:
-    """Whether the only pod that a Job needs has done its work. `pods` may contain those of other owners."""
+    """Return whether a single-completion Job has a pod that exited successfully. `pods` may include unrelated pods."""
     job = KubeObject(job)
     if job.is_being_deleted or job.spec.get("completions", 1) != 1:
         return False
@@ -66,17 +67,17 @@ def is_job_finishing(job: Object, pods: Iterable[Object]) -> bool:
 
 
 def is_being_deleted(obj: Object | None) -> bool:
-    """Whether an object is being deleted."""
+    """Return whether an object is being deleted."""
     return KubeObject(obj).is_being_deleted
 
 
 def is_complete(made: Produced, found: Object | None) -> bool:
-    """Whether an object that a release produces exists, with the data keys that are added after its creation."""
+    """Return whether an object that a release produces exists and has the data keys that are added after it is created."""
     return found is not None and not is_being_deleted(found) and set(made.awaited) <= set(found.get("data") or ())
 
 
 def has_readiness_rule(kind: str) -> bool:
-    """Whether there is a readiness rule for the kind. The engine does not wait for objects of other kinds."""
+    """Return whether the kind has a readiness rule. The engine does not wait for objects of other kinds."""
     return kind in _RULES
 
 
@@ -84,50 +85,50 @@ def _is_stale(obj: KubeObject) -> bool:
     return obj.status.number("observedGeneration", default=-1) < obj.meta.number("generation", default=-1)
 
 
-def _count(count: int, desired: int, description: str) -> Readiness:
+def _report_progress(count: int, desired: int, description: str) -> Readiness:
     return Readiness("progressing", f"{count} of {desired} {description}")
 
 
-def _judge_deployment(obj: KubeObject) -> Readiness:
+def _evaluate_deployment(obj: KubeObject) -> Readiness:
     if obj.condition("Progressing").reason == "ProgressDeadlineExceeded":
         return Readiness("failed", "exceeded its progress deadline")
     desired = Workload(obj).replicas
     updated = obj.status.number("updatedReplicas")
     available = obj.status.number("availableReplicas")
     if updated < desired:
-        return _count(updated, desired, "updated")
+        return _report_progress(updated, desired, "updated")
     if obj.status.number("replicas") > updated:
         return Readiness("progressing", "old pods are still terminating")
     if available < desired:
-        return _count(available, desired, "available")
+        return _report_progress(available, desired, "available")
     return Readiness("ready", f"{desired} of {desired} available")
 
 
-def _judge_stateful_set(obj: KubeObject) -> Readiness:
+def _evaluate_stateful_set(obj: KubeObject) -> Readiness:
     desired = Workload(obj).replicas
     ready = obj.status.number("readyReplicas")
     updated = obj.status.number("updatedReplicas")
     if ready < desired:
-        return _count(ready, desired, "ready")
+        return _report_progress(ready, desired, "ready")
     if obj.spec.text("updateStrategy", "type") != "OnDelete":
         partition = obj.spec.number("updateStrategy", "rollingUpdate", "partition")
         if partition and updated < desired - partition:
-            return _count(updated, desired - partition, "updated")
+            return _report_progress(updated, desired - partition, "updated")
         if not partition and obj.status.text("currentRevision") != obj.status.text("updateRevision"):
-            return _count(updated, desired, "updated")
+            return _report_progress(updated, desired, "updated")
     return Readiness("ready", f"{desired} of {desired} ready")
 
 
-def _judge_daemon_set(obj: KubeObject) -> Readiness:
+def _evaluate_daemon_set(obj: KubeObject) -> Readiness:
     desired = obj.status.number("desiredNumberScheduled")
     descriptions = {"updatedNumberScheduled": "updated", "numberAvailable": "available", "numberReady": "ready"}
     for field, description in descriptions.items():
         if obj.status.number(field) < desired:
-            return _count(obj.status.number(field), desired, description)
+            return _report_progress(obj.status.number(field), desired, description)
     return Readiness("ready", f"{desired} of {desired} ready")
 
 
-def _judge_job(job: KubeObject) -> Readiness:
+def _evaluate_job(job: KubeObject) -> Readiness:
     if job.condition("Complete").is_true:
         return Readiness("ready", "complete")
     failed = job.condition("Failed")
@@ -141,28 +142,28 @@ def _judge_job(job: KubeObject) -> Readiness:
     return Readiness("progressing", "running") if job.status.number("active") else Readiness("pending")
 
 
-def _judge_claim(claim: KubeObject) -> Readiness:
+def _evaluate_claim(claim: KubeObject) -> Readiness:
     phase = claim.phase or "Pending"
     return Readiness("ready", "bound") if phase == "Bound" else Readiness("progressing", phase.lower())
 
 
-def _judge_service(service: KubeObject) -> Readiness:
+def _evaluate_service(service: KubeObject) -> Readiness:
     if service.spec.text("type") != "LoadBalancer" or balancer_addresses(service):
         return READY
     return Readiness("progressing", "no load balancer address yet")
 
 
 def balancer_addresses(service: Object) -> tuple[str, ...]:
-    """Return the addresses or host names at which a Service can be reached from outside, in the provider's order.
+    """Return a Service's external IP addresses or hostnames, in the order that the provider lists them.
 
-    Without a load balancer, these are its external IPs.
+    If the Service has no load balancer, return its `externalIPs`.
     """
     service = KubeService(service)
     addresses = [entry.text("ip") or entry.text("hostname") for entry in service.balancer_entries]
     return tuple(address for address in addresses if address) or service.spec.texts("externalIPs")
 
 
-def _judge_definition(definition: KubeObject) -> Readiness:
+def _evaluate_definition(definition: KubeObject) -> Readiness:
     accepted = definition.condition("NamesAccepted")
     if accepted.is_false:
         return Readiness("failed", accepted.message or "names not accepted")
@@ -171,7 +172,7 @@ def _judge_definition(definition: KubeObject) -> Readiness:
     return Readiness("progressing", "not established yet")
 
 
-def _judge_pod(pod: KubeObject) -> Readiness:
+def _evaluate_pod(pod: KubeObject) -> Readiness:
     if pod.phase == "Succeeded":
         return Readiness("ready", "succeeded")
     if pod.phase == "Failed":
@@ -179,26 +180,26 @@ def _judge_pod(pod: KubeObject) -> Readiness:
     return READY if pod.is_ready else Readiness("progressing", (pod.phase or "Pending").lower())
 
 
-def _judge_route(route: KubeObject) -> Readiness:
+def _evaluate_route(route: KubeObject) -> Readiness:
     refusal = describe_refusal(route)
     return Readiness("progressing", f"not accepted by its Gateway: {refusal}") if refusal else READY
 
 
-#: the kinds whose controllers report the generation that they have seen
+#: the kinds whose controllers report an observed generation
 _WORKLOADS = frozenset({"Deployment", "StatefulSet", "DaemonSet"})
 _RULES: dict[str, Callable[[KubeObject], Readiness]] = {
-    "Deployment": _judge_deployment,
-    "StatefulSet": _judge_stateful_set,
-    "DaemonSet": _judge_daemon_set,
-    "Job": _judge_job,
-    "PersistentVolumeClaim": _judge_claim,
-    "Service": _judge_service,
-    "CustomResourceDefinition": _judge_definition,
-    "Pod": _judge_pod,
-    **dict.fromkeys(GATEWAY_API_ROUTES, _judge_route),
+    "Deployment": _evaluate_deployment,
+    "StatefulSet": _evaluate_stateful_set,
+    "DaemonSet": _evaluate_daemon_set,
+    "Job": _evaluate_job,
+    "PersistentVolumeClaim": _evaluate_claim,
+    "Service": _evaluate_service,
+    "CustomResourceDefinition": _evaluate_definition,
+    "Pod": _evaluate_pod,
+    **dict.fromkeys(GATEWAY_API_ROUTES, _evaluate_route),
 }
 
-#: apiVersion under which each understood kind is watched
+#: the apiVersion to use when watching each supported kind
 API_VERSION: dict[str, str] = {
     "Deployment": "apps/v1",
     "StatefulSet": "apps/v1",

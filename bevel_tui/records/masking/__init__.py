@@ -1,1 +1,1 @@
-"""The one mask for secrets in everything that leaves the program."""
+"""Mask secrets in all of bevel-tui's output."""

@@ -1,7 +1,8 @@
-"""Which values may be shown although somebody else has set them.
+"""Decide which values are safe to display even though a third party set them.
 
-A secret can have any name and any form, so no list of secrets is complete. This is the opposite list: forms that are known to
-be harmless, and fields in which Kubernetes only keeps names. All other values are masked.
+A secret can have any name and any format, so a denylist would never be complete. This module is an allowlist instead,
+made up of formats that are known to be harmless and fields in which Kubernetes stores only names. All other values are
+masked.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ from itertools import pairwise
 
 from bevel_tui.records.masking.redaction import SECRET_NAME
 
-#: names of fields, files, variables and options whose values are masked in any form, because a password can be a number
+#: fields, files, variables and options whose values are always masked, because a password can be a plain number
 _SECRET_FIELD = re.compile(
     rf"{SECRET_NAME.pattern}|key(?![a-z])|keys(?:tore)?\b|pass|pwd?\b|(?<![a-z])pin\b|credential|auth|header|binaryData",
     re.IGNORECASE,
@@ -36,16 +37,19 @@ _VALUE = re.compile(_HARMLESS)
 _SETTING = re.compile(
     rf"""["']?(?P<name>-{{0,2}}[A-Za-z][\w.-]*)["']?(?: ?= ?|: )["']?(?:{_HARMLESS})["']?,?|(?P<flag>--[a-z]+(?:-[a-z0-9]+)*)"""
 )
-#: fields whose values are names of objects, hosts or images, or one of a few words
+#: fields whose values are object names, hostnames, images or enum values
 _NAME_FIELD = re.compile(r"image|type|host(?:name)?|protocol|service|name|port|\w+(?:Name|Policy|Port)")
 _NAME_MAPS = frozenset({"labels", "matchLabels", "nodeSelector", "selector"})
 _NAME = re.compile(r"[\w./-]+(?::[\w./:-]+)?(?:@sha256:[0-9a-f]{64})?")
-#: fields below which people can store any text under any key
+#: fields under which users can store arbitrary keys and text
 _FREE_FIELDS = frozenset({"annotations", "args", "command", "data", "value"})
 
 
 def is_harmless(text: str, path: Sequence[str] = ()) -> bool:
-    """Whether a value, or one line of it, may be shown. `path` has the keys of its field in a Kubernetes object."""
+    """Return whether a value, or one line of it, is safe to display.
+
+    `path` locates its field in a Kubernetes object.
+    """
     text = text.strip()
     if is_secret_field(path):
         return False
@@ -59,18 +63,24 @@ def is_harmless(text: str, path: Sequence[str] = ()) -> bool:
 
 
 def is_free_text(path: Sequence[str]) -> bool:
-    """Whether a field holds a variable, an argument, an annotation or a file."""
+    """Return whether a field holds an environment variable, an argument, an annotation or a file."""
     return not _FREE_FIELDS.isdisjoint(path)
 
 
 def is_secret_field(path: Sequence[str]) -> bool:
-    """Whether a name in the path suggests a secret. The name of a container says nothing about the values in it."""
+    """Return whether a name in the path suggests a secret.
+
+    Container names are ignored, since they do not describe the values.
+    """
     names = [name for parent, name in pairwise(("", *path)) if not parent.endswith("ontainers")]
     return bool(_SECRET_FIELD.search(" ".join(names)))
 
 
 def locate_items(path: tuple[str, ...], items: Sequence[object]) -> Iterator[tuple[tuple[str, ...], object]]:
-    """Yield each item of a list with its path. That of an argument ends with the option before it, which names it."""
+    """Yield each list item with its path.
+
+    If the item follows a command-line option, the option is appended to the path.
+    """
     for previous, item in pairwise(("", *items)):
         is_option = isinstance(previous, str) and previous.startswith("-") and "=" not in previous
         yield (*path, str(previous)) if is_option else path, item

@@ -1,6 +1,7 @@
-"""The secrets that this process has handled, so that they can be masked wherever an exception or a log line quotes them.
+"""Track the secrets that this process has handled, so that they can be masked in exceptions and log lines.
 
-Patterns only recognize secrets with a known format. A password has none, so whoever reads one registers it here.
+Patterns only recognize secrets with a known format. Passwords have no such format, so any code that reads one registers
+it here.
 """
 
 from __future__ import annotations
@@ -12,22 +13,22 @@ from collections.abc import Iterator
 from bevel_tui.records.masking.redaction import Redaction
 from bevel_tui.records.objects import KubeObject, Object
 
-#: shorter values of Secrets, and lines of longer ones, are mostly words such as "admin" that also occur in object names
+#: shorter Secret values, or lines of them, are usually words such as "admin" that also occur in object names
 _MIN_LENGTH = 8
 
 _secrets: set[str] = set()
-#: decoded only when something is masked, because most commands mask nothing
+#: decoded lazily, because most commands never mask anything
 _encoded_secrets: set[str] = set()
 
 
 def register_secret(value: str | None) -> None:
-    """Mask this value from now on."""
+    """Register a value so that it is masked from now on."""
     if value:
         _secrets.add(value)
 
 
 def register_secret_objects(response: Object) -> None:
-    """Mask the values of the Secrets in an API response, if it has any. Helm's large release records are left out."""
+    """Register the values of any Secrets in an API response for masking, except Helm's large release records."""
     if response.get("kind") not in ("Secret", "SecretList"):
         return
     for secret in map(KubeObject, response.get("items") or [response]):
@@ -36,12 +37,12 @@ def register_secret_objects(response: Object) -> None:
 
 
 def mask_secrets(text: str) -> str:
-    """Return the text with registered secrets masked, and anything that looks like a key, a token or a password."""
+    """Mask the registered secrets in the text, along with anything that looks like a key, token or password."""
     return Redaction(tuple(_list_spellings())).text("", text)
 
 
 def _list_spellings() -> Iterator[str]:
-    """Yield each secret in the forms that a message may quote: as it is, escaped, in base64, and line by line."""
+    """Yield each secret in every form that a message might contain: verbatim, escaped, base64-encoded and line by line."""
     for secret in _secrets.copy():  # other threads may add to the sets
         yield from (secret, repr(secret)[1:-1], base64.b64encode(secret.encode(errors="replace")).decode())
         yield from _split_lines(secret)

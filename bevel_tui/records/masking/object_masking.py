@@ -1,7 +1,7 @@
-"""Mask the secrets in whole Kubernetes objects, where a name and its value are separate strings.
+"""Mask secrets in whole Kubernetes objects, where a name and its value are separate strings.
 
-`redaction` finds secrets within one text. Objects also have them as fields, environment variables and arguments, and in
-files that a ConfigMap holds.
+The `redaction` module finds secrets within a single string. Objects can also contain them in fields, environment
+variables, arguments and the files of a ConfigMap.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ _SECRET_NAME = re.compile(
     r"|(?:api|access|private|node|account|signing)[_.-]?key|key-data|keystore|truststore",
     re.IGNORECASE,
 )
-#: names of fields that only say where a secret is
+#: names of fields that only refer to a secret
 _REFERENCE_NAME = re.compile(
     r"(?:name|ref|refs|path|file|engine|prefix|namespace|type|pullsecrets)$|^automount", re.IGNORECASE
 )
@@ -28,16 +28,16 @@ _KUBECONFIG = re.compile(r"\bclusters\W{1,3}.*\busers\W|\busers\W{1,3}.*\bcluste
 _OPTION_WITH_VALUE = re.compile(r"(?P<option>(?<!\S)--?[\w.-]{2,60}) +(?P<value>[^\s$-]\S*)")
 _BASE64 = re.compile(r"[A-Za-z0-9+/]{60,}={0,2}")
 _LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
-#: shorter values of Secrets are masked only if their key names a secret, because words such as "admin" stand everywhere
-_LONG = 8
+#: shorter Secret values are masked only if their key suggests a secret, because words such as "admin" appear everywhere
+_MIN_LENGTH = 8
 
 
 def mask_object(obj: Object) -> MutableObject:
-    """A copy of an object without the values of a Secret, and with every field masked whose name means a secret."""
+    """Return a copy of an object in which Secret data and all fields with secret-like names are masked."""
     masked: MutableObject = _mask_fields(
         {key: value for key, value in obj.items() if key not in ("data", "stringData", "binaryData")}
     )
-    # Helm's record has the values
+    # Helm's release record contains the release's values
     is_opaque = obj.get("kind") == "Secret" or KubeObject(obj).labels.get("owner") == "helm"
     for field in ("data", "stringData", "binaryData"):
         if isinstance(obj.get(field), Mapping):
@@ -59,7 +59,7 @@ def _is_secret_option(argument: object) -> bool:
 def _mask_fields(fields: Mapping[str, object], *, is_secret: bool = False) -> dict[str, object]:
     masked = {}
     for key, value in fields.items():
-        # an environment variable or a parameter of a chart has its name in another field
+        # the name of an environment variable or chart parameter is in a separate field
         name = fields.get("name", key) if key == "value" else key
         inherits = is_secret and key in ("value", "data")
         masked[key] = _mask_tree(value, is_secret=inherits or _is_secret_name(name))
@@ -78,7 +78,7 @@ def _mask_tree(tree: object, *, is_secret: bool) -> object:
 
 
 def mask_embedded(text: str) -> str:
-    """Mask a kubeconfig, private keys in base64, and the word after an option that names a secret."""
+    """Mask kubeconfigs, base64-encoded private keys and the values of secret command-line options in the text."""
     if _is_kubeconfig(text):
         return f"{MASK} (a kubeconfig)"
     text = _OPTION_WITH_VALUE.sub(lambda m: f"{m['option']} {MASK}" if _is_secret_name(m["option"]) else m[0], text)
@@ -102,14 +102,14 @@ def _decode(encoded: str) -> str:
 
 
 def list_secret_values(secrets: Iterable[Object]) -> tuple[str, ...]:
-    """The texts in which the values of these Secrets may appear elsewhere: whole, encoded, by line and as fields of JSON."""
+    """Return the strings that would reveal these Secrets: whole values, their base64 form, PEM lines and JSON fields."""
     values = set()
     for secret in map(KubeObject, secrets):
         for key, encoded in secret.data.items():
             for name, text in _split_value(key, _decode(str(encoded))):
-                if len(text) >= _LONG or _is_secret_name(name):
+                if len(text) >= _MIN_LENGTH or _is_secret_name(name):
                     values.add(text)
-            if len(str(encoded)) >= _LONG:
+            if len(str(encoded)) >= _MIN_LENGTH:
                 values.add(str(encoded))
     return tuple(values)
 

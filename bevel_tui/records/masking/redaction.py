@@ -1,7 +1,7 @@
-"""Mask secrets in text that leaves the program: findings, snapshots, support archives.
+"""Mask secrets in text that bevel-tui outputs, such as findings, snapshots and support archives.
 
-A snapshot holds no values of Secrets, but logs and messages of other programs may contain secrets. One mask at the exit
-covers every source, also those that are added later. Masking harmless text is preferred to missing a key.
+A snapshot contains no Secret values, but logs and messages from other software may contain secrets. Masking on output
+covers every source, including those added in the future. It is better to mask harmless text than to miss a key.
 """
 
 from __future__ import annotations
@@ -15,20 +15,22 @@ from typing import Any
 from bevel_tui.records.trees import map_leaves
 
 MASK = "******"
-#: a private key in PEM format, also if its end is cut off
+#: a private key in PEM format, even if it is truncated
 PRIVATE_KEY = re.compile(
     r"-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?(?:-----END [A-Z0-9 ]*PRIVATE KEY-----|\Z)", re.DOTALL
 )
 #: words in the names of settings that hold a secret
 SECRET_NAME = re.compile(r"password|passwd|passphrase|secret|token|api[_-]?key|seed|mnemonic|suri", re.IGNORECASE)
-#: words with which a message goes on, as in "cannot read the token: permission denied". Any other word may be a password
+#: words that continue an error message, as in "cannot read the token: permission denied"; any other word may be a
+#: password
 _WORD_OF_SENTENCE = (
     r"(?:access|authentication|cannot|connection|context|could|dial|empty|error|expired|failed|file|forbidden|get|http|invalid|missing|"
     r"must|no|not|open|permission|post|read|request|rpc|secrets?|status|the|timed|tls|unable|unauthorized|unexpected|unknown|vault|x509):? "
 )
-#: how Kubernetes names an object in a refusal, as in ``serviceaccounts "vault-auth" is forbidden``
+#: how Kubernetes refers to an object in an error, as in ``serviceaccounts "vault-auth" is forbidden``
 _REFUSED_OBJECT = r'[a-z.0-9]+s \\?"[a-z0-9.-]+\\?" (?:is forbidden|is invalid|not found|already exists)'
-#: a colon without quotation marks also follows the names of programs and hosts, such as external-secrets, so it needs a more exact name
+#: an unquoted colon also follows process names and hostnames such as external-secrets, so that form needs a stricter
+#: match
 _ASSIGNMENT = (
     rf"(?:(?:{SECRET_NAME.pattern})[\w-]*(?:\\?[\"'])?(?:=| = |: *(?=\\?[\"']))\\?"
     rf"|(?:{SECRET_NAME.pattern})(?:[\w-]*key|[_-]?id|[_-]?\d+)?(?:\\?[\"'])?: +(?! |{_WORD_OF_SENTENCE}|{_REFUSED_OBJECT})"
@@ -37,7 +39,7 @@ _ASSIGNMENT = (
 _OPTION = r"--[\w-]*(?:password|passwd|passphrase|token|api-?key|seed|suri) "
 #: a mask, a constant, a reference to a secret, the rest of a URL, or the name of an error
 _HARMLESS = r"\*{3}|null\b|none\b|true\b|false\b|\{|//|(?-i:Invalid[A-Z])"
-#: every format has one of these texts. Most strings have none, and need no other search
+#: Every pattern requires one of these substrings. Most strings contain none, so the patterns can be skipped.
 _HINTS = (
     "pass",
     "secret",
@@ -57,7 +59,7 @@ _HINTS = (
     "@",
 )
 
-#: kind -> format; group `keep` is the text before the secret, which is kept
+#: (kind, pattern) pairs; the group `keep` matches the text before the secret, which is not masked
 _FORMS: tuple[tuple[str, re.Pattern[str]], ...] = (
     ("private key", PRIVATE_KEY),
     ("JSON web token", re.compile(r"\beyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]{5,}")),
@@ -82,22 +84,26 @@ _FORMS: tuple[tuple[str, re.Pattern[str]], ...] = (
 
 
 def has_hint_of_secret(text: str) -> bool:
-    """Whether a text may contain a secret in a known format. Much faster than masking it."""
+    """Return whether the text might contain a secret in a known format. This is much faster than masking it."""
     return any(map(text.lower().__contains__, _HINTS))
 
 
 class Redaction:
-    """Masks texts and counts them in `account` by (file, kind). `values` are known secrets, such as those of a preset."""
+    """Masks secrets in text, and counts them by (file, kind) in `account`.
+
+    `values` are known secrets, such as a preset's.
+    """
 
     def __init__(self, values: tuple[str, ...] = ()) -> None:
         self.account: Counter[tuple[str, str]] = Counter()
         self._values = tuple(sorted((value for value in values if len(value) >= 4), key=len, reverse=True))
 
     def text(self, file: str, text: str) -> str:
-        """Return `text` with everything masked that looks like a secret."""
+        """Return `text` with anything that looks like a secret masked."""
         pieces: list[str] = []
         position = 0
-        # All secrets are found in the original, because a known value such as "password" can be the label of another.
+        # Search the original text for all secrets, because a known value such as "password" can be another secret's
+        # label.
         for start, end, kind in sorted(self._find_secrets(text), key=lambda secret: secret[0]):
             if start >= position:
                 pieces += [text[position:start], MASK]
@@ -106,22 +112,22 @@ class Redaction:
         return "".join([*pieces, text[position:]])
 
     def _find_secrets(self, text: str) -> Iterator[tuple[int, int, str]]:
-        """(start, end, kind) of each secret. They may overlap."""
+        """Yield (start, end, kind) for each secret in the text. The ranges may overlap."""
         for value in self._values:
             start = text.find(value)
             while start >= 0:
-                yield start, start + len(value), "value of the preset's secrets"
+                yield start, start + len(value), "secret from the preset"
                 start = text.find(value, start + len(value))
         for kind, form in _FORMS if has_hint_of_secret(text) else ():
             for match in form.finditer(text):
                 yield match.start() + len(match.groupdict().get("keep") or ""), match.end(), kind
 
     def tree(self, file: str, value: object) -> Any:
-        """Return a JSON tree with every string masked. Keys and structure stay."""
+        """Return a copy of a JSON tree with the secrets in its strings masked. Keys and structure are unchanged."""
         return map_leaves(value, lambda leaf: self.text(file, leaf) if isinstance(leaf, str) else leaf)
 
     def page(self) -> str:
-        """Return the list of masked texts as a page for users."""
+        """Return a summary of what was masked, for the user to read."""
         lines = ["Masked values in this archive (kind, count, location). Secret values are never collected."]
         for (file, kind), count in sorted(self.account.items()):
             lines.append(f"{file}: {kind}, {count}")
@@ -135,5 +141,5 @@ class Redaction:
 
 @lru_cache(maxsize=16384)  # a dashboard masks the same findings for every snapshot
 def mask_text(text: str) -> str:
-    """Return a text with everything masked that looks like a secret."""
+    """Return the text with anything that looks like a secret masked."""
     return Redaction().text("", text)

@@ -1,1 +1,1 @@
-"""Text that people write: its files, its YAML, and messages about its mistakes."""
+"""Helpers for reading user-written text, such as files and YAML, and for reporting mistakes in it."""

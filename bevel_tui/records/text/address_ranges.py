@@ -1,4 +1,4 @@
-"""Comparison of lists of CIDR ranges, as load balancers use them to restrict their clients."""
+"""Compare the lists of CIDR ranges that load balancers use to restrict their clients."""
 
 from __future__ import annotations
 
@@ -7,14 +7,14 @@ from ipaddress import ip_network
 
 
 def is_within(inner: Sequence[str], outer: Sequence[str]) -> bool:
-    """Whether all addresses of the ranges `inner` are in those of `outer`. No range means all addresses."""
+    """Return whether every range in `inner` is contained in a range in `outer`. An empty list means all addresses."""
     if not outer or not inner:
         return not outer
     return all(any(_is_subnet(text, other) for other in outer) for text in inner)
 
 
 def _is_subnet(inner: str, outer: str) -> bool:
-    """Kubernetes accepts blanks around a range, and host bits in it."""
+    """Return whether `outer` contains `inner`. Like Kubernetes, tolerate surrounding whitespace and host bits."""
     try:
         small, large = (ip_network(text.strip(), strict=False) for text in (inner, outer))
     except ValueError:

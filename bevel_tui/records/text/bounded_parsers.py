@@ -1,7 +1,7 @@
-"""YAML and JSON from files that anybody may have written.
+"""Parse YAML and JSON from untrusted files, with limits on their complexity.
 
-A limit on bytes does not limit work: 600 bytes of aliases expand to billions of values, and three bytes of JSON become a
-list of 64. These functions therefore count the values before they build any.
+Limiting the file size is not enough, because 600 bytes of YAML aliases can expand to billions of values, and three
+bytes of JSON become a 64-byte list. These functions therefore count the values before building any of them.
 """
 
 from __future__ import annotations
@@ -9,22 +9,25 @@ from __future__ import annotations
 import json
 from typing import Any
 
-#: libyaml builds nested values by recursion in C, where an overflow ends the process
+#: libyaml builds nested values recursively in C, where a stack overflow would crash the process
 MAX_DEPTH = 100
-#: the most characters that aliases may add to a document
+#: maximum number of characters that aliases may add to a document
 MAX_ADDED_TEXT = 16 << 20
-#: PyYAML needs quadratic time for a number in base 60, such as ``1:30:00``
+#: PyYAML takes quadratic time to parse a base-60 number such as ``1:30:00``
 _MAX_COLONS = 100
 
 
 class TooComplexError(ValueError):
-    """A text needs more work than its reader allows. The message continues "it ..."."""
+    """Raised when a document exceeds the parser's limits. The message is written to follow the word "it"."""
 
 
 def load_json(text: str | bytes, max_values: int = 5_000_000) -> Any:
-    """The value of a JSON text. Raises ValueError. Commas and brackets in strings count as values, too."""
-    signs = sum(map(text.count, ",[{")) if isinstance(text, str) else sum(map(text.count, b",[{"))
-    if signs > max_values:
+    """Parse JSON, and raise ValueError if it is invalid or too complex.
+
+    Commas and brackets inside strings also count towards `max_values`.
+    """
+    separators = sum(map(text.count, ",[{")) if isinstance(text, str) else sum(map(text.count, b",[{"))
+    if separators > max_values:
         raise TooComplexError(f"has more than {max_values:,} values")
     try:
         return json.loads(text)
@@ -33,17 +36,20 @@ def load_json(text: str | bytes, max_values: int = 5_000_000) -> Any:
 
 
 def load_yaml(text: str | bytes, loader: Any = None, max_values: int = 200_000) -> Any:
-    """The value of a YAML document, by a safe `loader`. Raises yaml.YAMLError, and ValueError such as TooComplexError."""
-    import yaml  # 17 ms
+    """Parse a YAML document with `loader`, which must be a safe loader.
+
+    Raise yaml.YAMLError if the document is invalid, or a ValueError such as TooComplexError.
+    """
+    import yaml  # importing it takes 17 ms
 
     check_yaml(text, max_values)
     return yaml.load(text, loader or getattr(yaml, "CSafeLoader", yaml.SafeLoader))  # noqa: S506 - a safe loader
 
 
 def check_yaml(text: str | bytes, max_values: int = 200_000) -> None:
-    """Raise TooComplexError if the documents of a text are too large once their aliases are expanded.
+    """Raise TooComplexError if the YAML documents in `text` would be too large with their aliases expanded.
 
-    Syntax errors are left to the reader that follows: it stops at the same place.
+    Syntax errors are ignored here, because the parser that runs next stops at the same position and reports them.
     """
     import yaml
 
@@ -67,11 +73,11 @@ def check_yaml(text: str | bytes, max_values: int = 200_000) -> None:
 
 
 class _ExpandedSize:
-    """The `values` and `characters` of a document so far, with each alias counted as what it stands for."""
+    """Counts the `values` and `characters` in a document as it is parsed, with aliases expanded."""
 
     def __init__(self) -> None:
         self.values = self.characters = 0
-        #: each open collection: its anchor, and both counts at its start
+        #: for each open collection, its anchor and both counts at its start
         self._open: list[tuple[str | None, int, int]] = []
         self._sizes: dict[str | None, tuple[int, int]] = {}
 

@@ -1,4 +1,4 @@
-"""Shortens two versions of a long value without losing the place where they differ."""
+"""Shorten two versions of a long value while keeping the part where they differ."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ _OMITTED = "..."
 
 
 def cut_to_difference(old: str | None, new: str | None, width: int) -> tuple[str | None, str | None]:
-    """At most `width` characters of each value, with their first difference. None stands for a missing value."""
+    """Trim both values to at most `width` characters around their first difference. None means a missing value."""
     start = 0
     if old is not None and new is not None and max(len(old), len(new)) > width:
         equal = len(commonprefix([old, new]))  # noqa: RUF071 - these are texts, not paths

@@ -1,4 +1,4 @@
-"""Lists of names in a sentence, in one form for all messages."""
+"""Format lists of names consistently in all messages."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 
 def join_names(names: Iterable[object], conjunction: str = "and", *, most: int | None = None) -> str:
-    """``a, b and c``. Of more than `most` names, the first `most` are shown: ``a, b and 3 more``."""
+    """Join names as ``a, b and c``. If there are more than `most`, summarize the rest, as in ``a, b and 3 more``."""
     words = [str(name) for name in names]
     if most is not None and len(words) > most:
         words = [*words[:most], f"{len(words) - most} more"]

@@ -1,4 +1,4 @@
-"""Resource quantities of Kubernetes (``500m``, ``1Gi``, ``1e3``) as numbers."""
+"""Parse Kubernetes resource quantities, such as ``500m``, ``1Gi`` and ``1e3``."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ QUANTITY = re.compile(r"([+-]?(?:[0-9]+\.?[0-9]*|\.[0-9]+))(?:[eE]([+-]?\d+)|(n|
 
 
 def quantity(text: object) -> Decimal:
-    """The number that a quantity stands for. Raises ValueError."""
+    """Parse a Kubernetes quantity. Raise ValueError if it is invalid."""
     match = QUANTITY.fullmatch(str(text))
     if not match:
         raise ValueError(f"{text!r} is not a quantity")
@@ -26,7 +26,7 @@ def quantity(text: object) -> Decimal:
 
 
 def number(text: object) -> float | None:
-    """The same for a field that may be missing; None for what is no quantity."""
+    """Parse a Kubernetes quantity as a float. Return None if it is missing or invalid."""
     try:
         return float(quantity(text))
     except ValueError:

@@ -1,6 +1,7 @@
-"""Shell text: quoting for commands that users paste, and the scripts that pods run.
+"""Quote the commands that users paste into a shell, and load the scripts that pods run.
 
-All values from users and clusters are quoted here. Long scripts are files, so that shellcheck reads them.
+All values that come from users or clusters are quoted here. Long scripts are kept in files so that shellcheck can lint
+them.
 """
 
 from __future__ import annotations
@@ -14,23 +15,26 @@ from bevel_tui.locations import find_local_kubeconfig
 #: characters that need no quotes in POSIX shells and PowerShell
 _WORD = re.compile(r"[A-Za-z0-9_./:=+%-][A-Za-z0-9_./:=+%@-]*")
 #: characters that some shells interpret inside double quotes
-_READ = re.compile(r"[$`\"\\!%]")
+_SPECIAL_IN_QUOTES = re.compile(r"[$`\"\\!%]")
 #: placeholder for a kubeconfig context that is not known yet; see `in_context`
-_PLACE_HOLDER = re.compile(r"(--(?:kube-)?context) CONTEXT\b")
+_CONTEXT_PLACEHOLDER = re.compile(r"(--(?:kube-)?context) CONTEXT\b")
 
 
 @cache
 def read_script(module_file: str, name: str) -> str:
-    """The script `name` beside the module whose ``__file__`` is given, without the lines for shellcheck."""
+    """Read the script `name` from the folder of `module_file` (a module's ``__file__``), dropping shellcheck
+    directives.
+    """
     lines = Path(module_file).with_name(name).read_text("utf-8").splitlines(keepends=True)
     return "".join(line for line in lines if not line.lstrip().startswith("# shellcheck "))
 
 
 def quoted(text: object) -> str:
-    """One word of a command line. Every POSIX shell reads it as exactly `text`.
+    """Quote `text` as a single command-line argument for any POSIX shell.
 
-    PowerShell reads it in the same way unless `text` has control characters or both kinds of quotation marks. Control
-    characters are escaped, so that the command can be printed on a terminal. Final newlines are lost in that case.
+    The result also works in PowerShell, unless `text` contains control characters or both kinds of quotation marks.
+    Control characters are escaped so that the command is safe to print on a terminal, in which case trailing newlines
+    are lost.
     """
     argument = str(text)
     if _WORD.fullmatch(argument):
@@ -39,11 +43,11 @@ def quoted(text: object) -> str:
         return f"\"$(printf '{''.join(map(_escape_character, argument))}')\""
     if "'" not in argument:
         return f"'{argument}'"
-    return f'"{argument}"' if not _READ.search(argument) else "'" + argument.replace("'", "'\"'\"'") + "'"
+    return f'"{argument}"' if not _SPECIAL_IN_QUOTES.search(argument) else "'" + argument.replace("'", "'\"'\"'") + "'"
 
 
 def _escape_character(char: str) -> str:
-    """A character in the format of printf."""
+    """Escape a character for a printf format string."""
     if char == "%":
         return "%%"
     if char.isprintable() and char not in "'\\":
@@ -52,12 +56,12 @@ def _escape_character(char: str) -> str:
 
 
 def kubectl(context: str | None, namespace: str | None = None, *, kubeconfig: str | None = None) -> str:
-    """The beginning of a kubectl command for one context; without `context` it is the current one."""
+    """Return the start of a kubectl command for `context`, or for the current context if it is None."""
     return _start_command("kubectl", "--context", context, namespace, kubeconfig)
 
 
 def helm(context: str | None, namespace: str | None = None, *, kubeconfig: str | None = None) -> str:
-    """The beginning of a helm command for one context; without `context` it is the current one."""
+    """Return the start of a helm command for `context`, or for the current context if it is None."""
     return _start_command("helm", "--kube-context", context, namespace, kubeconfig)
 
 
@@ -67,17 +71,20 @@ def _start_command(tool: str, flag: str, context: str | None, namespace: str | N
 
 
 def in_context(text: str, context: str) -> str:
-    """Replace the placeholder ``--context CONTEXT`` in the commands of `text` with this context.
+    """Replace the placeholder ``--context CONTEXT`` in the commands in `text` with the given context.
 
-    kubectl and Helm do not find the kubeconfig of a local cluster by themselves, so it is named.
+    For a local cluster, also add --kubeconfig, because kubectl and Helm would not find its kubeconfig otherwise.
     """
     local_kubeconfig = find_local_kubeconfig(context)
     option = f"--kubeconfig {quoted(local_kubeconfig)} " if local_kubeconfig else ""
-    return _PLACE_HOLDER.sub(lambda found: f"{option}{found[1]} {quoted(context)}", text)
+    return _CONTEXT_PLACEHOLDER.sub(lambda found: f"{option}{found[1]} {quoted(context)}", text)
 
 
 def use_kubeconfig(text: str, kubeconfig: str | None) -> str:
-    """Insert a kubeconfig into the kubectl, helm and restore commands of `text` that name a context. None: `text` unchanged."""
+    """Add --kubeconfig to the kubectl, helm and restore commands in `text` that specify a context.
+
+    If `kubeconfig` is None, return `text` unchanged.
+    """
     if kubeconfig:
         for tool, option in (("kubectl", "--context"), ("helm", "--kube-context")):
             text = text.replace(f"{tool} {option}", f"{tool} --kubeconfig {quoted(kubeconfig)} {option}")

@@ -1,4 +1,4 @@
-"""Parts of messages about invalid values: the values themselves, and similar words."""
+"""Helpers for messages about invalid values, which format the value and suggest similar words."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from bevel_tui.records.preset_problem import printable
 
 
 def find_nearest(word: str, known: Iterable[str]) -> str | None:
-    """The known word that is most similar, or None."""
+    """Return the known word that is most similar to `word`, or None if none is close."""
     choices = list(known)
     folded = {c.lower().replace("-", "").replace("_", ""): c for c in choices}
     key = word.lower().replace("-", "").replace("_", "")
@@ -20,16 +20,16 @@ def find_nearest(word: str, known: Iterable[str]) -> str | None:
 
 
 def suggest_word(word: str, known: Iterable[str]) -> str:
-    """`; did you mean ...?`, or the list of known words."""
+    """Return a message suffix that suggests the closest known word ("; did you mean ...?") or lists all of them."""
     choices = sorted(set(known))
     close = find_nearest(word, choices)
     if close:
         return f"; did you mean `{close}`?"
-    return f"; known here: {', '.join(choices)}" if choices else ""
+    return f"; choose from: {', '.join(choices)}" if choices else ""
 
 
 def format_value(value: object) -> str:
-    """An invalid value as text, shortened and safe to print."""
+    """Format an invalid value for a message, shortened and safe to print."""
     if isinstance(value, str):
         return f'"{printable(value)}"'
     if isinstance(value, bool):

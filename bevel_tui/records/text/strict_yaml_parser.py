@@ -1,9 +1,9 @@
-"""Parse any YAML text into plain data with line numbers.
+"""Parse arbitrary YAML into plain data with line numbers.
 
-PyYAML's composer drops duplicate keys, and its recursion depth and alias expansion have no limits. This module uses
-only libyaml's events and builds the tree itself. It records positions, enforces limits, and collects problems instead
-of raising them. Scalars follow the core schema of YAML 1.2, like editors with the JSON Schema: `yes`, `on` and
-`012:30` are texts.
+PyYAML's composer drops duplicate keys and does not limit recursion or alias expansion, so this module builds the tree
+itself from libyaml's events. It records positions, enforces limits, and collects problems instead of raising them.
+Scalars follow the YAML 1.2 core schema, as in editors that use the JSON Schema, so `yes`, `on` and `012:30` are
+strings.
 """
 
 from __future__ import annotations
@@ -17,9 +17,9 @@ import yaml
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, printable
 
 MAX_DEPTH = 40
-#: the most values after aliases are expanded; a preset of a hundred organizations has about two thousand
+#: maximum number of values after aliases are expanded; a preset with 100 organizations has about 2,000
 MAX_VALUES = 50_000
-#: the most bytes that expanded aliases may add to a document
+#: maximum number of bytes that expanded aliases may add to a document
 MAX_ADDED_BYTES = 1 << 20
 
 _LOADER: Any = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
@@ -28,11 +28,11 @@ _BOOL = {"true": True, "True": True, "TRUE": True, "false": False, "False": Fals
 _INT = re.compile(r"[-+]?[0-9]{1,18}|0o[0-7]{1,18}|0x[0-9a-fA-F]{1,15}")
 _FLOAT = re.compile(r"[-+]?(\.[0-9]{1,40}|[0-9]{1,40}(\.[0-9]{0,40})?)([eE][-+]?[0-9]{1,4})?")
 _SPECIAL = re.compile(r"([-+]?\.(inf|Inf|INF))|\.(nan|NaN|NAN)")
-#: characters that look like a blank but are none in YAML, for example no-break spaces from web pages
+#: characters that look like spaces but are not whitespace in YAML, such as no-break spaces copied from web pages
 _WIDE = "\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000"
 _HAS_WIDE = re.compile(f"[{_WIDE}]")
 _BLANKS = re.compile(rf"[ \t{_WIDE}]+")
-#: lines that Git inserts at merge conflicts
+#: Git's merge conflict markers
 _CONFLICT = re.compile(r"^(?:<{7}|>{7})(?= |$)", re.MULTILINE)
 #: at the start of a line, a fence cannot be part of a block scalar
 _FENCE = re.compile(r"^(?:```|~~~)", re.MULTILINE)
@@ -41,7 +41,7 @@ _TAGS = {f"tag:yaml.org,2002:{name}" for name in ("str", "int", "float", "bool",
 
 
 class YamlSyntaxError(Exception):
-    """The text is not a YAML document. `line` and `column` count from 1; None if the place is unknown."""
+    """Raised when the text is not a YAML document. `line` and `column` start at 1, and are None if unknown."""
 
     def __init__(self, message: str, line: int | None = None, column: int | None = None) -> None:
         super().__init__(message)
@@ -54,8 +54,9 @@ class YamlSyntaxError(Exception):
 class Tree:
     """A parsed document.
 
-    `data` consists of dicts, tuples and scalars. `lines` are line numbers (from 1) by path. `problems` are the
-    collected problems. `texts` holds numbers that Python would write differently (``4.10``), by path.
+    `data` consists of dicts, tuples and scalars. `lines` maps each path to its line number, starting at 1. `problems`
+    lists the problems found while parsing. `texts` holds the original spelling of numbers that Python would print
+    differently, such as ``4.10``, by path.
     """
 
     data: Any
@@ -64,7 +65,7 @@ class Tree:
     texts: dict[YamlPath, str] = field(default_factory=dict)
 
     def line(self, path: YamlPath) -> int:
-        """The line of `path`, or of its nearest existing parent."""
+        """Return the line number of `path`, or of its nearest existing parent."""
         while path and path not in self.lines:
             path = path[:-1]
         return self.lines.get(path, 1)
@@ -75,16 +76,16 @@ class _Node:
     line: int
     column: int
     kind: str  # scalar, seq, map
-    value: object = None  # of a scalar
-    text: str = ""  # of a scalar, as written
-    plain: bool = True  # of a scalar: not quoted
+    value: object = None  # a scalar's value
+    text: str = ""  # a scalar's source text
+    plain: bool = True  # whether a scalar is unquoted
     items: list[_Node] = field(default_factory=list)  # seq: items; map: key, value, key, value...
     closed: bool = False
     tag: str | None = None
 
 
 def scalar(text: str, *, plain: bool = True) -> object:
-    """The value of a scalar in the core schema of YAML 1.2. Quoted scalars (`plain` false) are always text."""
+    """Parse a scalar according to the YAML 1.2 core schema. Quoted scalars (`plain=False`) are always strings."""
     if not plain:
         return text
     if text in _NULL:
@@ -103,12 +104,12 @@ def _parse_float(text: str) -> float:
 
 
 def split_lines(text: str) -> list[str]:
-    """The lines of a YAML text, split like its parser does."""
+    """Split YAML text into lines at the same line breaks as the parser."""
     return _LINE_BREAK.split(text)
 
 
 def _mark_quoted(line: str) -> list[bool]:
-    """For each character, whether it is inside a quoted scalar that begins in this line."""
+    """Return, for each character, whether it is inside a quoted scalar that starts on this line."""
     marks = []
     quote = ""
     previous = ":"
@@ -128,7 +129,9 @@ def _mark_quoted(line: str) -> list[bool]:
 
 
 def _replace_wide_blanks(line: str) -> str:
-    """The line with plain spaces in its indentation, after a colon or a dash, and before a comment or its end."""
+    """Replace Unicode spaces with plain ones in indentation, after a colon or dash, and before a comment or the line's
+    end.
+    """
     if not _HAS_WIDE.search(line):
         return line
     quoted = _mark_quoted(line)
@@ -146,10 +149,10 @@ def _replace_wide_blanks(line: str) -> str:
 
 
 def read(text: str) -> Tree:
-    """Parse one YAML document. No-break spaces count as blanks in indentation and between tokens.
+    """Parse a single YAML document, treating no-break spaces in indentation and between tokens as spaces.
 
-    Raises YamlSyntaxError if the text is not a document. Duplicate keys, foreign tags and keys that are not text are
-    in `Tree.problems`.
+    Raise YamlSyntaxError if the text is not a valid document. Duplicate keys, unsupported tags and non-string keys are
+    reported in `Tree.problems` instead.
     """
     conflict = _CONFLICT.search(text)
     if conflict:
@@ -184,7 +187,10 @@ def _find_line(text: str, position: int) -> int:
 
 
 class _Composer:
-    """Joins libyaml's events to nodes. An alias is the very node of its anchor. Methods raise YamlSyntaxError."""
+    """Assembles libyaml's events into nodes, and raises YamlSyntaxError for invalid input.
+
+    An alias shares its anchor's node.
+    """
 
     def __init__(self) -> None:
         self.root: _Node | None = None
@@ -196,27 +202,27 @@ class _Composer:
 
     def add(self, event: yaml.Event) -> None:
         mark: Any = event.start_mark
-        place = mark.line + 1, mark.column + 1
+        location = mark.line + 1, mark.column + 1
         if self._events > 4 * MAX_VALUES:  # a value has at most a key, a start and an end
-            raise YamlSyntaxError(f"contains more than {MAX_VALUES} values", *place)
+            raise YamlSyntaxError(f"contains more than {MAX_VALUES} values", *location)
         self._events += 1
         if isinstance(event, yaml.DocumentStartEvent) and self.root is not None:
-            self._second_document = place
+            self._second_document = location
         elif isinstance(event, yaml.CollectionEndEvent):
             self.stack.pop().closed = True
         elif isinstance(event, yaml.NodeEvent) and self._second_document is not None:
-            if not _is_empty(event):  # nothing may stand behind a final `---`
+            if not _is_empty(event):  # a trailing `---` is allowed if nothing follows it
                 raise YamlSyntaxError("contains more than one document (a second `---`)", *self._second_document)
         elif isinstance(event, yaml.AliasEvent):
-            self._attach(self._resolve(str(event.anchor), place))
+            self._attach(self._resolve(str(event.anchor), location))
         elif isinstance(event, yaml.ScalarEvent | yaml.CollectionStartEvent):
-            self._add_node(_make_node(event, *place), event.anchor)
+            self._add_node(_make_node(event, *location), event.anchor)
 
-    def _resolve(self, anchor: str, place: tuple[int, int]) -> _Node:
+    def _resolve(self, anchor: str, location: tuple[int, int]) -> _Node:
         if anchor not in self._anchors:
-            raise YamlSyntaxError(f"`*{printable(anchor)}` does not refer to an earlier anchor", *place)
+            raise YamlSyntaxError(f"`*{printable(anchor)}` does not refer to an earlier anchor", *location)
         if not self._anchors[anchor].closed:
-            raise YamlSyntaxError(f"`*{printable(anchor)}` refers to itself", *place)
+            raise YamlSyntaxError(f"`*{printable(anchor)}` refers to itself", *location)
         return self._anchors[anchor]
 
     def _add_node(self, node: _Node, anchor: str | None) -> None:
@@ -248,14 +254,14 @@ def _make_node(event: yaml.ScalarEvent | yaml.CollectionStartEvent, line: int, c
 
 
 def _translate_error(exc: yaml.MarkedYAMLError, text: str, innermost: int) -> YamlSyntaxError:
-    """`innermost`: line of the last collection that is not closed."""
+    """Convert a libyaml error to a YamlSyntaxError. `innermost` is the line of the innermost unclosed collection."""
     fence = _FENCE.search(text)
     if fence:
         message = "contains a Markdown code fence; keep only the lines between the opening and closing fences"
         return YamlSyntaxError(message, _find_line(text, fence.start()), 1)
     lines = split_lines(text)
     opened = exc.context_mark
-    if opened and "simple key" in (exc.context or ""):  # the parser reports a missing colon in the next line
+    if opened and "simple key" in (exc.context or ""):  # the parser reports a missing colon on the following line
         key = re.match(r"\s*(?:- +)*([A-Za-z_][\w.-]{0,40}):\S", lines[opened.line])
         message = f"needs a space after `{key[1]}:`" if key else "is not in the form `key: value`: the colon is missing"
         return YamlSyntaxError(message, opened.line + 1, opened.column + 1)
@@ -270,11 +276,11 @@ def _is_indented_with_tab(lines: list[str], mark: yaml.Mark | None) -> bool:
 
 
 def _explain_error(exc: yaml.MarkedYAMLError, lines: list[str], innermost: int) -> str:
-    """libyaml's message, or the most common cause of it."""
+    """Describe the most likely cause of a libyaml error, falling back to libyaml's own message."""
     problem = exc.problem or ""
     context = exc.context or ""
     opened = exc.context_mark
-    if "nesting depth" in problem:  # libyaml's own limit, from 0.2.6 on; it reads ahead of the events
+    if "nesting depth" in problem:  # libyaml 0.2.6+ has its own limit, and reads ahead of the events
         return f"is nested more than {MAX_DEPTH} levels deep"
     if _is_indented_with_tab(lines, exc.problem_mark):
         return "is indented with a tab; YAML requires spaces"
@@ -285,18 +291,20 @@ def _explain_error(exc: yaml.MarkedYAMLError, lines: list[str], innermost: int) 
     if "quoted scalar" in context and opened:
         return f"does not close the quotation mark opened on line {opened.line + 1}"
     if "flow" in context and opened:
-        bracket = innermost if "flow node" in context else opened.line + 1  # of a node, libyaml names the end
+        bracket = innermost if "flow node" in context else opened.line + 1  # for a node, libyaml reports the end
         return f"does not close the bracket opened on line {bracket}, or has an error after it"
     if "cannot start any token" in problem:
-        return "has a string that begins with a special character (such as @ or `); put it in quotes"
+        return "has a string that starts with a special character (such as @ or `); put it in quotes"
     if "block mapping" in context or "block collection" in context:
         return "is not indented like the lines above it, or a `key:` is missing here"
-    return f"is no YAML: {printable(f'{problem} {context}'.strip() or 'unknown reason', 160)}"
+    return f"is not valid YAML: {printable(f'{problem} {context}'.strip() or 'unknown reason', 160)}"
 
 
 class _Builder:
-    """Builds the data from YAML events and records lines. It counts values and their bytes, so that aliases cannot
-    expand without limit."""
+    """Builds the data from parsed nodes and records line numbers.
+
+    Values and their bytes are counted, so that aliases cannot expand without limit.
+    """
 
     def __init__(self, tree: Tree, allowed_bytes: int) -> None:
         self.tree = tree
@@ -343,7 +351,7 @@ class _Builder:
             name = key.value if isinstance(key.value, str) else key.text
             here = (*path, name)
             if name in built:
-                message = f"`{printable(name)}` occurs twice, on lines {self.tree.lines[here]} and {key.line}; remove one of them"
+                message = f"`{printable(name)}` appears twice, on lines {self.tree.lines[here]} and {key.line}; remove one of them"
                 self.problem("duplicate-key", here, message)
                 continue
             self.tree.lines[here] = key.line

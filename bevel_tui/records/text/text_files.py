@@ -1,4 +1,4 @@
-"""User files: read with a size limit and in the encodings of common editors and shells, and replaced atomically."""
+"""Read and write users' files, with size limits, support for common encodings, and atomic replacement."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _MARKS = (
     (codecs.BOM_UTF16_BE, "utf-16-be"),
 )
 _GZIP = b"\x1f\x8b"
-#: each part of a gzip file costs a copy of the rest
+#: decompressing each member of a gzip file copies the rest of the file
 _MAX_PARTS = 32
 
 
@@ -32,7 +32,7 @@ class TooLargeError(ValueError):
 
 
 class NotTextError(ValueError):
-    """The bytes are not text in a Unicode encoding. `line` and `column` count from 1."""
+    """Raised when the data is not text in a Unicode encoding. `line` and `column` start at 1."""
 
     def __init__(self, line: int, column: int) -> None:
         super().__init__("is not UTF-8 text; save the file with UTF-8 encoding")
@@ -41,7 +41,7 @@ class NotTextError(ValueError):
 
 
 def read_bytes(path: Path, limit: int) -> bytes:
-    """The content of a file, pipe or device. Raises OSError, and TooLargeError above `limit` bytes."""
+    """Read a file, pipe or device. Raise TooLargeError if it exceeds `limit` bytes, and OSError if it is unreadable."""
     with path.open("rb") as file:
         data = file.read(limit + 1)
     if len(data) > limit:
@@ -50,22 +50,22 @@ def read_bytes(path: Path, limit: int) -> bytes:
 
 
 def read_text(path: Path, limit: int) -> str:
-    """The decoded text of `read_bytes`. Also raises NotTextError."""
+    """Like `read_bytes`, but decode the content. Raise NotTextError if it is not text."""
     return decode(read_bytes(path, limit))
 
 
 def read_lines(path: Path, limit: int = 16 * MIB) -> Iterator[str]:
-    """The lines of a UTF-8 file, up to the first one with more than `limit` characters. Raises OSError."""
+    """Yield the lines of a UTF-8 file, stopping at the first that exceeds `limit` characters. May raise OSError."""
     with path.open(encoding="utf-8", errors="replace") as file:
         while 0 < len(line := file.readline(limit + 1)) <= limit:
             yield line
 
 
 def replace_file(path: Path, content: bytes | str, *, is_private: bool = False) -> None:
-    """Write a file completely or not at all, so that a full disk leaves the former one. Raises OSError.
+    """Write a file atomically, so that the previous version survives a full disk. Raise OSError on failure.
 
-    A symbolic link is followed, and an existing file keeps its permissions. With `is_private`, only the owner can read the
-    file. Pipes and devices are written directly, and so is a writable file in a folder that is not writable.
+    Symbolic links are followed, and an existing file keeps its permissions. If `is_private` is true, only the owner can
+    read the file. Pipes and devices are written to directly, as is a writable file in a read-only folder.
     """
     data = content.encode() if isinstance(content, str) else content
     target = Path(os.path.realpath(path))
@@ -88,14 +88,17 @@ def replace_file(path: Path, content: bytes | str, *, is_private: bool = False) 
 
 
 def decode(data: bytes) -> str:
-    """Decode UTF-8, or the encoding of the byte order mark (PowerShell writes UTF-16). Raises NotTextError."""
+    """Decode UTF-8, or the encoding that the byte order mark indicates (PowerShell writes UTF-16).
+
+    Raise NotTextError if the data cannot be decoded.
+    """
     encoding = "utf-8"
     for mark, name in _MARKS:
         if data.startswith(mark):
             data = data[len(mark) :]
             encoding = name
             break
-    else:  # ASCII letters have a zero byte beside them in UTF-16 (YAML 1.2, 5.2)
+    else:  # in UTF-16, ASCII characters are paired with a zero byte (YAML 1.2, 5.2)
         if len(data) > 1 and not len(data) % 2 and (data[0] == 0) != (data[1] == 0):
             encoding = "utf-16-be" if data[0] == 0 else "utf-16-le"
     try:
@@ -106,9 +109,9 @@ def decode(data: bytes) -> str:
 
 
 def decompress(data: bytes, limit: int) -> bytes:
-    """The content of a gzip file; other data is returned unchanged.
+    """Decompress gzip data, and return any other data unchanged.
 
-    Raises TooLargeError above `limit` bytes, before they are in memory, and ValueError for a damaged file.
+    Raise TooLargeError as soon as the output exceeds `limit` bytes, and ValueError if the data is corrupt.
     """
     parts: list[bytes] = []
     size = 0
