@@ -1,1 +1,1 @@
-"""Texts and tables about a run or a network, shared by the screens and the command line."""
+"""Text and tables that describe a run or a network, shared by the screens and the command line."""

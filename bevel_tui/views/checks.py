@@ -1,7 +1,7 @@
-"""Checks: their order, their text, and the table of connections between clusters.
+"""Sort and format check results, and build the table of connectivity between clusters.
 
-The table is made from the results of the check ``cluster-path``: `vantage` is the row, `cluster` the column. The row
-``here`` is this machine.
+The table is built from the results of the ``cluster-path`` check, with `vantage` as the row and `cluster` as the
+column. The row ``here`` is this machine.
 """
 
 from __future__ import annotations
@@ -10,37 +10,40 @@ from collections.abc import Iterable, Mapping
 
 from bevel_tui.records.checks import CATEGORIES, CheckResult, CheckStatus
 
-#: the order of checks from address to ledger; other ids come last in their category
-_CHAIN = (
+#: the order of checks, from the address to the ledger; other IDs come last in their category
+_CHECK_ORDER = (
     "cluster-api", "lb-address", "port-on-service", "external-dns", "dns-zone", "dns-resolves", "dns-address", "tcp-connect",
     "tls-handshake", "protocol",
 )  # fmt: skip
 
 
 def place(result: CheckResult) -> tuple[int, int, str, str, str]:
-    """Sort key within a cluster, from the address to the ledger."""
+    """Return the sort key for a result within its cluster, ordered from the address to the ledger."""
     category = CATEGORIES.index(result.category)
-    chain = _CHAIN.index(result.id) if result.id in _CHAIN else len(_CHAIN)
+    chain = _CHECK_ORDER.index(result.id) if result.id in _CHECK_ORDER else len(_CHECK_ORDER)
     return (category, chain, result.id, result.target, result.vantage)
 
 
 def ordered(results: Iterable[CheckResult]) -> list[CheckResult]:
-    """Results sorted by cluster, then in the order of a connection."""
+    """Sort results by cluster, then in the order in which a connection is made."""
     return sorted(results, key=lambda result: (result.cluster, place(result)))
 
 
 def about(result: CheckResult) -> str:
-    """The summary, preceded by the target if it does not contain it."""
+    """Return the result's summary, prefixed with the target unless the summary already mentions it."""
     return result.summary if result.target in result.summary else f"{result.target}: {result.summary}"
 
 
 def ledger(results: Iterable[CheckResult]) -> CheckResult | None:
-    """The check that says whether the ledger works, and between which nodes; the newest one."""
+    """Return the latest ``ledger-works`` result, which reports whether the ledger works and between which nodes."""
     return next((result for result in reversed(list(results)) if result.id == "ledger-works"), None)
 
 
 def choose_ledger_state(line: CheckResult) -> str:
-    """The state for the sign before the Ledger line. It follows the answer; `status` only decides the exit code."""
+    """Return the state that selects the symbol on the Ledger line.
+
+    The state is based on the result's ``answer`` fact, because `status` is meant for the exit code.
+    """
     answer = line.facts.get("answer")
     if answer == "yes":
         return "ok" if line.status == "ok" else "warning"
@@ -48,20 +51,20 @@ def choose_ledger_state(line: CheckResult) -> str:
 
 
 def ledgers(results: Iterable[CheckResult]) -> tuple[CheckResult, ...]:
-    """Like `ledger`, but one for each network. The target of a result is the network's name."""
+    """Like `ledger`, but return one result for each network. Each result's target is the network's name."""
     return tuple({result.target: result for result in results if result.id == "ledger-works"}.values())
 
 
-#: the check whose results are the cells
+#: the check whose results fill the table's cells
 CELL = "cluster-path"
-#: the order of severity; a check that was skipped because of a failed one says nothing
-_WORST: tuple[CheckStatus, ...] = ("failed", "warning", "ok", "skipped")
-#: checks of the way to a gateway
-_WAY = frozenset({"dns-resolves", "dns-address", "tcp-connect", "tls-handshake", "protocol"})
+#: statuses from most to least severe; a check that was skipped after a failure carries no information
+_BY_SEVERITY: tuple[CheckStatus, ...] = ("failed", "warning", "ok", "skipped")
+#: the checks that test the connection to a gateway
+_CONNECTION_CHECKS = frozenset({"dns-resolves", "dns-address", "tcp-connect", "tls-handshake", "protocol"})
 
 
 def cells(results: Iterable[CheckResult]) -> dict[str, dict[str, CheckStatus]]:
-    """``{from: {to: status}}``; empty if no pod has tested."""
+    """Return the connectivity table as ``{from: {to: status}}``. It is empty if no probe pod has run."""
     states: dict[str, dict[str, CheckStatus]] = {}
     here: dict[str, CheckStatus] = {}
     order: list[str] = []
@@ -69,8 +72,8 @@ def cells(results: Iterable[CheckResult]) -> dict[str, dict[str, CheckStatus]]:
         order.append(result.cluster)
         if result.id == CELL:
             states.setdefault(result.vantage, {})[result.cluster] = result.status
-        elif result.vantage == "here" and result.id in _WAY:
-            here[result.cluster] = min(here.get(result.cluster, "skipped"), result.status, key=_WORST.index)
+        elif result.vantage == "here" and result.id in _CONNECTION_CHECKS:
+            here[result.cluster] = min(here.get(result.cluster, "skipped"), result.status, key=_BY_SEVERITY.index)
     order = [*dict.fromkeys([*order, *states, *(to for row in states.values() for to in row)])]
     rows = {
         name: dict(sorted(states[name].items(), key=lambda cell: order.index(cell[0])))
@@ -81,9 +84,9 @@ def cells(results: Iterable[CheckResult]) -> dict[str, dict[str, CheckStatus]]:
 
 
 def find_links(results: Iterable[CheckResult]) -> dict[tuple[str, str], str]:
-    """Whether pods of one cluster reach the gateway of another: ``{(from, to): status}``, for the tested pairs."""
+    """Return ``{(from, to): status}`` for each test of whether one cluster's pods can reach another cluster's gateway."""
     links: dict[tuple[str, str], str] = {}
-    for result in sorted(results, key=lambda result: _WORST.index(result.status)):
+    for result in sorted(results, key=lambda result: _BY_SEVERITY.index(result.status)):
         is_between_clusters = result.category == "clusters" and result.vantage not in ("here", result.cluster)
         if is_between_clusters and result.status != "skipped":
             links.setdefault((result.vantage, result.cluster), result.status)
@@ -91,12 +94,12 @@ def find_links(results: Iterable[CheckResult]) -> dict[tuple[str, str], str]:
 
 
 def list_exposures(results: Iterable[CheckResult]) -> list[CheckResult]:
-    """The checks that have found a way in for strangers."""
+    """Return the exposure checks that found something open to outsiders."""
     return [result for result in results if result.category == "exposure" and result.status in ("warning", "failed")]
 
 
 def is_closable(results: Iterable[CheckResult]) -> bool:
-    """Whether `bevel-tui close` removes one of the exposures. Only those have a command."""
+    """Return whether `bevel-tui close` would fix any of the exposures. Only those exposures have a command."""
     return any(result.command for result in list_exposures(results))
 
 
@@ -105,6 +108,6 @@ _PHASES = ("resolve", "connect", "tls", "first-byte")
 
 
 def format_phases(phases: Mapping[str, float]) -> str:
-    """``resolve 3, connect 1, tls 12 ms``; empty without times."""
+    """Format phase timings as ``resolve 3, connect 1, tls 12 ms``. Return an empty string if there are none."""
     names = [name for name in _PHASES if name in phases] + sorted(set(phases) - set(_PHASES))
     return ", ".join(f"{name} {1000 * phases[name]:.0f}" for name in names) + (" ms" if names else "")

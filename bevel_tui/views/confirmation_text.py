@@ -1,4 +1,4 @@
-"""The clusters that a deployment changes, for the question before it."""
+"""Summarize what a deployment will change, for the confirmation prompt."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ if TYPE_CHECKING:
 
 
 def size(plan: Plan) -> str:
-    """The number of releases that this operator installs: ``16 releases``."""
+    """Return the number of releases that this operator installs, such as ``16 releases``."""
     return plural(sum(isinstance(step, ReleaseStep) and step.managed for step in plan.steps), "release")
 
 
 def targets(network: Network) -> tuple[tuple[str, str], ...]:
-    """(cluster, context) for each cluster that this operator changes."""
+    """Return (cluster, context) for each cluster that this operator changes."""
     others = {o.cluster for o in network.organizations} - {o.cluster for o in network.organizations if o.managed}
     return tuple((c.name, c.context) for c in network.clusters if c.name not in others)

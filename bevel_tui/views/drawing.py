@@ -1,7 +1,8 @@
-"""The drawing of a network: clusters as boxes with their organizations, nodes and gateway, and the links between them.
+"""Draw a network, with a box for each cluster (its organizations, nodes and gateway) and the links between clusters.
 
-The wizard, a run, the dashboard and the report describe their network as a `Drawing` (`network_drawings`), and all use this
-one layout. It takes the most detailed form that fits the canvas. Signs repeat the meaning of every colour.
+The wizard, the run screen, the dashboard and the report each describe their network as a `Drawing` (see
+`network_drawings`) and share this layout, which picks the most detailed form that fits the canvas. Every colour is
+paired with a symbol that has the same meaning.
 """
 
 from __future__ import annotations
@@ -18,15 +19,15 @@ from rich.cells import cell_len
 from bevel_tui.views.state_labels import Line, Span, draw_sign, glyph, plural, style
 from bevel_tui.views.text_width import Canvas, draw_frame, measure
 
-#: the state of a part of a network that is not deployed yet, and about which nothing is known
+#: the state of a component that is not deployed yet, so nothing is known about it
 PLANNED = "planned"
-#: the state of a part that suffers from a fault elsewhere
+#: the state of a component that is affected by a fault elsewhere
 AFFECTED = "affected"
 _NODE_SIGNS = {
     "ok": "●", "unchanged": "●", "running": "◐", "waiting": "◐", "warning": "!", "unknown": "?", "failed": "✗", "timed-out": "✗",
     AFFECTED: "◌",
 }  # fmt: skip
-#: states by urgency
+#: states from most to least urgent
 _WORST_FIRST = (
     "failed",
     "timed-out",
@@ -42,31 +43,31 @@ _WORST_FIRST = (
     "ok",
     "stopped",
 )
-#: cells of the narrowest and the widest box
+#: the minimum and maximum width of a box, in cells
 _NARROWEST = 18
 _WIDEST = 48
-#: cells between two boxes, and the forms of the two arrows that fit there
+#: the gap between two boxes in cells, and the pair of arrows that fits each gap
 _LONG_ARROWS = 9
 _SHORT_ARROWS = 4
 _ARROW_FORMS = {_LONG_ARROWS: (" ──{}───▶ ", " ◀───{}── "), _SHORT_ARROWS: ("─{}─▶", "◀─{}─")}
-#: cells inside a box from which organizations have their notes
+#: the minimum inner width of a box for showing the organizations' notes
 _NOTES_FROM = 24
-#: cells that a box needs for a topic and its note, such as a domain
+#: the width that a box needs for a topic and its note, such as a domain
 _TOPIC_BOX = 36
-#: cells between clusters that are drawn as words
+#: the gap between clusters that are drawn as plain names
 _GAP = 2
 _EDGES = {"failed": "bold red", "warning": "yellow", "unknown": "yellow", "running": "cyan"}
 
 
 class DrawnNode(NamedTuple):
-    """A node of the ledger. `role` is a word such as ``peer``."""
+    """A ledger node in the drawing. `role` is a word such as ``peer``."""
 
     role: str
     state: str = PLANNED
 
 
 class Phase(NamedTuple):
-    """A part of a deployment as a user knows it, such as ``DNS``. `short_note` replaces the `note` in a table."""
+    """A user-facing phase of a deployment, such as ``DNS``. Tables show `short_note` instead of `note`."""
 
     title: str
     state: str
@@ -76,7 +77,7 @@ class Phase(NamedTuple):
 
 
 class DrawingPart(NamedTuple):
-    """What a user can select: a cluster, or an organization in it. `network` tells organizations of the same name apart."""
+    """A selectable cluster or organization. `network` distinguishes organizations that have the same name."""
 
     cluster: str
     organization: str | None = None
@@ -85,7 +86,7 @@ class DrawingPart(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class OrganizationBox:
-    """An organization. `note` is a short fact, such as its height."""
+    """An organization in the drawing. `note` is a short detail, such as its block height."""
 
     name: str
     nodes: tuple[DrawnNode, ...] = ()
@@ -96,7 +97,7 @@ class OrganizationBox:
 
 @dataclass(frozen=True, slots=True)
 class ClusterBox:
-    """A cluster. `gateway` is a name or an address; empty if there is none."""
+    """A cluster in the drawing. `gateway` is the gateway's name or address, or empty if there is none."""
 
     name: str
     organizations: tuple[OrganizationBox, ...] = ()
@@ -109,20 +110,21 @@ class ClusterBox:
 
     @property
     def nodes(self) -> list[DrawnNode]:
-        """Those of all its organizations."""
+        """The nodes of all organizations in the cluster."""
         return [node for organization in self.organizations for node in organization.nodes]
 
     @property
     def owners(self) -> str:
-        """The names of its organizations."""
+        """The names of the cluster's organizations, separated by commas."""
         return ", ".join(organization.name for organization in self.organizations)
 
 
 @dataclass(frozen=True, slots=True)
 class Drawing:
-    """`links` has the state of each tested connection, by the names of the clusters (from, to).
+    """A description of a network to draw.
 
-    `topics` are the titles of all phases, in order. A drawing with topics becomes a table if its boxes do not fit.
+    `links` maps (from, to) cluster names to the state of each tested connection. `topics` lists the titles of all
+    phases, in order. A drawing with topics is rendered as a table if its boxes do not fit.
     """
 
     clusters: tuple[ClusterBox, ...] = ()
@@ -133,26 +135,26 @@ class Drawing:
 
     @property
     def broken_links(self) -> list[str]:
-        """Such as ``east → west``."""
+        """The failed links, each formatted like ``east → west``."""
         return [f"{start} → {end}" for (start, end), state in self.links.items() if state == "failed"]
 
 
 def dim_blocked_links(
     links: Mapping[tuple[str, str], str], clusters: Sequence[ClusterBox]
 ) -> dict[tuple[str, str], str]:
-    """The links, where those that lead to a failed gateway or DNS name are affected, whatever their last test showed."""
+    """Mark all links to a cluster with a failed gateway or DNS name as affected, regardless of their last test."""
     blocked = [box.name for box in clusters if "failed" in (box.gateway_state, box.domain_state)]
     return {**links, **{(box.name, end): AFFECTED for end in blocked for box in clusters if box.name != end}}
 
 
 class RenderedDrawing(NamedTuple):
-    """The lines of a drawing, and the place of each part as (lines, columns). A cluster comes before its organizations."""
+    """The lines of a rendered drawing, and each part's (lines, columns) area. Clusters precede their organizations."""
 
     lines: list[Line]
     places: dict[DrawingPart, tuple[range, range]]
 
     def find_part(self, column: int, line: int) -> DrawingPart | None:
-        """The innermost part at a cell."""
+        """Return the innermost part at a position, or None."""
         for part, (lines, columns) in reversed(self.places.items()):
             if line in lines and column in columns:
                 return part
@@ -160,7 +162,7 @@ class RenderedDrawing(NamedTuple):
 
 
 class _Detail(IntEnum):
-    """How much a box shows: a line for each role, the roles side by side, a line for each organization, or one for all."""
+    """A box's level of detail: one line per role, roles side by side, one line per organization, or only totals."""
 
     ROOMY = 0
     ROLES = 1
@@ -173,13 +175,15 @@ _Inner = tuple[Line, DrawingPart | None]
 
 
 def find_worst(states: Iterable[str]) -> str:
-    """The most urgent of these states."""
+    """Return the most urgent of the given states."""
     known_states = {"ok" if state == "unchanged" else state for state in states}
     return next((state for state in _WORST_FIRST if state in known_states), PLANNED)
 
 
 def name_role(release: str, organization: str) -> str:
-    """The role of a node, from the name of its release: ``member`` for ``member-carrier-1``, ``peer`` for ``peer0``."""
+    """Derive a node's role from its release name, such as ``member`` from ``member-carrier-1`` or ``peer`` from
+    ``peer0``.
+    """
     if organization:
         release = re.sub(rf"(^|-){re.escape(organization)}(?=-|$|console)", "", release)
     words = [word for word in re.split(r"[-0-9]+", release) if word]
@@ -188,7 +192,10 @@ def name_role(release: str, organization: str) -> str:
 
 
 def draw(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None = None) -> RenderedDrawing:
-    """Lay out the drawing in the middle of the canvas. If even the smallest boxes do not fit, each cluster is one word."""
+    """Render the drawing centred on the canvas.
+
+    If even the smallest boxes do not fit, show the clusters by name only.
+    """
     if not drawing.clusters:
         return RenderedDrawing([], {})
     if drawing.topics:
@@ -202,23 +209,26 @@ def draw(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None = None) 
 
 
 def _draw_topics(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> RenderedDrawing:
-    """Boxes if they fit side by side, else a table. Where no arrow marks a broken link, a line names it."""
+    """Draw boxes if they fit side by side, or a table otherwise. Broken links without an arrow are listed below."""
     if canvas.unicode and len(drawing.clusters) * (_TOPIC_BOX + 1) <= canvas.width:
         picture = _draw_boxes(drawing, canvas.width, _Detail.TOTALS, selected)
-        picture.lines.extend(_name_broken_links(drawing, canvas) if len(drawing.clusters) > 2 else ())
+        picture.lines.extend(_list_broken_links(drawing, canvas) if len(drawing.clusters) > 2 else ())
         if len(picture.lines) <= canvas.height:
             return picture
     return _draw_table(drawing, canvas, selected)
 
 
-def _name_broken_links(drawing: Drawing, canvas: Canvas) -> list[Line]:
+def _list_broken_links(drawing: Drawing, canvas: Canvas) -> list[Line]:
     names = ", ".join(drawing.broken_links).replace(" → ", canvas.arrow)
     sign = glyph("failed", unicode=canvas.unicode)
     return [canvas.fit((f"{sign} no connection: {names}", "bold red"))] if names else []
 
 
 def _measure_arrows(drawing: Drawing, width: int) -> int:
-    """The cells of the arrows between two boxes; 0 without arrows. Boxes with topics yield room only to a broken link."""
+    """Return the width of the arrows between two boxes, or 0 for none.
+
+    Boxes with topics only get arrows if a link is broken.
+    """
     if len(drawing.clusters) != 2 or width < 2 * _NARROWEST + _LONG_ARROWS:
         return 0
     if drawing.topics and not drawing.broken_links:
@@ -227,7 +237,7 @@ def _measure_arrows(drawing: Drawing, width: int) -> int:
 
 
 def _draw_table(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> RenderedDrawing:
-    """A row for each cluster and a column for each topic. If rows are left out, the most urgent ones stay."""
+    """Draw a table with a row per cluster and a column per topic. If not all rows fit, keep the most urgent ones."""
     clusters = list(drawing.clusters)
     if len(clusters) >= canvas.height:
         clusters.sort(key=lambda cluster: _WORST_FIRST.index(find_worst([cluster.state])))
@@ -252,7 +262,7 @@ def _draw_table(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) 
     hidden = len(drawing.clusters) - len(clusters)
     if hidden:
         lines.append(canvas.fit((f"  and {plural(hidden, 'more cluster')}", "dim")))
-    lines += _name_broken_links(drawing, canvas) or [()]
+    lines += _list_broken_links(drawing, canvas) or [()]
     return RenderedDrawing(lines[: canvas.height], places)
 
 
@@ -277,7 +287,7 @@ def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: Drawing
         lines = range(len(picture.lines), len(picture.lines) + height)
         for cluster, content, place in zip(row, contents, columns, strict=False):
             _locate_parts(picture, cluster, content, lines, place)
-            # the box stands in for an organization that it does not show
+            # highlight the box if the selected organization is not shown in it
             is_marked = selected == DrawingPart(cluster.name) or selected not in picture.places
             name_style = _style_name(cluster, selected if is_marked else None)
             boxes.append(_frame_box(cluster, content, Canvas(len(place), height), name_style))
@@ -287,13 +297,13 @@ def _draw_boxes(drawing: Drawing, width: int, detail: _Detail, selected: Drawing
 
 
 def _place_boxes(drawing: Drawing, width: int) -> list[range]:
-    """The columns of each box of a full row."""
+    """Return the column range of each box in a full row."""
     gap = _measure_arrows(drawing, width) or 1
     count = len(drawing.clusters)
     row_count = math.ceil(count / max(1, (width + gap) // (_NARROWEST + gap)))
     per_row = math.ceil(count / row_count)
     box_width = min(width if drawing.fills_width else _WIDEST, (width - gap * (per_row - 1)) // per_row)
-    if drawing.topics and per_row > 1:  # the last box ends where the frames below it end
+    if drawing.topics and per_row > 1:  # align the last box with the right edge of the frames below
         gap = (width - per_row * box_width) // (per_row - 1)
     left = max(0, (width - per_row * box_width - gap * (per_row - 1)) // 2)
     starts = (left + index * (box_width + gap) for index in range(per_row))
@@ -321,8 +331,8 @@ def _join_boxes(boxes: Sequence[Sequence[Line]], between: Sequence[Line], left: 
 def _frame_box(cluster: ClusterBox, content: Sequence[_Inner], canvas: Canvas, name_style: str) -> list[Line]:
     label = Canvas(canvas.width - 6)
     edge = _EDGES.get(cluster.state, "dim")
-    title = label.fit(_sign_state(cluster.state), (cluster.name, name_style))
-    if cluster.phases:  # the lines tell the state, so a bright frame would only look like the focus
+    title = label.fit(_draw_state_sign(cluster.state), (cluster.name, name_style))
+    if cluster.phases:  # the lines show the state, and a bright frame would be mistaken for focus
         edge = "cyan" if name_style == "match" else "dim"
         title = label.fit(*title, (f"  {cluster.owners}".rstrip(), "dim"))
     lines = [line for line, _ in content] + [()] * (canvas.height - 2 - len(content))
@@ -330,7 +340,7 @@ def _frame_box(cluster: ClusterBox, content: Sequence[_Inner], canvas: Canvas, n
 
 
 def _draw_gateway(cluster: ClusterBox, canvas: Canvas) -> Line:
-    gateway = (_sign_state(cluster.gateway_state), cluster.gateway) if cluster.gateway else ()
+    gateway = (_draw_state_sign(cluster.gateway_state), cluster.gateway) if cluster.gateway else ()
     is_at_fault = cluster.domain_state in ("failed", "warning")
     if is_at_fault:
         domain = (draw_sign(cluster.domain_state), (f"DNS {cluster.domain}".rstrip(), style(cluster.domain_state)))
@@ -339,7 +349,7 @@ def _draw_gateway(cluster: ClusterBox, canvas: Canvas) -> Line:
     line = canvas.fit(*gateway, "  " if gateway and domain[1][0] else "", *domain)
     if measure(line) < canvas.width:
         return line
-    return canvas.fit(*(domain if is_at_fault else gateway))  # half a domain says nothing
+    return canvas.fit(*(domain if is_at_fault else gateway))  # a truncated domain is useless
 
 
 def _list_content(
@@ -359,8 +369,9 @@ def _list_content(
 
 
 def _draw_organization(box: OrganizationBox, canvas: Canvas, detail: _Detail, is_selected: bool) -> list[Line]:
-    sign = _sign_state(box.state) if box.state in ("failed", "warning", "unknown") else ""
-    name = (sign, (box.name, "match" if is_selected else "dim" if box.state == AFFECTED else "bold"))
+    sign = _draw_state_sign(box.state) if box.state in ("failed", "warning", "unknown") else ""
+    unselected_style = "dim" if box.state == AFFECTED else "bold"
+    name = (sign, (box.name, "match" if is_selected else unselected_style))
     if detail is _Detail.ORGANIZATIONS:
         return [_spread(canvas, name, _draw_nodes(box.nodes, canvas.width // 2))]
     has_room = max(_NOTES_FROM, cell_len(box.name) + len(box.note) + 3) <= canvas.width
@@ -368,7 +379,7 @@ def _draw_organization(box: OrganizationBox, canvas: Canvas, detail: _Detail, is
 
 
 def _list_phases(cluster: ClusterBox, topics: Sequence[str], canvas: Canvas) -> list[Line]:
-    """A line for each topic, also if the cluster lacks it, so that the lines of all boxes match."""
+    """Draw a line for every topic, even if the cluster does not have it, so that the lines of all boxes align."""
     phases = {phase.title: phase for phase in cluster.phases}
     width = max(9, *map(len, topics)) + 2
     lines = []
@@ -398,17 +409,22 @@ def _draw_roles(nodes: Sequence[DrawnNode], canvas: Canvas, detail: _Detail) -> 
 
 
 def _draw_nodes(nodes: Sequence[DrawnNode], width: int) -> Line:
-    """A sign for each node; their number if the signs do not fit."""
+    """Draw a symbol for each node, or a count if the symbols do not fit."""
     gap = " " if 2 * len(nodes) - 1 <= width else ""
     if gap or len(nodes) <= width:
-        return tuple(((gap if n else "") + _sign_node(node.state), style(node.state)) for n, node in enumerate(nodes))
+        return tuple(
+            ((gap if n else "") + _get_node_sign(node.state), style(node.state)) for n, node in enumerate(nodes)
+        )
     state = find_worst(node.state for node in nodes)
     ready = sum(node.state in ("ok", "unchanged") for node in nodes)
-    return ((f"{_sign_node(state)} {f'{ready}/' if ready else ''}{len(nodes)}", style(state)),)
+    return ((f"{_get_node_sign(state)} {f'{ready}/' if ready else ''}{len(nodes)}", style(state)),)
 
 
 def _draw_arrows(drawing: Drawing, canvas: Canvas, arrow_width: int) -> list[Line]:
-    """The gap between two boxes. Unless `arrow_width` is 0, it has an arrow for each direction, with the result of its check."""
+    """Draw the gap between two boxes.
+
+    Unless `arrow_width` is 0, include an arrow with the check result for each direction.
+    """
     lines: list[Line] = [((" " * canvas.width, ""),)] * canvas.height
     if not arrow_width:
         return lines
@@ -425,19 +441,22 @@ def _draw_arrows(drawing: Drawing, canvas: Canvas, arrow_width: int) -> list[Lin
 
 
 def _list_captions(drawing: Drawing, canvas: Canvas) -> list[Line]:
-    """Two clusters have arrows. Lines between more of them would be a tangle, so a caption tells their links."""
+    """Return the captions below the boxes.
+
+    With more than two clusters, arrows would be cluttered, so links are described here.
+    """
     has_many = len(drawing.clusters) > 2
-    captions = _name_broken_links(drawing, canvas) if has_many else []
+    captions = _list_broken_links(drawing, canvas) if has_many else []
     if has_many and not captions and (working := list(drawing.links.values()).count("ok")):
         count = len(drawing.clusters) * (len(drawing.clusters) - 1)
-        captions.append(canvas.fit(("✓ ", "green"), (f"{working} of {count} links between the clusters work", "dim")))
+        captions.append(canvas.fit(("✓ ", "green"), (f"{working} of {count} links between clusters work", "dim")))
     if drawing.facts:
         captions.append(canvas.fit((" · ".join(drawing.facts), "dim")))
     return [((" " * ((canvas.width - measure(line)) // 2), ""), *line) for line in captions]
 
 
 def _draw_words(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> RenderedDrawing:
-    """Each cluster as its name and nodes, in columns, on as few lines as hold them."""
+    """Draw each cluster as just its name and node symbols, in columns, on as few lines as possible."""
     picture = RenderedDrawing([], {})
     clusters = drawing.clusters
     needed = max(cell_len(cluster.name) + 3 + min(len(cluster.nodes), 8) for cluster in clusters) + _GAP
@@ -448,7 +467,9 @@ def _draw_words(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) 
     for line, start in enumerate(range(0, len(clusters), per_line)):
         spans: list[Span] = [(" " * left, "")]
         for cluster in clusters[start : start + per_line]:
-            word = Canvas(pitch - _GAP).fit(_sign_state(cluster.state), (cluster.name, _style_name(cluster, selected)))
+            word = Canvas(pitch - _GAP).fit(
+                _draw_state_sign(cluster.state), (cluster.name, _style_name(cluster, selected))
+            )
             signs = _draw_nodes(cluster.nodes, pitch - _GAP - measure(word) - 1)
             if measure(word) + measure(signs) < pitch - _GAP:
                 word = (*word, (" ", ""), *signs)
@@ -459,22 +480,22 @@ def _draw_words(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) 
     return picture
 
 
-def _sign_state(state: str) -> Span:
+def _draw_state_sign(state: str) -> Span:
     return ("", "") if state == PLANNED else draw_sign(state)
 
 
-def _sign_node(state: str) -> str:
+def _get_node_sign(state: str) -> str:
     return _NODE_SIGNS.get(state, "○")
 
 
 def _spread(canvas: Canvas, left: Sequence[Span | str], right: Line) -> Line:
-    """One line with `right` at its end. `left` is cut if both do not fit."""
+    """Return a line with `left` at the start and `right` at the end, truncating `left` if both do not fit."""
     start = Canvas(max(1, canvas.width - measure(right) - 1)).fit(*left)
     return canvas.fit(*start, " " * (canvas.width - measure(start) - measure(right)), *right)
 
 
 def _flow(words: Iterable[Line], width: int) -> list[Line]:
-    """The words side by side, on as many lines as they need."""
+    """Lay out the words side by side, wrapping onto new lines as needed."""
     lines: list[Line] = []
     for word in words:
         if lines and measure(lines[-1]) + 2 + measure(word) <= width:

@@ -1,4 +1,4 @@
-"""The effects of a deployment as a short list, the gravest first. Commands and screens show the same lines."""
+"""List the effects of a deployment, most severe first. Commands and screens show the same lines."""
 
 from __future__ import annotations
 
@@ -10,34 +10,34 @@ if TYPE_CHECKING:
     from bevel_tui.operations.deploy.plan_diff import Preview
     from bevel_tui.records.effects import Effect
 
-#: signs of effects: impossible, deletes data or needs consent, warning, others
+#: the symbols for effects: impossible, deletes data or needs consent, warning, and everything else
 _SIGNS = ("✗", "-", "!", "•")
 
 
 def list_signed_effects(preview: Preview) -> list[tuple[str, str]]:
-    """Return a sign and a sentence for each effect. A deployment without effects gets a sentence, too."""
+    """Return a (symbol, sentence) pair for each effect. If there are no effects, a row explains that instead."""
     rows = [(_choose_sign(effect), str(effect)) for effect in preview.effects]
     rows.sort(key=lambda row: _SIGNS.index(row[0]))
     if not preview.changes:
         return [("•", "nothing would change")]
     if not any(effect.code.startswith("nodes-") for effect in preview.effects):
         steps = sum(change.group != "refuse" for change in preview.changes)
-        rows += [("•", f"no node restarts; the run has {plural(steps, 'change')} of other objects")] if steps else []
+        rows += [("•", f"no nodes restart; the run makes {plural(steps, 'change')} to other objects")] if steps else []
     return rows
 
 
 def list_effect_lines(preview: Preview) -> list[str]:
-    """Return the same as text."""
+    """Return the rows of `list_signed_effects` as lines of text."""
     return [f"{sign} {sentence}" for sign, sentence in list_signed_effects(preview)]
 
 
 def format_effect(effect: Effect) -> str:
-    """Return one effect with its sign."""
+    """Format an effect, prefixed with its symbol."""
     return f"{_choose_sign(effect)} {effect}"
 
 
 def list_needed_names(preview: Preview) -> tuple[str, ...]:
-    """The names that the user must type, because the run destroys their data."""
+    """Return the names that the user must type to confirm that the run may destroy their data."""
     return tuple(dict.fromkeys(change.needs for change in preview.changes if change.needs))
 
 

@@ -1,4 +1,4 @@
-"""How applications connect to a deployed network: its endpoints, and shell commands that call them."""
+"""Show how applications connect to a deployed network, by listing its endpoints with example shell commands."""
 
 from __future__ import annotations
 
@@ -16,21 +16,22 @@ _UPGRADE = "-H 'Connection: Upgrade' -H 'Upgrade: websocket' -H 'Sec-WebSocket-V
 
 
 def _split_address(url: str) -> tuple[str, str, int]:
-    """Scheme, host and port. An address without a scheme is one whose TLS the gateway passes through."""
+    """Return a URL's scheme, host and port. An address without a scheme uses TLS passthrough at the gateway."""
     address = urlsplit(url if "://" in url else f"tls://{url}")
     return address.scheme, address.hostname or "", address.port or _DEFAULT_PORTS.get(address.scheme, 80)
 
 
 def name_endpoint(endpoint: EndpointSummary) -> str:
-    """The id of an endpoint without its cluster and namespace."""
+    """Return an endpoint's ID without its cluster and namespace."""
     return "/".join(endpoint.id.removeprefix(f"{endpoint.cluster}/").split("/")[-2:])
 
 
 def find_loopbacks(
     endpoints: Iterable[EndpointSummary], gateways: Mapping[str, Sequence[str]], routes: Mapping[str, str]
 ) -> dict[str, str]:
-    """Where this machine reaches simulated endpoints, by their URLs. `gateways`: the addresses of each cluster's gateway.
-    `routes` are those of `api.simulation.read_loopback_routes`.
+    """Map the URL of each simulated endpoint to the loopback address at which this machine can reach it.
+
+    `gateways` holds the addresses of each cluster's gateway. `routes` comes from `api.simulation.read_loopback_routes`.
     """
     loopbacks = {}
     for endpoint in endpoints:
@@ -42,38 +43,39 @@ def find_loopbacks(
 
 
 def call(endpoint: EndpointSummary, platform: str, loopbacks: Mapping[str, str] | None = None) -> str:
-    """A command that shows whether the endpoint answers. It needs only common tools. `loopbacks` as from `find_loopbacks`.
+    """Return a shell command that tests whether the endpoint responds, using only common tools.
 
-    With a token, it reads the files that `bevel-tui connect` writes.
+    `loopbacks` comes from `find_loopbacks`. If the endpoint needs a token, the command reads the files that `bevel-tui
+    connect` writes.
     """
     request = _call_without_token(endpoint, platform, loopbacks.get(endpoint.url) if loopbacks else None)
     if not endpoint.needs_token:
         return request
-    # curl reads the header from a pipe, because other users of the machine can see arguments
+    # pipe the header to curl, because command-line arguments are visible to other users of the machine
     files = f"{endpoint.organization}-rpc"
     header = f"sed 's/^/Authorization: Bearer /' {files}.token"
     return f"{header} | {request} -H @- --cacert {files}.pem"
 
 
 def _call_without_token(endpoint: EndpointSummary, platform: str, loopback: str | None) -> str:
-    from bevel_tui.platforms.registry import PLATFORMS  # imported here because its models load slowly
+    from bevel_tui.platforms.registry import PLATFORMS  # imported here because its models are slow to load
 
     scheme, host, port = _split_address(endpoint.url)
     target = loopback or f"{host}:{port}"
     if scheme in ("grpcs", "tls", "ssl"):
         return f"openssl s_client -connect {target} -servername {host} </dev/null"
-    # a proxy of the user's environment does not know simulated names
-    detour = f" --connect-to ::{loopback} --noproxy '*'" if loopback else ""
+    # a proxy in the user's environment cannot resolve simulated names
+    connect_options = f" --connect-to ::{loopback} --noproxy '*'" if loopback else ""
     if scheme in ("ws", "wss"):
-        return f"curl -sSi -N {endpoint.url.replace('ws', 'http', 1)}{detour} {_UPGRADE}"
+        return f"curl -sSi -N {endpoint.url.replace('ws', 'http', 1)}{connect_options} {_UPGRADE}"
     if scheme not in ("http", "https"):
         return f"nc -vz {' '.join(target.rsplit(':', 1))}"
     record = PLATFORMS.get(platform)
     if record is None or not record.shell_question:
-        return f"curl -sS {endpoint.url}{detour}"
+        return f"curl -sS {endpoint.url}{connect_options}"
     method, params = record.shell_question
     body = f'{{"jsonrpc":"2.0","id":1,"method":"{method}","params":{params}}}'
-    return f"curl -sS {endpoint.url}{detour} -H 'Content-Type: application/json' -d '{body}'"
+    return f"curl -sS {endpoint.url}{connect_options} -H 'Content-Type: application/json' -d '{body}'"
 
 
 def draw_connection_help(
@@ -84,10 +86,10 @@ def draw_connection_help(
     steps: Sequence[NextStep] = (),
     loopbacks: Mapping[str, str] | None = None,
 ) -> list[Line]:
-    """Endpoints with example calls, `files` (label, path), and the next commands."""
+    """Draw the endpoints with example calls, the `files` as (label, path) pairs, and the commands to run next."""
     lines: list[Line] = []
     if view.simulated:
-        reach = "The example calls work while this program runs." if loopbacks else "Only bevel-tui can reach them."
+        reach = "The example calls work while bevel-tui is running." if loopbacks else "Only bevel-tui can reach them."
         lines += wrap(canvas, (f"The addresses are simulated. {reach}", "yellow"))
     lines += draw_endpoints(view.endpoints, view.platform, canvas, loopbacks)
     if files:
@@ -105,7 +107,7 @@ def draw_connection_help(
 def draw_endpoints(
     all_endpoints: Iterable[EndpointSummary], platform: str, canvas: Canvas, loopbacks: Mapping[str, str] | None = None
 ) -> list[Line]:
-    """Endpoints by organization, each with an example call for its first one. Those that applications use come first."""
+    """Draw the endpoints by organization, with the main endpoint first and an example call for it."""
     lines: list[Line] = []
     groups: dict[tuple[str, str], list[EndpointSummary]] = {}
     for endpoint in all_endpoints:
@@ -125,6 +127,6 @@ def draw_endpoints(
 
 
 def _draw_call(endpoint: EndpointSummary, text: str, canvas: Canvas) -> list[Line]:
-    note: list[Line] = [(("    With the files of bevel-tui connect:", "dim"),)] if endpoint.needs_token else []
+    note: list[Line] = [(("    After running bevel-tui connect:", "dim"),)] if endpoint.needs_token else []
     has_room = max(map(len, text.split())) + 8 <= canvas.width
     return note + (command(canvas, text, indent=4) if has_room else wrap_fact(canvas, "    $ ", text, "cyan"))

@@ -1,4 +1,4 @@
-"""The marks that a diagnosis puts on the drawing: red or yellow at each root cause, and dimmed for what suffers from it."""
+"""Highlight a diagnosis on the drawing, with root causes in red or yellow and the parts that they affect dimmed."""
 
 from __future__ import annotations
 
@@ -18,28 +18,30 @@ from bevel_tui.views.network_state import judge_networks, list_unfinished
 
 @dataclass(frozen=True, slots=True)
 class FaultMarks:
-    """The located root causes of a snapshot. Each method returns a state of the drawing, or "" for no mark."""
+    """The locations of a snapshot's root causes. The `mark_*` methods return drawing states, or "" for no mark."""
 
     causes: tuple[CauseLocation, ...]
 
     def mark_part(self, part: Part, cluster: str, organization: str = "") -> str:
-        """The mark of a cluster, or of its gateway, its DNS name or one of its organizations."""
+        """Return the mark for a cluster, or for its gateway, its DNS name or one of its organizations."""
         place = (part, cluster, organization)
-        return _choose_mark([one for one in self.causes if (one.part, one.cluster, one.organization) == place])
+        return _choose_mark(
+            [cause for cause in self.causes if (cause.part, cause.cluster, cause.organization) == place]
+        )
 
     def mark_node(self, node: LedgerNode) -> str:
-        """The mark of a ledger node."""
-        mark = _choose_mark([one for one in self.causes if node in one.nodes])
-        return mark or (AFFECTED if any(node in one.affected for one in self.causes) else "")
+        """Return the mark for a ledger node."""
+        mark = _choose_mark([cause for cause in self.causes if node in cause.nodes])
+        return mark or (AFFECTED if any(node in cause.affected for cause in self.causes) else "")
 
     def mark_links(self) -> dict[Direction, str]:
-        """The marks of the connections between clusters that are a cause themselves."""
-        links = {link for one in self.causes for link in one.links}
-        return {link: _choose_mark([one for one in self.causes if link in one.links]) for link in sorted(links)}
+        """Return the marks for the links between clusters that are root causes themselves."""
+        links = {link for cause in self.causes for link in cause.links}
+        return {link: _choose_mark([cause for cause in self.causes if link in cause.links]) for link in sorted(links)}
 
     def has_error(self, cluster: str) -> bool:
-        """Whether a root cause in this cluster is an error."""
-        return _choose_mark([one for one in self.causes if one.cluster == cluster]) == "failed"
+        """Return whether any root cause in the cluster is an error."""
+        return _choose_mark([cause for cause in self.causes if cause.cluster == cluster]) == "failed"
 
 
 def _choose_mark(causes: list[CauseLocation]) -> str:
@@ -49,14 +51,16 @@ def _choose_mark(causes: list[CauseLocation]) -> str:
 
 
 def locate_faults(snapshot: Snapshot, diagnosis: Diagnosis) -> FaultMarks:
-    """The marks for all networks of a snapshot. Releases that an unfinished deployment has yet to install are no fault."""
+    """Return the marks for all networks in a snapshot, ignoring releases that an unfinished deployment has yet to
+    install.
+    """
     return FaultMarks(tuple(_locate_causes(snapshot, diagnosis)))
 
 
 def _locate_causes(snapshot: Snapshot, diagnosis: Diagnosis) -> Iterator[CauseLocation]:
     roots = [root for root in diagnosis.roots if root.severity != "info"]
-    lacks_releases = any(root.code == "HELM-MISSING" for root in roots)
-    unfinished = list_unfinished(judge_networks(snapshot, diagnosis)) if lacks_releases else []
+    has_missing_releases = any(root.code == "HELM-MISSING" for root in roots)
+    unfinished = list_unfinished(judge_networks(snapshot, diagnosis)) if has_missing_releases else []
     for network in snapshot.networks:
         for root in roots:
             is_expected = root.code == "HELM-MISSING" and network.name in unfinished

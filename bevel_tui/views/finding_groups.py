@@ -1,4 +1,4 @@
-"""The root causes of a diagnosis as problems. Equal causes are one, so that `diagnose` and the dashboard count alike."""
+"""Convert root causes to problems, merging identical ones so that `diagnose` and the dashboard show the same count."""
 
 from __future__ import annotations
 
@@ -16,22 +16,22 @@ from bevel_tui.views.finding_subject import is_lost_organization
 from bevel_tui.views.problems import from_finding, merge_equal
 from bevel_tui.views.state_labels import clean, few, plural
 
-#: the kinds of objects that a summary of consequences counts. The others only lie between these
+#: the kinds of objects to count in a summary of consequences; the others are only intermediate links
 _COUNTED = {"Pod": "pod", "Host": "host name"}
-#: characters of the details that a brief problem shows in full
+#: a brief problem shows its details in full up to this many characters
 _BRIEF_DETAILS = 320
 
 
 def group_by_cause(findings: Sequence[Finding]) -> list[list[Finding]]:
-    """The findings, with those together that have one cause."""
+    """Group findings that have the same cause."""
     groups: dict[tuple[str, ...], list[Finding]] = {}
     for finding in findings:
-        groups.setdefault((finding.code, *_describe_likeness(finding)), []).append(finding)
+        groups.setdefault((finding.code, *_make_group_key(finding)), []).append(finding)
     return list(groups.values())
 
 
-def _describe_likeness(finding: Finding) -> tuple[str, ...]:
-    # warnings about whole clusters are equal, although each sentence has the name and figures of its cluster
+def _make_group_key(finding: Finding) -> tuple[str, ...]:
+    # cluster-wide warnings are grouped, even though each sentence contains its own cluster's name and numbers
     if finding.severity != "error" and finding.name in ("", finding.cluster):
         return ()
     sentence = finding.facts.problem or finding.cause
@@ -42,14 +42,17 @@ def _describe_likeness(finding: Finding) -> tuple[str, ...]:
 
 
 def list_consequences(diagnosis: Diagnosis, finding: Finding) -> Iterator[Finding]:
-    """All that follows from a finding, directly or not."""
+    """Yield all direct and indirect consequences of a finding."""
     for consequence in diagnosis.consequences(finding):
         yield consequence
         yield from list_consequences(diagnosis, consequence)
 
 
 def describe_cause(diagnosis: Diagnosis, group: Sequence[Finding], *, is_brief: bool = False) -> Problem:
-    """The problem of findings with one cause, with what fails as a result. `is_brief` keeps only the first of long details."""
+    """Describe a group of findings as one problem, including its consequences.
+
+    If `is_brief` is true and the details are long, keep only the first one.
+    """
     kinds = _count_kinds(below for finding in group for below in list_consequences(diagnosis, finding))
     consequences = [plural(kinds[kind], noun) for kind, noun in _COUNTED.items() if kinds[kind]]
     if kinds["Ledger"] and group[0].kind != "Ledger":
@@ -64,7 +67,10 @@ def _is_about_nodes(group: Sequence[Finding]) -> bool:
 
 
 def _describe_nodes(group: Sequence[Finding]) -> Problem:
-    """One problem and one repair for ledger nodes. A single node keeps the name of its Kubernetes object."""
+    """Merge findings about ledger nodes into one problem and repair command.
+
+    A single node keeps its Kubernetes object's name.
+    """
     first = group[0]
     problem = from_finding(first, name_places(group) if len(group) > 1 or first.kind == "Ledger" else None)
     if first.code == "WL-ZERO":
@@ -76,10 +82,12 @@ def _describe_nodes(group: Sequence[Finding]) -> Problem:
 
 
 def _name_nodes(group: Sequence[Finding], *, with_organization: bool = True) -> str:
-    """``acme's peer0 and peer1``, or ``acme/peer0 and bank/peer0``."""
+    """List the affected nodes, such as ``acme/peer0``, ``acme's peer0 and peer1`` or ``acme/peer0 and bank/peer0``."""
     nodes = list(dict.fromkeys((finding.facts.organization, finding.facts.node) for finding in group))
     if len({organization for organization, _ in nodes}) > 1:
         return join_names(map("/".join, nodes), most=3)
+    if len(nodes) == 1 and with_organization:
+        return "/".join(nodes[0])
     names = join_names((node for _, node in nodes), most=3)
     return f"{nodes[0][0]}'s {names}" if with_organization else names
 
@@ -90,12 +98,12 @@ def _count_kinds(findings: Iterable[Finding]) -> Counter[str]:
 
 
 def describe_harmless_changes(snapshot: Snapshot, diagnosis: Diagnosis) -> str:
-    """A clause about the manual changes, unless one of them is a cause and has its own finding."""
+    """Return a clause that summarizes the manual changes, or "" if one of them is already reported as a root cause."""
     return "" if any(root.code == "CHANGED" for root in diagnosis.roots) else summarize_changes(snapshot)
 
 
 def name_places(group: Sequence[Finding]) -> str:
-    """Where findings with one cause are, short enough for a row of a list."""
+    """Return the location of a group of findings, short enough for a list row."""
     first = group[0]
     clusters = few(list(dict.fromkeys(each.cluster for each in group)))
     if _is_about_nodes(group):

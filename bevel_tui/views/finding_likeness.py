@@ -1,4 +1,4 @@
-"""Compares the sentences of findings about different nodes, so that those with one cause can share a row."""
+"""Normalize the text of findings about different nodes, so that findings with the same cause can share a row."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ _INCIDENTAL = re.compile(r"\b\d+(?:\.\d+){3}\b|\b\d+ (?:s|min)\b")
 
 
 def blank_names(sentence: str, names: Iterable[str]) -> str:
-    """The sentence without these names, addresses and durations."""
+    """Replace the given names, and any IP addresses and durations, in a sentence with ``#``."""
     for name in sorted(filter(None, names), key=len, reverse=True):
         sentence = sentence.replace(name, "#")
     return _INCIDENTAL.sub("#", sentence)

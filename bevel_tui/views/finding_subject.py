@@ -1,4 +1,4 @@
-"""What a finding is about, so that its heading is the same in every screen and in `diagnose`."""
+"""Build the headings for findings, so that they are the same in every screen and in `diagnose`."""
 
 from __future__ import annotations
 
@@ -9,18 +9,18 @@ from bevel_tui.views.state_labels import clean
 
 
 def is_lost_organization(finding: Finding) -> bool:
-    """Whether the finding's object is only the first release of an organization that needs its backup."""
+    """Return whether the finding means that a whole organization must be restored, although it names only one release."""
     return finding.code == "HELM-MISSING" and read_verb(finding.command) == "restore"
 
 
 def name_subject(finding: Finding) -> str:
-    """Such as ``Pod peer0-0``."""
+    """Return what a finding is about, such as ``Pod peer0-0``."""
     return "Lost organization" if is_lost_organization(finding) else f"{finding.kind} {finding.name}"
 
 
 def name_cause(finding: Finding) -> str:
-    """The kind of a finding's cause, short enough for a row of a list."""
-    if finding.code == "HELM-GONE":  # the title of this code covers every kind of object
+    """Return a title for a finding's cause, short enough for a list row."""
+    if finding.code == "HELM-GONE":  # this code's own title is generic, because it covers every kind
         return clean(f"{'An' if finding.kind[:1] in 'AEIOU' else 'A'} {finding.kind} is missing")
     if finding.code == "WL-ZERO" and finding.facts.node:
         return "Scaled to 0"

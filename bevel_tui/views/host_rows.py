@@ -1,7 +1,8 @@
-"""The results of checks as one row for each host name, as seen from this machine or from a pod in a cluster.
+"""Turn check results into one row per hostname, as seen from this machine or from a pod in a cluster.
 
-A check tests one link, which several names can share: a zone, an address and port, a Service. This module joins the
-results by their ids and targets. A problem that belongs to no name gets a row of its own, so that none is hidden.
+Each check tests one link, such as a zone, an address and port, or a Service, and several hostnames can share a link.
+This module joins the results by ID and target. A problem that is not tied to a hostname gets its own row, so that
+nothing is hidden.
 """
 
 from __future__ import annotations
@@ -16,46 +17,46 @@ from bevel_tui.records.snapshot import LedgerFigures
 from bevel_tui.views.checks import CELL, about, place
 
 HERE = "here"
-#: states of a cell besides those of a check: its result has not arrived; it does not apply to the name
+#: cell states in addition to the check statuses: the result is pending, or the check does not apply to the hostname
 PENDING = "planned"
 UNUSED = ""
 STAGES = ("DNS", "TCP", "TLS", "Route")
-#: the answer from a pod for a name that fails behind the gateway
+#: shown in a pod's row for a hostname that fails behind the gateway
 GATEWAY_ONLY = "only the gateway was tested"
 _WORST_FIRST = ("failed", "warning", PENDING, "ok", "skipped")
 _DNS = ("dns-resolves", "dns-address")
 _STAGE_CHECKS = (_DNS, ("tcp-connect",), ("tls-handshake",), ("route-object", "route-backend", "route-certificate", "route-address"))  # fmt: skip
-#: the checks whose target creates a row
-_NAMING = (*_DNS, "tls-handshake", "protocol")
+#: the checks whose targets each get a row
+_ROW_CHECKS = (*_DNS, "tls-handshake", "protocol")
 _PASSED_ANSWERS = {"ws": "accepts WebSocket", "wss": "accepts WebSocket", "http": "responds over HTTP"}
-#: the answer in a few words, by the code of a check, or by the stage and the word of a pod
+#: short result texts, keyed by a check's code, or by the stage and outcome that a pod reported
 _SHORT_ANSWERS = {
     "dns-no-record": "no DNS record",
     "dns-missing": "no DNS record",
     "dns-unanswered": "no result from the pod",
-    "dns-wrong-address": "DNS has another address",
+    "dns-wrong-address": "wrong address in DNS",
     "dns-only-inside": "resolves only in pods",
     "lb-no-address": "gateway has no address",
     "lb-no-service": "gateway has no Service",
-    "port-missing": "gateway lacks the port",
+    "port-missing": "gateway port missing",
     "tcp-refused": "connection refused",
     "tcp-timeout": "no response",
-    "tcp-unreachable": "no route to the host",
+    "tcp-unreachable": "no route to host",
     "tls-timeout": "handshake timed out",
     "tls-closed": "no certificate",
-    "tls-other": "another certificate",
+    "tls-other": "wrong certificate",
     "tls-expired": "certificate expired",
     "tls-expires-soon": "certificate expires soon",
     "protocol-timeout": "no response",
-    "ledger-few-peers": "lacks some peers",
-    "ledger-missing-peers": "lacks some peers",
+    "ledger-few-peers": "missing peers",
+    "ledger-missing-peers": "missing peers",
     "protocol-route": "HTTP 404",
-    "protocol-backend": "no pod answers",
+    "protocol-backend": "no pod replies",
     "protocol-closed": "connection closed",
-    "protocol-answer": "wrong answer",
+    "protocol-answer": "bad response",
     "tls-default-certificate": "gateway's certificate",
-    "tls-other-ca": "another CA",
-    "tls-wrong-name": "another name",
+    "tls-other-ca": "wrong CA",
+    "tls-wrong-name": "wrong name",
     "route-missing": "no route",
     "route-no-service": "Service is missing",
     "route-nobody-ready": "no pod is ready",
@@ -64,7 +65,10 @@ _SHORT_ANSWERS = {
 
 @dataclass(frozen=True, slots=True)
 class HostRow:
-    """A host name. `stages` has a state for each of `STAGES`. A row without `host` is a problem of the whole cluster."""
+    """The check results for one hostname.
+
+    `stages` has a state for each of `STAGES`. A row without `host` represents a cluster-wide problem.
+    """
 
     cluster: str
     host: str
@@ -73,40 +77,42 @@ class HostRow:
     stages: tuple[str, ...] = ()
     addresses: tuple[str, ...] = ()
     seconds: float | None = None
-    #: all results about the name, in the order of a connection
+    #: all results for the hostname, in the order in which a connection is made
     checks: tuple[CheckResult, ...] = ()
-    #: the number of names that this row stands for
+    #: the number of hostnames that this row represents
     size: int = 1
 
     @property
     def key(self) -> tuple[str, ...]:
-        """Identifies the row while results arrive."""
+        """A key that identifies the row as new results arrive."""
         if self.size > 1:
             return (self.cluster, self.state, self.answer)
         return (self.cluster, self.host) if self.host else (self.cluster, self.checks[0].id, self.checks[0].target)
 
     @property
     def problem(self) -> CheckResult | None:
-        """The first broken link on the way to the name."""
+        """The first check that failed or warned on the path to the host, if any."""
         return _find_problem(self.checks) if is_bad(self.state) else None
 
 
 def is_bad(state: str) -> bool:
-    """Whether a row or a check in this state needs attention."""
+    """Return whether a row or check in this state needs attention."""
     return state in ("failed", "warning")
 
 
 def find_worst_state(states: Iterable[str], default: str = "skipped") -> str:
-    """The most urgent of these states of cells or rows."""
+    """Return the most urgent of the given cell or row states."""
     return min((state for state in states if state), key=_WORST_FIRST.index, default=default)
 
 
 def list_rows_by_origin(
     checks: Sequence[CheckResult], *, is_running: bool = False, planned: Collection[tuple[str, str]] = ()
 ) -> dict[str, list[HostRow]]:
-    """The rows from `HERE` and from each cluster whose pod has reported. Problems come first, grouped by cluster.
+    """Return the rows for `HERE` and for each cluster whose probe pod has reported, grouped by cluster with problems
+    first.
 
-    While the checks run, each `planned` pair of a cluster and a host has a row before its first result.
+    While the checks are running, each (cluster, host) pair in `planned` gets a row even before its first result
+    arrives.
     """
     awaited = planned if is_running else ()
     by_origin: dict[str, list[CheckResult]] = {HERE: []} if awaited else {}
@@ -125,8 +131,8 @@ def list_rows_by_origin(
 
 
 def _add_awaited_rows(rows: Sequence[HostRow], awaited: Collection[tuple[str, str]]) -> list[HostRow]:
-    begun = {row.key for row in rows}
-    return [*rows, *(HostRow(*key, PENDING, "", ("skipped",) * len(STAGES)) for key in awaited if key not in begun)]
+    started = {row.key for row in rows}
+    return [*rows, *(HostRow(*key, PENDING, "", ("skipped",) * len(STAGES)) for key in awaited if key not in started)]
 
 
 def _sort_rows(rows: Sequence[HostRow]) -> list[HostRow]:
@@ -136,7 +142,7 @@ def _sort_rows(rows: Sequence[HostRow]) -> list[HostRow]:
     cluster_ranks: dict[str, int] = {}
     for row in rows:
         cluster_ranks[row.cluster] = min(rank(row.state), cluster_ranks.get(row.cluster, 2))
-    # names of one organization share their later labels, so they stay together
+    # sorting by reversed labels keeps an organization's hostnames together
     return sorted(rows, key=lambda r: (cluster_ranks[r.cluster], r.cluster, rank(r.state), r.host.split(".")[::-1]))
 
 
@@ -158,7 +164,7 @@ def _list_local_rows(checks: Sequence[CheckResult], is_running: bool) -> list[Ho
         by_host.setdefault((check.cluster, split_target(check.target.partition(" (")[0])[0]), []).append(check)
     rows = []
     for (cluster, host), own in by_host.items():
-        if any(check.id in _NAMING for check in own):
+        if any(check.id in _ROW_CHECKS for check in own):
             related = (*own, *_list_link_checks(own, cluster, by_host), *_list_shared_failures(own, cluster, checks))
             results = tuple(sorted({id(check): check for check in related}.values(), key=place))
             rows.append(_build_local_row(cluster, host, _list_addresses(own), results, is_running))
@@ -172,7 +178,7 @@ def _list_addresses(checks: Sequence[CheckResult]) -> tuple[str, ...]:
 def _list_link_checks(
     own: Sequence[CheckResult], cluster: str, by_host: Mapping[tuple[str, str], Sequence[CheckResult]]
 ) -> list[CheckResult]:
-    """The checks of the addresses and of the Service to which a name leads."""
+    """Return the checks for the addresses and the Service that a hostname points to."""
     ports = {split_target(check.target)[1] for check in own}
     links = {f"{address}:{port}" for address in _list_addresses(own) for port in ports}
     links.update(check.facts["backend"] for check in own if "backend" in check.facts)
@@ -182,7 +188,7 @@ def _list_link_checks(
 
 
 def _list_shared_failures(own: Sequence[CheckResult], cluster: str, checks: Sequence[CheckResult]) -> list[CheckResult]:
-    """The failures of the gateway or the zone because of which the checks of a name were skipped."""
+    """Return the gateway or zone failures that caused a hostname's checks to be skipped."""
     if all(check.status != "skipped" for check in own):
         return []
     ports = {None, *(split_target(check.target)[1] for check in own)}
@@ -194,8 +200,8 @@ def _list_shared_failures(own: Sequence[CheckResult], cluster: str, checks: Sequ
 def _build_local_row(
     cluster: str, host: str, addresses: tuple[str, ...], checks: tuple[CheckResult, ...], is_running: bool
 ) -> HostRow:
-    stages = _judge_stages(checks, is_running)
-    # that a name is open to strangers is no fault of the way to it, so the problem has a row of its own
+    stages = _evaluate_stages(checks, is_running)
+    # being open to outsiders is not a connectivity problem, so it gets its own row
     checks = tuple(check for check in checks if check.category != "exposure")
     passed = [check for check in checks if check.id in ("tls-handshake", "protocol") and check.status == "ok"]
     state, answer = _summarize_checks(checks, passed, is_running)
@@ -203,7 +209,7 @@ def _build_local_row(
     return HostRow(cluster, host, state, answer, stages, addresses, seconds or None, checks)
 
 
-def _judge_stages(checks: Sequence[CheckResult], is_running: bool) -> tuple[str, ...]:
+def _evaluate_stages(checks: Sequence[CheckResult], is_running: bool) -> tuple[str, ...]:
     missing = PENDING if is_running and all(check.id != "protocol" for check in checks) else UNUSED
     dns, tcp, tls, route = (
         find_worst_state((check.status for check in checks if check.id in ids), missing) for ids in _STAGE_CHECKS
@@ -216,7 +222,7 @@ def _judge_stages(checks: Sequence[CheckResult], is_running: bool) -> tuple[str,
 def _summarize_checks(
     checks: Sequence[CheckResult], passed: Sequence[CheckResult], is_running: bool
 ) -> tuple[str, str]:
-    """The state of a row, and its answer."""
+    """Return a row's state and its result text."""
     problem = _find_problem(checks)
     if problem:
         return problem.status, _SHORT_ANSWERS.get(problem.code or "", problem.summary)
@@ -234,14 +240,14 @@ def _find_problem(checks: Iterable[CheckResult]) -> CheckResult | None:
 
 
 def _shorten_answer(answer: CheckResult, checks: Sequence[CheckResult]) -> str:
-    """What a healthy name has answered, in a few words."""
+    """Summarize the response from a healthy host in a few words."""
     facts = answer.facts
     if answer.id == "tls-handshake":
         return "certificate is valid"
     if "block" in facts:
-        # nodes are asked when they have started, so their heights in one deployment cannot be compared
+        # each node is queried when it starts, so heights from the same deployment are not comparable
         is_growing = any(check.id == "ledger-grows" and check.status == "ok" for check in checks)
-        return "new blocks arrive" if is_growing else f"healthy, block {facts['block']}"
+        return "chain is growing" if is_growing else f"healthy, block {facts['block']}"
     channels = read_facts(facts)
     if channels:
         return f"healthy, {_describe_channels(channels)}"
@@ -270,9 +276,17 @@ def _list_pod_rows(checks: Sequence[CheckResult]) -> list[HostRow]:
 
 
 def _build_pod_row(path: CheckResult, host: str, words: Sequence[str]) -> HostRow:
-    """A pod opens connections and compares certificates. It sends no requests to the nodes of other clusters."""
+    """Build a row from a pod's results.
+
+    The pod only opens connections and compares certificates. It does not send requests to nodes in other clusters.
+    """
     stages = [{"ok": "ok", "-": UNUSED}.get(word, "failed") for word in (*words, "-")]
-    answer = "certificate matches" if stages[2] else "port is open" if stages[1] else "name resolves"
+    if stages[2]:
+        answer = "certificate matches"
+    elif stages[1]:
+        answer = "port is open"
+    else:
+        answer = "name resolves"
     row = HostRow(path.cluster, host, "ok", answer, tuple(stages), checks=(path,))
     if "failed" not in stages:
         return row
@@ -283,11 +297,11 @@ def _build_pod_row(path: CheckResult, host: str, words: Sequence[str]) -> HostRo
 
 
 def _complete_pod_row(row: HostRow, local_row: HostRow | None, checks: Sequence[CheckResult]) -> HostRow:
-    """Add what this machine knows about the name, and what the pod has learned from the node itself."""
+    """Add this machine's results for the hostname to a pod's row, along with what the pod learned from the node itself."""
     row = replace(row, addresses=local_row.addresses) if local_row is not None else row
     if row.state != "ok":
         return row
-    if local_row is not None and local_row.state == "failed":  # an open port does not prove that the name works
+    if local_row is not None and local_row.state == "failed":  # an open port does not prove that the host works
         return replace(row, state="skipped", answer=GATEWAY_ONLY)
     problem = _find_problem(check for check in checks if split_target(check.target)[0] == row.host)
     if problem is None:
@@ -297,14 +311,14 @@ def _complete_pod_row(row: HostRow, local_row: HostRow | None, checks: Sequence[
 
 
 def fold_rows(rows: Sequence[HostRow], *, keep: Collection[str] = (), most_alike: int = 3) -> list[HostRow]:
-    """One row for more than `most_alike` names of a cluster with the same problem, and for more than two without one.
+    """Collapse a cluster's rows if more than `most_alike` have the same problem, or if more than two have no problem.
 
-    The rows of the clusters in `keep` stay as they are.
+    The rows of the clusters in `keep` are never collapsed.
     """
     groups: dict[object, list[HostRow]] = {}
     for row in rows:
-        likeness = (row.cluster, row.state, *((row.stages, row.answer) if is_bad(row.state) else ()))
-        groups.setdefault(likeness if row.host and row.cluster not in keep else (row.key,), []).append(row)
+        group_key = (row.cluster, row.state, *((row.stages, row.answer) if is_bad(row.state) else ()))
+        groups.setdefault(group_key if row.host and row.cluster not in keep else (row.key,), []).append(row)
     folded = []
     for group in groups.values():
         most = most_alike if is_bad(group[0].state) else 2
@@ -323,10 +337,10 @@ def _merge_rows(rows: Sequence[HostRow]) -> HostRow:
 
 
 def find_domain(cluster: str, rows: Sequence[HostRow]) -> str:
-    """The labels that all names of a cluster end with; empty if there are fewer than two."""
+    """Return the common domain suffix of a cluster's hostnames, or an empty string if it has fewer than two labels."""
     parents = [row.host.split(".")[:0:-1] for row in rows if row.host and not row.host[-1].isdigit()]
     shared = takewhile(lambda level: len(set(level)) == 1, zip(*parents, strict=False))
     labels = [level[0] for level in shared][::-1]
-    if cluster in labels[:-1]:  # otherwise the only organization of a cluster would count as a part of its domain
+    if cluster in labels[:-1]:  # otherwise, a cluster's only organization would be treated as part of its domain
         labels = labels[labels.index(cluster) :]
     return ".".join(labels) if len(labels) > 1 else ""

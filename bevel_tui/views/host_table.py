@@ -1,6 +1,6 @@
-"""The reachability table as lines. The end of the wizard, the dashboard, `check` and the report all draw it here.
+"""Draw the reachability table, which is shared by the wizard's last screen, the dashboard, `check` and the report.
 
-The order is the same everywhere: the answer, the table, then problems in words.
+Each of them shows the summary first, then the table, and then descriptions of the problems.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style
 from bevel_tui.views.text_width import Canvas, draw_headline, wrap
 
 RowsByOrigin = Mapping[str, Sequence[HostRow]]
-#: cells of the columns; the name and the answer share the rest
+#: column widths in cells; the host and result columns share the remaining space
 _SIGN = 4
 _TIME = 7
-_LEAST_ANSWER = 18
-_MOST_ANSWER = 28
+_MIN_ANSWER_WIDTH = 18
+_MAX_ANSWER_WIDTH = 28
 _SHOWN_AS = {PENDING: "running"}
-#: what a pod has done in each stage
+#: what a pod does in each stage
 _POD_STEPS = ("resolves this name", "connects to the gateway", "gets the same certificate as this machine")
 #: the checks that `explain_path` lists
 _LINKS = {
@@ -36,26 +36,26 @@ _LINKS = {
     "tls-handshake": "TLS",
     "route-object": "Route",
     "route-backend": "Route",
-    "protocol": "Answer",
+    "protocol": "Reply",
     "ledger-peers": "Peers",
     "ledger-grows": "Blocks",
 }
 
 
 class TableLine(NamedTuple):
-    """A line of the table, and its row. The heading of a cluster has none."""
+    """A line in the table and the row that it shows. `row` is None for headings."""
 
     line: Line
     row: HostRow | None = None
 
 
 def name_origin(origin: str) -> str:
-    """Where checks ran, in the user's words."""
+    """Return the user-facing name of the place where checks ran."""
     return "this machine" if origin == HERE else origin
 
 
 def judge_origin(rows: Iterable[HostRow]) -> str:
-    """Whether all names can be reached from one origin. Warnings about exposure or the ledger do not count."""
+    """Return the overall reachability state for one origin's rows, ignoring exposure and ledger warnings."""
     warned = ("exposure", "ledger")
     return host_rows.find_worst_state(
         "ok" if row.problem is not None and row.state == "warning" and row.problem.category in warned else row.state
@@ -64,7 +64,7 @@ def judge_origin(rows: Iterable[HostRow]) -> str:
 
 
 def state_answer(rows_by_origin: RowsByOrigin, *, is_running: bool = False) -> tuple[str, str]:
-    """Whether the names can be reached: a state and a sentence."""
+    """Return a state and a sentence that summarize whether the hostnames are reachable."""
     rows = [row for own_rows in rows_by_origin.values() for row in own_rows]
     names = _list_names(rows)
     reached = _list_names(rows, "ok", "warning")
@@ -76,20 +76,20 @@ def state_answer(rows_by_origin: RowsByOrigin, *, is_running: bool = False) -> t
         start = f"{plural(len(reached), 'host name')} can be reached, but " if reached else ""
         return "failed", f"{start}{plural(failed_checks, 'check')} failed"
     if is_running and not names:
-        return "running", "The checks have not begun yet"
+        return "running", "Checks have not started yet"
     if is_running:
         return "running", f"Checking: {len(reached)} of {plural(len(names), 'host name')} reached so far"
     return _describe_success(rows_by_origin, len(reached), len(names))
 
 
 def _list_names(rows: Iterable[HostRow], *states: str) -> set[tuple[str, ...]]:
-    """The keys of the host names that have one of these states; without states, of all."""
+    """Return the keys of the hostnames that are in one of `states`, or of all hostnames if no states are given."""
     return {row.key for row in rows if row.host and (row.state in states or not states)}
 
 
 def _describe_success(rows_by_origin: RowsByOrigin, reached: int, names: int) -> tuple[str, str]:
     if not names:
-        return "skipped", "No host name was checked"
+        return "skipped", "No host names were checked"
     if not reached:
         return "skipped", "No host name can be checked from outside its cluster"
     count = f"{reached} of {names} host names" if reached != names else f"All {names} host names"
@@ -98,7 +98,7 @@ def _describe_success(rows_by_origin: RowsByOrigin, reached: int, names: int) ->
 
 
 def _describe_failure(rows_by_origin: RowsByOrigin, count: str) -> str:
-    """Who cannot reach what. If all failed names have the same answer, the sentence ends with it."""
+    """Describe which origins cannot reach which hosts. If all failures have the same cause, append it."""
     failed = [
         (origin, row) for origin, rows in rows_by_origin.items() for row in rows if row.host and row.state == "failed"
     ]
@@ -120,12 +120,15 @@ def _name_origins(origins: Sequence[str]) -> str:
 
 
 def draw_answer(rows_by_origin: RowsByOrigin, canvas: Canvas) -> list[Line]:
-    """`state_answer` with its sign."""
+    """Draw the summary from `state_answer` with its symbol."""
     return draw_headline(canvas, *state_answer(rows_by_origin))
 
 
 def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas, *, is_brief: bool = False) -> Span:
-    """The name of an origin after the sign of its state. Unless `is_brief`, it says if pods have only tested gateways."""
+    """Draw an origin's state symbol and name.
+
+    Unless `is_brief` is true, add a note if its pods only tested gateways.
+    """
     state = judge_origin(rows)
     state = _SHOWN_AS.get(state, state)
     is_partial = state == "ok" and any(row.answer == GATEWAY_ONLY for row in rows)
@@ -134,9 +137,9 @@ def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas, *, is_brie
 
 
 def draw_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
-    """The line of column titles, then each cluster's heading and rows. A cluster that is folded to one row has no heading.
+    """Draw the column titles, followed by each cluster's heading and rows.
 
-    A stage that applies to no row has no column.
+    A cluster that is collapsed to one row has no heading, and a stage that applies to no row has no column.
     """
     clusters = [_ClusterRows(cluster, list(group)) for cluster, group in groupby(rows, lambda row: row.cluster)]
     columns = _Columns(rows, [label for cluster in clusters for label in cluster.labels], canvas)
@@ -145,7 +148,7 @@ def draw_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
     for cluster in clusters:
         if not cluster.is_folded:
             table.append(TableLine(cluster.draw_heading(canvas)))
-        elif has_heading:  # otherwise this row would seem to belong to the cluster above
+        elif has_heading:  # otherwise, this row would appear to belong to the cluster above
             table.append(TableLine(canvas.fit(" ", ("other clusters", "bold"))))
         has_heading = not cluster.is_folded
         for label, row in zip(cluster.labels, cluster.rows, strict=True):
@@ -154,7 +157,7 @@ def draw_table(rows: Sequence[HostRow], canvas: Canvas) -> list[TableLine]:
 
 
 class _ClusterRows:
-    """The rows of a cluster, and their labels without the domain that the heading has."""
+    """A cluster's rows and their labels, which omit the domain because the heading shows it."""
 
     def __init__(self, name: str, rows: Sequence[HostRow]) -> None:
         self.name = name
@@ -175,7 +178,7 @@ class _ClusterRows:
 
 
 class _Columns:
-    """The columns of a table, as wide as its rows need and its canvas allows."""
+    """The table's columns, sized to fit the rows within the canvas."""
 
     def __init__(self, rows: Sequence[HostRow], labels: Sequence[str], canvas: Canvas) -> None:
         self._canvas = canvas
@@ -184,11 +187,11 @@ class _Columns:
         self._stage_titles = self._gap.join(self._stages) + "  " if self._stages else ""
         self._time_title = "Time" if any(row.seconds for row in rows) else ""
         room = canvas.width - _SIGN - len(self._stage_titles) - _TIME - 2
-        self._name_width = max(4, min(max(map(len, labels), default=0), room - _LEAST_ANSWER))
-        self._answer_width = max(1, min(room - self._name_width, _MOST_ANSWER))
+        self._name_width = max(4, min(max(map(len, labels), default=0), room - _MIN_ANSWER_WIDTH))
+        self._answer_width = max(1, min(room - self._name_width, _MAX_ANSWER_WIDTH))
 
     def draw_titles(self) -> Line:
-        titles = f"{'Host':<{self._name_width}}  {self._stage_titles}{'Answer':<{self._answer_width}}"
+        titles = f"{'Host':<{self._name_width}}  {self._stage_titles}{'Result':<{self._answer_width}}"
         return self._canvas.fit((f"{'':<{_SIGN}}{titles}{self._time_title:>{_TIME}}".rstrip(), "dim"))
 
     def draw_row(self, label: str, row: HostRow) -> Line:
@@ -207,14 +210,17 @@ class _Columns:
     def _draw_stages(self, row: HostRow) -> Iterator[Span]:
         for title, state in zip(STAGES, row.stages, strict=True):
             if title in self._stages:
-                sign = _sign_stage(state, self._canvas).center(len(title))
+                sign = _get_stage_sign(state, self._canvas).center(len(title))
                 yield sign + self._gap, style(_SHOWN_AS.get(state, state)) or "dim"
         if self._stages:
             yield " " * (2 - len(self._gap)), ""
 
 
 def draw_paths(checks: Sequence[CheckResult], canvas: Canvas) -> list[Line]:
-    """Whether each origin (a row) reaches each cluster (a column). Empty if no pod has tested."""
+    """Draw a matrix that shows whether each origin (row) can reach each cluster (column).
+
+    It is empty if no probe pod has run.
+    """
     paths = cells(checks)
     clusters = sorted({cluster for row in paths.values() for cluster in row})
     if not clusters:
@@ -234,7 +240,7 @@ def _draw_path(state: str, width: int) -> Span:
     return f"{glyph(state)} {'failed' if state == 'failed' and width > 8 else ''}".ljust(width), style(state)
 
 
-def _sign_stage(state: str, canvas: Canvas) -> str:
+def _get_stage_sign(state: str, canvas: Canvas) -> str:
     if state == PENDING:
         return glyph("running", unicode=canvas.unicode)
     return glyph("planned" if state == "skipped" else state, unicode=canvas.unicode) if state else "n/a"
@@ -245,7 +251,7 @@ def _format_time(seconds: float) -> str:
 
 
 def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
-    """The selected row in words."""
+    """Describe the selected row in prose."""
     check = row.problem or (None if row.host else row.checks[0])
     if check is not None:
         problem = replace(from_check(check), places=(), evidence=())
@@ -253,10 +259,10 @@ def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
     sign = canvas.sign(row.state)
     if not row.checks:
         title = row.host
-        text = "Its checks have not begun yet."
+        text = "Its checks have not started yet."
     elif row.size > 1:
         title = f"{row.size} host names in {row.cluster}: {row.answer}."
-        return wrap(canvas, sign, (title, "bold"), " Enter lists them.")
+        return wrap(canvas, sign, (title, "bold"), " Press Enter to list them.")
     elif origin != HERE:
         steps = [words for words, state in zip(_POD_STEPS, row.stages, strict=False) if state == "ok"]
         title = row.host
@@ -267,7 +273,7 @@ def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
 
 
 def _describe_answers(row: HostRow) -> tuple[str, str]:
-    """The address that this machine has asked, and what it has learned there."""
+    """Return the address that this machine queried, and a description of the results."""
     answers = [check for check in row.checks if check.id == "protocol"]
     summaries = [check.summary for check in row.checks if check.id == "tls-handshake" or check.category == "ledger"]
     clauses = [f"the name resolves to {' '.join(row.addresses)}"] if row.addresses else []
@@ -277,13 +283,15 @@ def _describe_answers(row: HostRow) -> tuple[str, str]:
 
 
 def explain_path(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
-    """The selected row at length: its problem with the evidence, then each link on the way to the name."""
+    """Describe the selected row in detail, with its problem and evidence, followed by each link on the path to the
+    host.
+    """
     has_links = origin == HERE and bool(row.host and row.checks) and row.size == 1
     if row.problem is None and not has_links:
         return explain_row(row, origin, canvas)
     lines = [*wrap(canvas, (row.host, "bold")), ()] if row.host else []
     if row.problem is not None:
-        evidence = row.problem.evidence[:2] if origin == HERE else ()  # that of a pod repeats the rows
+        evidence = row.problem.evidence[:2] if origin == HERE else ()  # a pod's evidence would repeat the rows
         lines += [*draw_problem(replace(from_check(row.problem), places=(), evidence=evidence), canvas), ()]
     if has_links:
         lines += _draw_links(row, canvas)
@@ -294,16 +302,19 @@ def _draw_links(row: HostRow, canvas: Canvas) -> Iterator[Line]:
     for check_id, label in _LINKS.items():
         for check in (check for check in row.checks if check.id == check_id):
             if (check_id, check.status) == ("route-object", "ok") and row.stages[-1] == "failed":
-                continue  # the table says that the route has failed, and the next line says why
+                continue  # the table shows that the route failed, and the next line explains why
             summary = "not checked" if check.status == "skipped" else check.summary
             if (check_id, check.status) == ("dns-resolves", "ok") and row.addresses:
                 summary = f"resolves to {' '.join(row.addresses)}"
-            sign = (f"{_sign_stage(check.status, canvas)} ", style(check.status))
+            sign = (f"{_get_stage_sign(check.status, canvas)} ", style(check.status))
             yield from wrap(canvas, sign, (f"{label:<8}", "dim"), summary, hang=10)
 
 
 def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
-    """The problems of checks, the nearest to the cause first. Checks with the same code and remedy are one problem."""
+    """Convert checks to problems, with the likeliest root cause first.
+
+    Checks with the same code and remedy are merged.
+    """
     groups: dict[tuple[str, str, str | None], list[CheckResult]] = {}
     for check in sorted(checks, key=lambda check: (check.status != "failed", place(check)[:2], check.cluster)):
         if is_bad(check.status) and (check.id != "ledger-works" or check.remedy):
@@ -315,19 +326,22 @@ def _merge_checks(first: CheckResult, *others: CheckResult) -> Problem:
     problem = from_check(first)
     if others and all(check.summary == first.summary and check.category == "objects" for check in others):
         return replace(problem, places=())  # several ports of one object
-    targets = _list_further_targets(first, others)
-    if targets and not problem.places:  # the cause itself names the first target
+    targets = _list_other_targets(first, others)
+    if targets and not problem.places:  # the cause already mentions the first target
         return replace(problem, details=(f"also affects {few(targets, 1)}",))
     return replace(problem, places=(*problem.places, *targets))
 
 
-def _list_further_targets(first: CheckResult, others: Iterable[CheckResult]) -> list[str]:
-    """The targets that the first check does not name. A host, ``host:port`` and a URL can name the same target."""
+def _list_other_targets(first: CheckResult, others: Iterable[CheckResult]) -> list[str]:
+    """Return the targets other than the first check's.
+
+    A host, ``host:port`` and a URL can all refer to the same target.
+    """
     named = [split_target(first.target)]
     targets = []
     for check in others:
         host, port = split_target(check.target)
-        if not any(host == known and (port == its or None in (port, its)) for known, its in named):
+        if not any(host == known and (port == known_port or None in (port, known_port)) for known, known_port in named):
             named.append((host, port))
             targets.append(check.target)
     return targets

@@ -1,4 +1,4 @@
-"""What the explorer shows of a ledger: heights, who lags, activity, and the latest blocks. Shared by screen and lines."""
+"""The ledger explorer's data (heights, lagging nodes, activity and recent blocks), for both the screen and text output."""
 
 from __future__ import annotations
 
@@ -12,35 +12,35 @@ from bevel_tui.records.ledger import LedgerBlock, LedgerTransaction, NodeHeight
 from bevel_tui.views.state_labels import Line, clean, plural
 from bevel_tui.views.time_formats import duration, time_of_day
 
-#: the most blocks that a view remembers
+#: maximum number of blocks that a view retains
 KEPT = 2000
-#: a node counts as behind from this number of missing blocks on; new blocks need a moment to reach everybody
+#: a node counts as lagging once it is this many blocks behind, because new blocks take a moment to propagate
 BEHIND = 3
-#: seconds before now over which the activity is averaged
+#: the window over which activity is averaged, in seconds
 _WINDOW = 600.0
 _VERDICTS = {True: "applied", False: "invalid", None: "unknown"}
 
 
 @dataclass(frozen=True, slots=True)
 class Activity:
-    """Blocks and transactions in one minute."""
+    """The number of blocks and transactions in one minute."""
 
     blocks: int = 0
     transactions: int = 0
 
 
 class LedgerView:
-    """The state of a ledger after all entries so far. `organization` limits it to one organization."""
+    """The state of a ledger, built from the entries received so far. Set `organization` to filter by organization."""
 
     def __init__(self, organization: str = "") -> None:
         self._organization = organization
         self.heights: dict[tuple[str, str, str, str], NodeHeight] = {}
         self.blocks: deque[LedgerBlock] = deque(maxlen=KEPT)
-        #: the greatest height of each channel, also of nodes that are not shown
+        #: the greatest height in each channel, including nodes that are filtered out
         self._newest: dict[str, int] = {}
 
     def apply(self, entry: NodeHeight | LedgerBlock) -> NodeHeight | LedgerBlock | None:
-        """Take an entry of `api.follow_ledger`. Returns what is left of it for the organization; None: nothing."""
+        """Apply an entry from `api.follow_ledger`, and return the part that passes the organization filter, or None."""
         number = entry.number if isinstance(entry, LedgerBlock) else entry.height
         if number is not None:
             self._newest[entry.channel] = max(number, self._newest.get(entry.channel, 0))
@@ -55,21 +55,25 @@ class LedgerView:
         return block
 
     def find_entry(self, name: str) -> LedgerBlock | LedgerTransaction | None:
-        """The newest known transaction with this id, else the newest block with this hash or number."""
+        """Return the latest known transaction with this ID, or else the latest block with this hash or number."""
         blocks = [block for block in self.blocks if name in (block.hash, str(block.number))]
         transactions = [each for block in self.blocks for each in block.transactions if each.id == name]
-        return transactions[-1] if transactions else blocks[-1] if blocks else None
+        if transactions:
+            return transactions[-1]
+        return blocks[-1] if blocks else None
 
     def count_missing(self, height: NodeHeight) -> int:
-        """The number of blocks that a node lacks."""
+        """Return how many blocks a node is behind."""
         return 0 if height.height is None else self._newest.get(height.channel, height.height) - height.height
 
     def is_behind(self, height: NodeHeight) -> bool:
-        """Whether a node lacks more blocks than it could have missed in a moment."""
+        """Return whether a node is further behind than propagation delay can explain."""
         return self.count_missing(height) >= BEHIND
 
     def measure_activity(self, now: float, minutes: int) -> list[Activity]:
-        """The activity in each of the last minutes, the present one last. Begins with the oldest known block."""
+        """Return the activity per minute for the last `minutes`, oldest first, going back no further than the oldest
+        known block.
+        """
         blocks: Counter[int] = Counter()
         transactions: Counter[int] = Counter()
         for block in self.blocks:
@@ -81,7 +85,7 @@ class LedgerView:
         return [Activity(blocks[age], transactions[age]) for age in reversed(range(known_minutes))]
 
     def describe_state(self, now: float) -> str:
-        """The newest block with its age, and the activity per minute, as one line."""
+        """Describe the latest block, its age and the activity per minute in one line."""
         if not self.blocks:
             latest = max(self._newest.values(), default=None)
             return "no blocks" if latest is None else f"no blocks in this selection; the latest is {latest}"
@@ -99,9 +103,9 @@ class LedgerView:
 
 
 def select_organization(block: LedgerBlock, organization: str) -> LedgerBlock | None:
-    """A block as an organization has taken part in it: whole if it proposed the block, else with its own transactions.
+    """Return an organization's part of a block, or None if it had no part in it.
 
-    None if it has no part in it.
+    That is the whole block if the organization proposed it, and only its own transactions otherwise.
     """
     if block.organization == organization:
         return block
@@ -110,7 +114,7 @@ def select_organization(block: LedgerBlock, organization: str) -> LedgerBlock | 
 
 
 def describe_height(height: NodeHeight, missing: int) -> tuple[str, str]:
-    """The state of a node (`state_labels`), and its height or problem in words."""
+    """Return a node's state (see `state_labels`) and a description of its height or problem."""
     if height.problem:
         return "failed", clean(height.problem)
     if height.height is None:
@@ -122,7 +126,7 @@ def describe_height(height: NodeHeight, missing: int) -> tuple[str, str]:
 
 
 def count_arrivals(heights: Iterable[NodeHeight], channel: str, block: int) -> dict[str, tuple[int, int]]:
-    """For each cluster, the number of its nodes that have a block, and the number of its nodes in that channel."""
+    """Return (nodes that have the block, nodes in the channel) for each cluster."""
     counts: dict[str, tuple[int, int]] = {}
     for height in sorted(heights, key=lambda height: height.cluster):
         if height.channel == channel:
@@ -136,19 +140,19 @@ def _name_block(block: LedgerBlock) -> str:
 
 
 def describe_block(block: LedgerBlock) -> str:
-    """Number, channel and transactions of a block in a few words."""
+    """Summarize a block's number, channel, proposer and transaction count."""
     proposer = f" by {block.proposer}" if block.proposer else ""
     count = len(block.transactions)
     return clean(f"{_name_block(block)}{proposer}, {plural(count, 'transaction') if count else 'empty'}")
 
 
 def describe_result(transaction: LedgerTransaction) -> str:
-    """The result of a transaction if it is not simply applied."""
+    """Return a transaction's status, or an empty string if it was applied normally."""
     return "" if transaction.valid else clean(transaction.status or _VERDICTS[transaction.valid])
 
 
 def list_details(entry: LedgerBlock | LedgerTransaction) -> list[Line]:
-    """An opened block or transaction, one line for each value."""
+    """Draw the detail view of a block or transaction, with one line per value."""
     facts: list[tuple[str, str | Iterable[str]]]
     if isinstance(entry, LedgerBlock):
         facts = [
@@ -174,7 +178,7 @@ def list_details(entry: LedgerBlock | LedgerTransaction) -> list[Line]:
 
 
 def list_contract_result(result: ContractResult) -> list[Line]:
-    """The result of a contract's deployment or call, one line for each value."""
+    """Draw the result of a contract deployment or call, with one line per value."""
     return _align_facts(
         [
             ("contract", result.contract),
@@ -190,7 +194,7 @@ def list_contract_result(result: ContractResult) -> list[Line]:
 
 
 def format_json_value(value: object) -> str:
-    """JSON data in one line. A text has no quotes, and None is empty."""
+    """Format JSON data on one line. Strings are not quoted, and None becomes an empty string."""
     if value is None or isinstance(value, str):
         return value or ""
     return json.dumps(value, ensure_ascii=False)
@@ -208,7 +212,7 @@ def _align_facts(facts: Sequence[tuple[str, str | Iterable[str]]]) -> list[Line]
 
 
 def fold_blocks(blocks: Iterable[LedgerBlock]) -> list[list[LedgerBlock]]:
-    """The blocks as rows: each block with transactions alone, and successive empty blocks of a channel together."""
+    """Group blocks into rows. Consecutive empty blocks in a channel share a row, and every other block gets its own."""
     rows: list[list[LedgerBlock]] = []
     for block in blocks:
         if rows and not block.transactions and not rows[-1][0].transactions and rows[-1][0].channel == block.channel:
@@ -219,7 +223,7 @@ def fold_blocks(blocks: Iterable[LedgerBlock]) -> list[list[LedgerBlock]]:
 
 
 def describe_row(blocks: Sequence[LedgerBlock]) -> tuple[str, str, str, str]:
-    """Time, numbers, proposer and content of a row of `fold_blocks` whose newest block comes first."""
+    """Return the time, block numbers, proposer and content for a row from `fold_blocks`, with its newest block first."""
     newest = blocks[0]
     count = len(blocks[0].transactions)
     time = "" if newest.time is None else time_of_day(newest.time, None)

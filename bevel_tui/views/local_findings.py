@@ -1,5 +1,6 @@
-"""Findings as this machine can use them: with the logs that it has recorded, the user's preset, and without Helm where
-there is none."""
+"""Adapt findings to this machine by adding locally recorded logs, using the user's preset, and avoiding Helm if it is
+not installed.
+"""
 
 from __future__ import annotations
 
@@ -15,12 +16,15 @@ from bevel_tui.views.one_network import find_network_name
 from bevel_tui.views.own_preset import use_own_preset
 from bevel_tui.views.report.kept_logs import complete_findings
 
-#: the kinds of objects that stand for a node. Others, such as a machine or a Secret, keep their own name
+#: the kinds of objects that represent a ledger node; others, such as machines and Secrets, keep their own names
 _NODE_KINDS = frozenset({"Pod", "StatefulSet", "Deployment", "Ledger"})
 
 
 def adapt_findings(diagnosis: Diagnosis, snapshot: Snapshot, *, preset_option: str = "") -> Diagnosis:
-    """The findings with commands that work when they are pasted here. `preset_option` as in `use_own_preset`."""
+    """Return the diagnosis with commands that work when pasted on this machine.
+
+    For `preset_option`, see `use_own_preset`.
+    """
     has_helm = shutil.which("helm") is not None
     findings = []
     for finding in add_node_names(complete_findings(diagnosis, snapshot), snapshot).findings:
@@ -35,7 +39,7 @@ def adapt_findings(diagnosis: Diagnosis, snapshot: Snapshot, *, preset_option: s
 
 
 def add_node_names(diagnosis: Diagnosis, snapshot: Snapshot) -> Diagnosis:
-    """The findings, where each root cause at a single ledger node has that node in its facts."""
+    """Return the diagnosis with the node added to the facts of each root cause that affects a single ledger node."""
     named = {}
     for cause in locate_faults(snapshot, diagnosis).causes:
         root = cause.finding
@@ -46,9 +50,10 @@ def add_node_names(diagnosis: Diagnosis, snapshot: Snapshot) -> Diagnosis:
 
 
 def _advise_without_helm(finding: Finding, snapshot: Snapshot) -> tuple[str, str] | None:
-    """The command and the remedy that restore the objects of a network, as a rollback by Helm would.
+    """Return a (command, remedy) pair that restores a network's objects as a Helm rollback would, but without Helm.
 
-    None if the finding needs no Helm, and outside a network. A deployment repairs no adopted release, and few manual changes.
+    Return None if the finding does not need Helm or is not part of a network. Redeploying is not always an option,
+    because it repairs no adopted releases and only some manual changes.
     """
     cluster = snapshot.cluster(finding.cluster)
     command = finding.command or ""

@@ -1,4 +1,4 @@
-"""The drawings of a network that is being planned in the wizard, and of one that the dashboard watches."""
+"""Build drawings of the network that is being planned in the wizard, and of the networks on the dashboard."""
 
 from __future__ import annotations
 
@@ -28,15 +28,15 @@ from bevel_tui.views.fault_marks import FaultMarks, locate_faults
 from bevel_tui.views.overview import ClusterRow, OrganizationRow, Overview, find_network
 from bevel_tui.views.state_labels import few
 
-#: the most signs for one role; the rules refuse larger numbers, but the user may have typed one
-_MOST_NODES = 100
+#: maximum number of symbols for one role; validation refuses larger counts, but the user may have typed one
+_MAX_NODES = 100
 _WORKLOADS = ("StatefulSet", "Deployment")
-#: the links of a node's path that all connections from other clusters use
-_ENTRANCE = ("name", "load balancer", "gateway")
+#: the links on the path to a node that every connection from another cluster goes through
+_INGRESS_LINKS = ("name", "load balancer", "gateway")
 
 
 def describe_draft(draft: Draft) -> Drawing:
-    """The network of the answers and proposals so far. Parts with errors are marked."""
+    """Return a drawing of the wizard's current answers and suggestions, marking the parts that have errors."""
     facts = [PLATFORMS[draft.platform].title]
     for table in tables.list_tables(draft)[1:]:
         names = [tables.name_entry(draft, root) for root in tables.list_entries(draft, table)]
@@ -55,17 +55,20 @@ def _plan_cluster(draft: Draft, index: int) -> ClusterBox:
         if not (draft.by_address or draft.has_address_names):
             domain = str(draft.get(("clusters", index, "domain")) or "")
     organizations = tuple(_plan_organization(draft, number) for number in numbers)
-    return ClusterBox(name, organizations, _judge_answers(draft, "clusters", index), gateway, domain=domain)
+    return ClusterBox(name, organizations, _evaluate_answers(draft, "clusters", index), gateway, domain=domain)
 
 
 def _plan_organization(draft: Draft, index: int) -> OrganizationBox:
     name = str(draft.get(("organizations", index, "name")))
-    state = _judge_answers(draft, "organizations", index)
+    state = _evaluate_answers(draft, "organizations", index)
     return OrganizationBox(name, _list_planned_nodes(draft, index), state, "" if index else "founder")
 
 
-def _judge_answers(draft: Draft, *path: str | int) -> str:
-    """A missing answer is no error before its question was asked."""
+def _evaluate_answers(draft: Draft, *path: str | int) -> str:
+    """Return "failed" if an answer under `path` has an error.
+
+    Questions that have not been answered yet do not count.
+    """
     errors = [problem for problem in draft.judge().at(path) if problem.severity == "error" and len(problem.path) > 2]
     return "failed" if any(draft.find_answer(error.path) is not None for error in errors) else "planned"
 
@@ -77,23 +80,29 @@ def _list_planned_nodes(draft: Draft, index: int) -> tuple[DrawnNode, ...]:
         count = draft.get(path)
         count = fields.field(path).default if count is None else count
         role = key if key == "ipfs" else key.replace("ies", "y").removesuffix("s")
-        nodes += [DrawnNode(role)] * min(_MOST_NODES, count if isinstance(count, int) else bool(count))
+        nodes += [DrawnNode(role)] * min(_MAX_NODES, count if isinstance(count, int) else bool(count))
     return tuple(nodes)
 
 
 def describe_snapshot(snapshot: Snapshot, overview: Overview, diagnosis: Diagnosis) -> Drawing:
-    """The running networks of a snapshot. Only the diagnosis marks a fault, and only a passed test gives a tick."""
+    """Return a drawing of a snapshot's networks.
+
+    Faults come only from the diagnosis, and ticks only from passed checks.
+    """
     marks = locate_faults(snapshot, diagnosis)
-    # a cluster without organizations only has a network that is not shown
+    # a cluster without organizations only hosts a network that is not shown
     rows = [row for row in overview.clusters if row.organizations or row.state != "ok" or not snapshot.networks]
     clusters = tuple(_describe_cluster(snapshot, row, marks) for row in rows)
-    return Drawing(clusters, dim_blocked_links(_judge_links(snapshot, marks), clusters) | marks.mark_links())
+    return Drawing(clusters, dim_blocked_links(_evaluate_links(snapshot, marks), clusters) | marks.mark_links())
 
 
-def _judge_links(snapshot: Snapshot, marks: FaultMarks) -> dict[tuple[str, str], str]:
-    """What the nodes and the probe pods report. Nodes keep their old connections when a gateway or a name breaks."""
+def _evaluate_links(snapshot: Snapshot, marks: FaultMarks) -> dict[tuple[str, str], str]:
+    """Return the state of each link between clusters, combining the reports of the nodes and the probe pods.
+
+    The nodes' reports are not enough, because existing connections survive when a gateway or DNS name breaks.
+    """
     healths = [judge_health(snapshot, network) for network in snapshot.networks]
-    unreachable = {one.state.cluster for health in healths for one in health.broken_links if one.link in _ENTRANCE}
+    unreachable = {one.state.cluster for health in healths for one in health.broken_links if one.link in _INGRESS_LINKS}
     reported = judge_links(snapshot)
     cuts = {link: state for link, state in reported.items() if state == "failed"}
     links = reported | find_links(snapshot.checks) | cuts
@@ -112,7 +121,7 @@ def _describe_cluster(snapshot: Snapshot, row: ClusterRow, marks: FaultMarks) ->
     has_gateway = len(organizations) < len(row.organizations)
     gateway_mark = marks.mark_part("gateway", name)
     domain_mark = marks.mark_part("name", name)
-    if row.note or not organizations:  # nothing in it can be read
+    if row.note or not organizations:  # nothing in the cluster can be read
         state: str = row.state
     else:
         own_marks = (marks.mark_part("cluster", name), gateway_mark, domain_mark)
@@ -123,14 +132,14 @@ def _describe_cluster(snapshot: Snapshot, row: ClusterRow, marks: FaultMarks) ->
         organizations,
         state,
         " ".join(row.addresses) or ("gateway" if has_gateway or gateway_mark else ""),
-        gateway_mark or _judge_gateway(snapshot, name),
+        gateway_mark or _evaluate_gateway(snapshot, name),
         ", ".join(domains),
         domain_state=domain_mark or PLANNED,
     )
 
 
-def _judge_gateway(snapshot: Snapshot, cluster: str) -> str:
-    """A gateway has passed its test if it accepts all connections from this machine."""
+def _evaluate_gateway(snapshot: Snapshot, cluster: str) -> str:
+    """Return a gateway's state, which is ok only if it accepted every test connection from this machine."""
     statuses = {check.status for check in snapshot.checks if (check.cluster, check.id) == (cluster, "tcp-connect")}
     if "failed" in statuses:
         return AFFECTED
@@ -149,7 +158,7 @@ def _describe_organization(snapshot: Snapshot, row: OrganizationRow, marks: Faul
 def list_running_nodes(
     snapshot: Snapshot, row: OrganizationRow, marks: FaultMarks
 ) -> list[tuple[SnapshotStep, DrawnNode]]:
-    """The nodes of an organization with the steps of their releases: its ledger nodes, and releases with an endpoint."""
+    """Return (step, node) for each of an organization's ledger nodes, and for its other releases that have an endpoint."""
     place = row.place
     cluster = snapshot.cluster(row.place.cluster)
     organization = row.place.organization or ""
@@ -167,14 +176,17 @@ def list_running_nodes(
         if row.state in {"unknown", "stopped"} or cluster is None:
             state = "stopped" if row.state == "stopped" else "unknown"
         else:
-            state = _mark_node(_judge_workloads(cluster, step), step, ledger_node, marks)
+            state = _mark_node(_evaluate_workloads(cluster, step), step, ledger_node, marks)
         role = ledger_node.role if ledger_node and not has_endpoint else name_role(release, organization)
         nodes.append((step, DrawnNode(role, state)))
     return nodes
 
 
 def _mark_node(state: str, step: SnapshotStep, ledger_node: LedgerNode | None, marks: FaultMarks) -> str:
-    """The state of a node's workloads with its mark. A cause at a node such as a CA is located at its organization."""
+    """Apply any fault mark to the state of a node's workloads.
+
+    For a node such as a CA, the fault is recorded on its organization.
+    """
     if ledger_node is not None:
         mark = marks.mark_node(ledger_node)
     else:
@@ -184,8 +196,8 @@ def _mark_node(state: str, step: SnapshotStep, ledger_node: LedgerNode | None, m
     return AFFECTED if state == "waiting" and marks.has_error(step.cluster) else state
 
 
-def _judge_workloads(cluster: ClusterSnapshot, step: SnapshotStep) -> str:
-    """Whether the workloads of a release have a ready pod."""
+def _evaluate_workloads(cluster: ClusterSnapshot, step: SnapshotStep) -> str:
+    """Return a release's state, based on whether each of its workloads has a ready pod."""
     for kind, namespace, name in (key.split("/", 2) for key in step.renders):
         workload = cluster.find(kind, namespace, name)
         if kind not in _WORKLOADS or (workload is not None and workload.status.flag("readyReplicas")):

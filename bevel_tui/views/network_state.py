@@ -1,7 +1,7 @@
-"""The one state of a network, with its badge, its sentence and its next action.
+"""Determine a network's overall state, along with its badge, status sentence and next action.
 
-The start screen, the dashboard, `status` and the end of a run all show this value, so they cannot disagree. It says what
-the user should do. Exit codes do not depend on it: they follow findings and checks.
+The start screen, the dashboard, `status` and the end of a run all show this value, so they always agree. The state
+tells the user what to do next. It does not affect exit codes, which are based on findings and checks.
 """
 
 from __future__ import annotations
@@ -30,14 +30,16 @@ if TYPE_CHECKING:
     from bevel_tui.records.snapshot import NetworkFacts, Snapshot
     from bevel_tui.views.state import RunView
 
-#: ``absent``: nothing of it is installed, and nothing shows that it ever was
+#: ``absent`` means that nothing is installed, and there is no sign that the network ever was
 StateName = Literal[
     "asking", "deploying", "waiting", "unfinished", "running", "degraded", "down", "stopped", "removed", "absent", "unknown"
 ]  # fmt: skip
 
 
 class NextAction(NamedTuple):
-    """`label` names it on a screen. `verb` is the command of bevel-tui that does it, and `purpose` introduces that."""
+    """The suggested next action. `label` is shown on screens, `verb` is the bevel-tui command, and `purpose` introduces
+    it.
+    """
 
     label: str
     verb: str
@@ -48,37 +50,39 @@ WATCH = NextAction("Watch", "dashboard", "To watch it")
 RESUME = NextAction("Resume", "deploy", "To resume it")
 DEPLOY = NextAction("Deploy", "deploy", "To deploy it")
 CONNECT = NextAction("Connect", "connect", "To connect an application")
-SHOW_CAUSE = NextAction("Show cause", "diagnose", "For the cause and its fix")
+SHOW_CAUSE = NextAction("Show cause", "diagnose", "To see the cause and fix")
 
 
-class _Look(NamedTuple):
+class _Appearance(NamedTuple):
     word: str
-    #: the state of `state_labels` that has its sign
+    #: the `state_labels` state whose symbol is used
     sign: str
     style: str
     action: NextAction
 
 
-#: A running step is "running", too, so a network that works is called healthy. A Lease does not say whether its run
-#: deploys or removes.
-_LOOKS: dict[StateName, _Look] = {
-    "asking": _Look("Asking", "waiting", "", WATCH),
-    "deploying": _Look("In progress", "running", "", WATCH),
-    "waiting": _Look("Waiting for you", "running", "cyan", RESUME),
-    "unfinished": _Look("Unfinished", "running", "cyan", RESUME),
-    "running": _Look("Healthy", "ok", "green", CONNECT),
-    "degraded": _Look("Degraded", "warning", "yellow", SHOW_CAUSE),
-    "down": _Look("Down", "failed", "bold red", SHOW_CAUSE),
-    "stopped": _Look("Stopped", "stopped", "", RESUME),
-    "removed": _Look("Removed", "stopped", "", DEPLOY),
-    "absent": _Look("Not deployed", "absent", "", DEPLOY),
-    "unknown": _Look("Unknown", "unknown", "yellow", SHOW_CAUSE),
+#: A working network is labelled "Healthy", because "running" is already used for steps. "In progress" is generic,
+#: because a Lease does not record whether its run is a deployment or a removal.
+_APPEARANCES: dict[StateName, _Appearance] = {
+    "asking": _Appearance("Asking", "waiting", "", WATCH),
+    "deploying": _Appearance("In progress", "running", "", WATCH),
+    "waiting": _Appearance("Waiting for you", "running", "cyan", RESUME),
+    "unfinished": _Appearance("Unfinished", "running", "cyan", RESUME),
+    "running": _Appearance("Healthy", "ok", "green", CONNECT),
+    "degraded": _Appearance("Degraded", "warning", "yellow", SHOW_CAUSE),
+    "down": _Appearance("Down", "failed", "bold red", SHOW_CAUSE),
+    "stopped": _Appearance("Stopped", "stopped", "", RESUME),
+    "removed": _Appearance("Removed", "stopped", "", DEPLOY),
+    "absent": _Appearance("Not deployed", "absent", "", DEPLOY),
+    "unknown": _Appearance("Unknown", "unknown", "yellow", SHOW_CAUSE),
 }
 
 
 @dataclass(frozen=True, slots=True)
 class NetworkState:
-    """`sentence` is short, and has no full stop. `reason` is a clause that may follow it after a colon."""
+    """A network's overall state. `sentence` is short and has no full stop; `reason` is a clause to append after a
+    colon.
+    """
 
     name: StateName
     sentence: str
@@ -86,62 +90,63 @@ class NetworkState:
 
     @property
     def word(self) -> str:
-        """Such as ``Degraded``."""
-        return _LOOKS[self.name].word
+        """The state's label, such as ``Degraded``."""
+        return _APPEARANCES[self.name].word
 
     @property
     def style(self) -> str:
-        """A style of `state_labels`; empty for a neutral state."""
-        return _LOOKS[self.name].style
+        """The state's style, as used in `state_labels`. Empty for a neutral state."""
+        return _APPEARANCES[self.name].style
 
     @property
     def action(self) -> NextAction:
-        """What the user does next."""
-        return _LOOKS[self.name].action
+        """The action that the user should take next."""
+        return _APPEARANCES[self.name].action
 
     @property
     def text(self) -> str:
-        """The sentence with its reason."""
+        """The sentence, followed by the reason if there is one."""
         return f"{self.sentence}: {self.reason}" if self.reason else self.sentence
 
     @property
     def has_nodes(self) -> bool:
-        """False if no node is installed, and none is missed."""
+        """Whether the network has nodes installed, or is expected to."""
         return self.name not in ("stopped", "removed", "absent")
 
     @property
     def is_about_ledger(self) -> bool:
-        """Whether the Ledger line decides the state. The other states are about the deployment."""
+        """Whether the state describes the ledger's health, as opposed to the progress of the deployment."""
         return self.name in ("running", "degraded", "down", "unknown")
 
     def draw_sign(self, *, unicode: bool = True) -> str:
-        """Such as ``✓``."""
-        return glyph(_LOOKS[self.name].sign, unicode=unicode)
+        """Return the state's symbol, such as ``✓``."""
+        return glyph(_APPEARANCES[self.name].sign, unicode=unicode)
 
     def draw_badge(self) -> Span:
-        """The sign and the word, on the colour of the state."""
+        """Return a badge with the state's symbol and label on a coloured background."""
         return f" {self.draw_sign()} {self.word.upper()} ", f"reverse {self.style}".strip()
 
 
-_ASKING = NetworkState("asking", "Asking the nodes")
-_DEPLOYING = NetworkState("deploying", "A run of bevel-tui is changing the network")
-_UNFINISHED = NetworkState("unfinished", "The deployment is not complete")
-_UNFINISHED_CHANGE = NetworkState("unfinished", "The network is deployed, but its last change is not complete")
-#: the clusters do not tell a first deployment from a change
-_UNFINISHED_SERVING = NetworkState("unfinished", "Ledger takes transactions, but the last deployment is not complete")
-_STOPPED = NetworkState("stopped", "Nothing is deployed, but the ledger's data is kept")
-_REMOVED = NetworkState("removed", "The network and its data are deleted")
+_ASKING = NetworkState("asking", "Querying the nodes")
+_DEPLOYING = NetworkState("deploying", "A bevel-tui run is changing the network")
+_UNFINISHED = NetworkState("unfinished", "The deployment is incomplete")
+_UNFINISHED_CHANGE = NetworkState("unfinished", "The network is deployed, but its last change is incomplete")
+#: the clusters do not record whether it was a first deployment or a change
+_UNFINISHED_SERVING = NetworkState("unfinished", "Ledger accepts transactions, but the last deployment is incomplete")
+_STOPPED = NetworkState("stopped", "Nothing is deployed, but the ledger data is retained")
+_REMOVED = NetworkState("removed", "The network and its data were deleted")
 
 
 def judge_networks(
     snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool = False, seen: Container[str] = ()
 ) -> dict[str, NetworkState]:
-    """The state of each network of a snapshot, by name.
+    """Return the state of each network in a snapshot, by name.
 
-    `is_asking`: a later snapshot will have the answers of the nodes. `seen`: the networks that earlier snapshots had.
+    `is_asking` means that the nodes are still being queried, so a later snapshot will have their responses. `seen`
+    lists the networks that appeared in earlier snapshots.
     """
     return {
-        network.name: _judge_network(
+        network.name: _evaluate_network(
             *select_network(snapshot, diagnosis, network.name), is_asking=is_asking, was_seen=network.name in seen
         )
         for network in snapshot.networks
@@ -149,11 +154,11 @@ def judge_networks(
 
 
 def list_unfinished(states: Mapping[str, NetworkState]) -> list[str]:
-    """The networks whose last run has not reached its end."""
+    """Return the names of the networks whose last run did not finish."""
     return [name for name, state in states.items() if state.name in ("waiting", "unfinished")]
 
 
-def _judge_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool, was_seen: bool) -> NetworkState:
+def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool, was_seen: bool) -> NetworkState:
     network = snapshot.networks[0]
     if at_work(snapshot, network.name):
         return _DEPLOYING
@@ -162,14 +167,14 @@ def _judge_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool,
     if not may_be_deployed(snapshot, network):
         return _REMOVED if was_seen else NetworkState("absent", f"No part of network {network.name} is installed")
     health = judge_health(snapshot, network)
-    lacks_releases = _lacks_releases(snapshot, diagnosis, health)
+    has_pending_releases = _has_pending_releases(snapshot, diagnosis, health)
     was_cut_short = _was_cut_short(snapshot, network)
-    if (lacks_releases or was_cut_short) and (domains := _list_missing_domains(network, diagnosis)):
+    if (has_pending_releases or was_cut_short) and (domains := _list_missing_domains(network, diagnosis)):
         return _await_records(domains)
-    if lacks_releases:
+    if has_pending_releases:
         return _describe_unfinished(health)
-    state = _judge_deployed(snapshot, diagnosis, health, is_asking=is_asking)
-    # a fault comes first, because its cause would stop the next run, too
+    state = _evaluate_deployed(snapshot, diagnosis, health, is_asking=is_asking)
+    # a fault takes priority, because its cause would also stop the next run
     return _UNFINISHED_SERVING if was_cut_short and state.name == "running" else state
 
 
@@ -178,32 +183,33 @@ def _describe_unfinished(health: Health) -> NetworkState:
         return _UNFINISHED
     if not health.blocked:
         return _UNFINISHED_SERVING
-    reason = f"the ledger takes transactions, but not from {join_names(health.blocked, most=3)}"
-    return NetworkState("unfinished", "The last deployment is not complete", reason)
+    reason = f"the ledger accepts transactions, but not from {join_names(health.blocked, most=3)}"
+    return NetworkState("unfinished", "The last deployment is incomplete", reason)
 
 
 def _was_cut_short(snapshot: Snapshot, network: NetworkFacts) -> bool:
-    """Whether the last run has begun to change the network, and has ended before its final checks."""
+    """Return whether the last run started to change the network but stopped before its final checks."""
     inventories = (cluster.find("ConfigMap", HOME, inventory_name(network.name)) for cluster in snapshot.clusters)
     return any(inventory is not None and OWED in inventory.annotations for inventory in inventories)
 
 
-def _judge_deployed(snapshot: Snapshot, diagnosis: Diagnosis, health: Health, *, is_asking: bool) -> NetworkState:
+def _evaluate_deployed(snapshot: Snapshot, diagnosis: Diagnosis, health: Health, *, is_asking: bool) -> NetworkState:
     has_errors = any(finding.severity == "error" for finding in diagnosis.roots)
-    if is_asking and not has_errors and _is_unasked(snapshot, health):
+    if is_asking and not has_errors and _is_awaiting_responses(snapshot, health):
         return _ASKING
     line = list_ledger_lines(snapshot)[0]
     is_partial = health.answer == "yes" and health.blocked
     reason = health.organizations[health.blocked[0]].reason if is_partial else health.reason
-    return _judge_ledger(line, reason, has_errors=has_errors)
+    return _evaluate_ledger(line, reason, has_errors=has_errors)
 
 
 def judge_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
-    """The state in which a run has, or has left, its network. `purges`: a removal deletes the data, too.
+    """Return the state of a run's network during or after the run. `purges` means that a removal also deletes the data.
 
-    None if the run does not tell: it has changed nothing, was rolled back, or is a removal that has left something running.
+    Return None if the run does not determine the state, because it changed nothing, was rolled back, or was a removal
+    that left something running.
     """
-    from bevel_tui.views.run_parts import refused  # `status` needs no events, which load slowly
+    from bevel_tui.views.run_parts import refused  # `status` does not need the events, which are slow to import
 
     finished = view.finished
     domains = [event.domain for event in view.list_missing_domains() if view.is_left_to_user(event)]
@@ -216,7 +222,7 @@ def judge_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
             return None
         return _REMOVED if purges else _STOPPED
     if finished.outcome in ("ok", "unreachable"):
-        return _judge_ledger(ledger(view.checks), "", has_errors=finished.outcome != "ok")
+        return _evaluate_ledger(ledger(view.checks), "", has_errors=finished.outcome != "ok")
     if domains:
         return _await_records(domains)
     return _UNFINISHED_CHANGE if finished.was_deployed else _UNFINISHED
@@ -227,7 +233,7 @@ def _await_records(domains: Sequence[str]) -> NetworkState:
 
 
 def _list_missing_domains(network: NetworkFacts, diagnosis: Diagnosis) -> list[str]:
-    """The domains whose records do not exist, and which no program will create."""
+    """Return the domains whose records are missing and have to be created manually."""
     shape = read_shape(network.document)
     if shape is None:
         return []
@@ -236,8 +242,11 @@ def _list_missing_domains(network: NetworkFacts, diagnosis: Diagnosis) -> list[s
     return [cluster.domain for cluster in manual if cluster.domain and cluster.domain in missing]
 
 
-def _lacks_releases(snapshot: Snapshot, diagnosis: Diagnosis, health: Health) -> bool:
-    """Whether releases are missing because no run has got so far. Those that somebody has removed are a fault."""
+def _has_pending_releases(snapshot: Snapshot, diagnosis: Diagnosis, health: Health) -> bool:
+    """Return whether releases are missing because no run has installed them yet.
+
+    Removed releases are a fault instead.
+    """
     reports = [finding for finding in diagnosis.findings if finding.code == "HELM-MISSING"]
     if not reports or any(map(is_lost_organization, reports)) or list_refusals(snapshot, snapshot.networks[0]):
         return False
@@ -247,7 +256,10 @@ def _lacks_releases(snapshot: Snapshot, diagnosis: Diagnosis, health: Health) ->
 
 
 def _are_missing_releases_new(snapshot: Snapshot, health: Health) -> bool:
-    """A missing release has run before if it has left volumes, or if an installed one has needed it."""
+    """Return whether the missing releases were never installed.
+
+    A release must have run before if it left volumes behind, or if an installed release depends on it.
+    """
     installed = set()
     missing = set()
     for step in snapshot.networks[0].steps:
@@ -260,17 +272,19 @@ def _are_missing_releases_new(snapshot: Snapshot, health: Health) -> bool:
             return False
         else:
             missing.add(step.id)
-    # an interrupted change of a serving network may add what installed releases will need
+    # an interrupted change to a working network may add new dependencies to installed releases
     return health.answer == "yes" or missing.isdisjoint(_find_needed(snapshot.networks[0], installed))
 
 
 def _has_lost_nodes(snapshot: Snapshot, health: Health) -> bool:
-    """Whether a ledger that has made blocks now lacks installed nodes. That is an outage, whatever else is missing."""
+    """Return whether a ledger that has produced blocks has installed nodes that are down, which always counts as an
+    outage.
+    """
     return any(figures.height for figures in snapshot.ledgers) and any(one.state == "down" for one in health.culprits)
 
 
 def _find_needed(network: NetworkFacts, step_ids: set[str]) -> set[str]:
-    """The steps that have run before these."""
+    """Return all direct and indirect dependencies of the given steps."""
     needs = {step.id: step.needs for step in network.steps}
     needed: set[str] = set()
     waiting = list(step_ids)
@@ -281,24 +295,27 @@ def _find_needed(network: NetworkFacts, step_ids: set[str]) -> set[str]:
     return needed
 
 
-def _is_unasked(snapshot: Snapshot, health: Health) -> bool:
+def _is_awaiting_responses(snapshot: Snapshot, health: Health) -> bool:
     is_connecting = any(cluster.access.state == "connecting" for cluster in snapshot.clusters)
     return health.is_asking or (is_connecting and health.answer == "unknown")
 
 
-def _judge_ledger(line: CheckResult | None, reason: str, *, has_errors: bool) -> NetworkState:
-    """The state of a deployed network, by its Ledger line. A ledger that works is not healthy beside an error."""
+def _evaluate_ledger(line: CheckResult | None, reason: str, *, has_errors: bool) -> NetworkState:
+    """Return a deployed network's state, based on its Ledger line.
+
+    A working ledger is degraded if there are any errors.
+    """
     answer = line.facts.get("answer") if line is not None else None
     if answer == "no":
-        return NetworkState("down", "Ledger takes no transactions", reason)
+        return NetworkState("down", "Ledger is not accepting transactions", reason)
     if line is not None and "impaired" in line.facts:
-        return NetworkState("degraded", "Ledger may not take transactions", reason)
+        return NetworkState("degraded", "Ledger might not accept transactions", reason)
     if line is None or answer != "yes":
-        return NetworkState("unknown", "Ledger may not take transactions", reason)
+        return NetworkState("unknown", "Ledger might not accept transactions", reason)
     blocked = line.facts.get("not-from", "").split()
     if blocked:
         names = join_names(blocked, most=3)
-        return NetworkState("degraded", f"Ledger takes transactions, but not from {names}", reason)
+        return NetworkState("degraded", f"Ledger accepts transactions, but not from {names}", reason)
     if has_errors or line.status != "ok":
-        return NetworkState("degraded", f"Ledger takes transactions, but {reason or 'has a problem'}")
-    return NetworkState("running", "Ledger takes transactions")
+        return NetworkState("degraded", f"Ledger accepts transactions, but {reason or 'has a problem'}")
+    return NetworkState("running", "Ledger accepts transactions")

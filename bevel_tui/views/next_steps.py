@@ -1,4 +1,4 @@
-"""Commands to run after a deployment. They work when pasted into a shell in the same folder."""
+"""Suggest commands to run after a deployment. They work when pasted into a shell in the same folder."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class NextStep(NamedTuple):
-    """A purpose, and the command for it."""
+    """A suggested command and its purpose."""
 
     purpose: str
     command: str
@@ -34,17 +34,20 @@ def after(
     checks: Sequence[CheckResult] = (),
     network: Network | None = None,
 ) -> tuple[NextStep, ...]:
-    """Commands to run after a deployment.
+    """Return the commands to suggest after a deployment.
 
-    `preset` is the deployed file or name, None if the answers were not saved. `flags` are more options, quoted, with a
-    leading space. `rehearsal`: the simulated clusters end with the program, so no command may need them.
-    `records_missing`: the run ended while it waited for DNS records. `checks` are the results of the run. With the
-    `network`, commands name it in the place of its file, if that name is enough to find it.
+    - `preset`: the file or name that was deployed, or None if the answers were not saved.
+    - `flags`: additional options, already quoted and with a leading space.
+    - `rehearsal`: the simulated clusters disappear when bevel-tui exits, so no command may depend on them.
+    - `records_missing`: the run ended while it was waiting for DNS records.
+    - `checks`: the run's check results.
+    - `network`: if given, commands use the network's name instead of its file, provided that the name is enough to find
+      it.
     """
     from bevel_tui.clusters.local_networks import find_local_network
 
     if finished is None or finished.exit_code == ExitCode.USAGE or finished.code == Code.LEASE_HELD:
-        return ()  # the remedy says what to do
+        return ()  # the error's remedy already explains what to do
     if rehearsal:
         return tuple(_after_rehearsal(preset, flags))
     local = find_local_network(network) if network is not None else None
@@ -59,7 +62,10 @@ def after(
 
 
 class _Options(NamedTuple):
-    """Words of commands, each with a leading space, or empty. `running` names the deployed network in the shortest way."""
+    """Command-line fragments, each empty or with a leading space.
+
+    `running` is the shortest way to select the deployed network.
+    """
 
     preset: str
     kubeconfig: str
@@ -120,11 +126,11 @@ def _after_failure(finished: RunFinished, options: _Options, *, records_missing:
     if records_missing and preset:
         show_records = f"bevel-tui dns{preset}{kubeconfig}"
         yield NextStep("Show the DNS records to create, in your provider's format", show_records)
-    elif finished.outcome != "interrupted":  # the user knows why that run ended
-        yield NextStep("Find the causes", f"bevel-tui diagnose{preset}{kubeconfig}")
+    elif finished.outcome != "interrupted":  # the user knows why an interrupted run ended
+        yield NextStep("Find the cause", f"bevel-tui diagnose{preset}{kubeconfig}")
     if preset:
         yield NextStep("Continue where this run stopped", f"bevel-tui deploy{preset}{kubeconfig}")
-    elif running and not refused(finished):  # the clusters have stored the answers
+    elif running and not refused(finished):  # the answers are stored in the clusters
         yield NextStep("Continue where this run stopped", f"bevel-tui deploy{running}")
 
 
@@ -140,5 +146,5 @@ def _after_deployment(options: _Options) -> Iterator[NextStep]:
 
 
 def lines(steps: Sequence[NextStep]) -> tuple[str, ...]:
-    """Two lines for each step: its purpose, and the command alone, so that it can be selected easily."""
+    """Format each step as two lines, with the command on a line of its own so that it is easy to select."""
     return tuple(line for step in steps for line in (f"{step.purpose}:", f"  {step.command}"))

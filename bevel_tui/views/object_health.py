@@ -1,4 +1,7 @@
-"""The state of a Kubernetes object, with a short note. It uses only the object itself; the diagnosis finds causes."""
+"""Evaluate the state of a Kubernetes object from the object alone, with a short note.
+
+Finding causes is left to the diagnosis.
+"""
 
 from __future__ import annotations
 
@@ -6,37 +9,41 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from bevel_tui.records.objects import KubeObject, KubeService, Object, Pod
+from bevel_tui.views.state_labels import plural
 
-#: the reasons of a container that is not ready yet, but has no fault
+#: waiting reasons that mean that a container is starting normally
 STARTING = ("", "ContainerCreating", "PodInitializing")
 
 
 class ObjectHealth(NamedTuple):
-    """`state` is a state of `views.state_labels`, `note` a text from the object."""
+    """An object's state (see `views.state_labels`) and a short note from its status."""
 
     state: str
     note: str = ""
 
 
 def health(obj: Object, kind: str = "") -> ObjectHealth:
-    """The state of an object. Kinds without a state are ``ok`` if they exist. `kind` is for objects that lack theirs."""
+    """Return an object's health. Kinds without a status count as ``ok``.
+
+    Pass `kind` if the object does not include its own.
+    """
     view = KubeObject(obj)
     if view.is_being_deleted:
         return ObjectHealth("waiting", "being deleted")
-    judge = _JUDGES.get(kind or view.kind)
-    return judge(view) if judge is not None else ObjectHealth("ok")
+    evaluate = _EVALUATORS.get(kind or view.kind)
+    return evaluate(view) if evaluate is not None else ObjectHealth("ok")
 
 
-def _judge_pod(obj: KubeObject) -> ObjectHealth:
+def _evaluate_pod(obj: KubeObject) -> ObjectHealth:
     pod = Pod(obj)
     if pod.phase == "Succeeded":
         return ObjectHealth("ok", "completed")
     restarts = sum(status.restarts for status in pod.all_statuses)
-    state, note = _judge_containers(pod, has_restarted=restarts > 0)
-    return ObjectHealth(state, f"{note}, restarted {restarts} x" if restarts else note)
+    state, note = _evaluate_containers(pod, has_restarted=restarts > 0)
+    return ObjectHealth(state, f"{note}, restarted {restarts}x" if restarts else note)
 
 
-def _judge_containers(pod: Pod, *, has_restarted: bool) -> tuple[str, str]:
+def _evaluate_containers(pod: Pod, *, has_restarted: bool) -> tuple[str, str]:
     if pod.phase == "Failed":
         return "failed", pod.status.text("reason") or "failed"
     for status in pod.all_statuses:
@@ -51,28 +58,28 @@ def _judge_containers(pod: Pod, *, has_restarted: bool) -> tuple[str, str]:
     return "waiting", {"Running": "not ready", "": "pending"}.get(pod.phase, pod.phase.lower())
 
 
-def _judge_job(job: KubeObject) -> ObjectHealth:
+def _evaluate_job(job: KubeObject) -> ObjectHealth:
     if job.condition("Complete").is_true:
         return ObjectHealth("ok", "complete")
     if job.condition("Failed").is_true:
         return ObjectHealth("failed", "failed")
     failures = job.status.number("failed")
     if failures:
-        return ObjectHealth("waiting", f"running, {failures} attempts failed")
+        return ObjectHealth("waiting", f"running, {plural(failures, 'attempt')} failed")
     return ObjectHealth("waiting", "running" if job.status.flag("active") else "not started")
 
 
-def _judge_replicas(workload: KubeObject) -> ObjectHealth:
+def _evaluate_replicas(workload: KubeObject) -> ObjectHealth:
     wanted = workload.spec.number("replicas", default=workload.status.number("desiredNumberScheduled", default=1))
     ready = workload.status.number("readyReplicas") or workload.status.number("numberReady")
     return ObjectHealth("ok" if ready >= wanted else "waiting", f"{ready}/{wanted} ready")
 
 
-def _judge_claim(claim: KubeObject) -> ObjectHealth:
+def _evaluate_claim(claim: KubeObject) -> ObjectHealth:
     return ObjectHealth({"Bound": "ok", "Lost": "failed"}.get(claim.phase, "waiting"), claim.phase.lower() or "pending")
 
 
-def _judge_service(obj: KubeObject) -> ObjectHealth:
+def _evaluate_service(obj: KubeObject) -> ObjectHealth:
     service = KubeService(obj)
     if service.type != "LoadBalancer":
         return ObjectHealth("ok", service.type or "ClusterIP")
@@ -81,14 +88,14 @@ def _judge_service(obj: KubeObject) -> ObjectHealth:
 
 
 def list_addresses(service: KubeService) -> list[str]:
-    """The addresses or host names of a load balancer."""
+    """Return the IP addresses or hostnames of a Service's load balancer."""
     return [address for entry in service.balancer_entries if (address := entry.text("ip") or entry.text("hostname"))]
 
 
-_JUDGES: dict[str, Callable[[KubeObject], ObjectHealth]] = {
-    "Pod": _judge_pod,
-    "Job": _judge_job,
-    **dict.fromkeys(("StatefulSet", "Deployment", "DaemonSet"), _judge_replicas),
-    "PersistentVolumeClaim": _judge_claim,
-    "Service": _judge_service,
+_EVALUATORS: dict[str, Callable[[KubeObject], ObjectHealth]] = {
+    "Pod": _evaluate_pod,
+    "Job": _evaluate_job,
+    **dict.fromkeys(("StatefulSet", "Deployment", "DaemonSet"), _evaluate_replicas),
+    "PersistentVolumeClaim": _evaluate_claim,
+    "Service": _evaluate_service,
 }

@@ -1,4 +1,4 @@
-"""What a snapshot says about one object: its pods and containers, its state, and its events."""
+"""Look up a single object's pods, containers, state and events in a snapshot."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ from typing import NamedTuple
 from bevel_tui.records.objects import ContainerStatus, KubeEvent, KubeObject, ObjectCondition, Pod
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.object_health import STARTING
-from bevel_tui.views.state_labels import Line, glyph, style
+from bevel_tui.views.state_labels import Line, glyph, plural, style
 from bevel_tui.views.time_formats import format_age
 
 
 class ScreenSubject(NamedTuple):
-    """The object that a screen or an action is about."""
+    """The object that a screen shows or an action applies to."""
 
     cluster: str
     kind: str
@@ -22,7 +22,7 @@ class ScreenSubject(NamedTuple):
 
 
 def find_pods(snapshot: Snapshot, subject: ScreenSubject) -> list[Pod]:
-    """The pod itself, or the pods that a workload owns, directly or through a ReplicaSet."""
+    """Return the subject itself if it is a pod, or else the pods that it owns, directly or through a ReplicaSet."""
     cluster = snapshot.cluster(subject.cluster)
     namespace = subject.namespace or None
     if cluster is None:
@@ -42,15 +42,16 @@ def _is_owned(obj: KubeObject, owners: Container[tuple[str, str]]) -> bool:
 
 
 def find_containers(snapshot: Snapshot, subject: ScreenSubject) -> tuple[tuple[str, str], ...]:
-    """(pod, container) of all logs that belong to the subject; init containers come first."""
+    """Return (pod, container) for every container that belongs to the subject, with each pod's init containers first."""
     pods = find_pods(snapshot, subject)
     return tuple((pod.name, container.name) for pod in pods for container in pod.pod_spec.all_containers)
 
 
 def describe_object(snapshot: Snapshot, subject: ScreenSubject) -> list[Line]:
-    """Conditions of the object and its pods, states of their containers, then their events, newest first.
+    """Describe the conditions of an object and its pods, the states of their containers, and their events (newest
+    first).
 
-    What is wrong has a sign. The lines are neither wrapped nor cleaned.
+    Problems are marked with a symbol. The lines are not wrapped or sanitized.
     """
     cluster = snapshot.cluster(subject.cluster)
     pods = find_pods(snapshot, subject)
@@ -69,7 +70,7 @@ def describe_object(snapshot: Snapshot, subject: ScreenSubject) -> list[Line]:
     return lines + [_describe_event(event, cluster.now) for event in events]
 
 
-def _mark(state: str, text: str) -> Line:
+def _draw_marked_line(state: str, text: str) -> Line:
     sign = " " if state == "info" else glyph(state)
     return ((f"  {sign} ", style(state)), (text, style(state) if state in ("failed", "warning") else ""))
 
@@ -87,7 +88,7 @@ def _describe_condition(condition: ObjectCondition) -> Line:
     is_bad_if_true = condition.type.endswith(("Pressure", "Unavailable", "Failed", "Failure", "Target"))
     is_bad = condition.is_true == is_bad_if_true and condition.reason != "PodCompleted"
     why = ": ".join(text for text in (condition.reason, condition.message) if text)
-    return _mark("warning" if is_bad else "ok", f"{condition.type}={condition.status}  {why}".rstrip())
+    return _draw_marked_line("warning" if is_bad else "ok", f"{condition.type}={condition.status}  {why}".rstrip())
 
 
 def _describe_container(container: ContainerStatus) -> Line:
@@ -97,12 +98,12 @@ def _describe_container(container: ContainerStatus) -> Line:
     if details.exit_code:
         facts.append(f"exit code {details.exit_code}")
     if container.restarts:
-        facts.append(f"{container.restarts} restarts")
+        facts.append(plural(container.restarts, "restart"))
     if container.is_ready or details.reason == "Completed":
         verdict = "ok"
     else:
         verdict = "waiting" if details.reason in STARTING else "failed"
-    return _mark(verdict, f"container {container.name}: {', '.join(facts)} ({container.image})")
+    return _draw_marked_line(verdict, f"container {container.name}: {', '.join(facts)} ({container.image})")
 
 
 def _is_about(event: KubeEvent, names: Container[tuple[str, str]], namespace: str | None) -> bool:
@@ -111,8 +112,8 @@ def _is_about(event: KubeEvent, names: Container[tuple[str, str]], namespace: st
 
 
 def _describe_event(event: KubeEvent, now: float) -> Line:
-    times = f" ({event.count} x)" if event.count > 1 else ""
+    times = f" (x{event.count})" if event.count > 1 else ""
     has_reason = event.message.startswith(event.reason)
     text = f"{event.message}{times}" if has_reason else f"{event.reason}{times}: {event.message}"
-    sign, words = _mark("warning" if event.type == "Warning" else "info", text)
+    sign, words = _draw_marked_line("warning" if event.type == "Warning" else "info", text)
     return sign, (f"{format_age(now, event.last_seen_at):>4}  ", "dim"), words

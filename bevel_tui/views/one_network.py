@@ -1,4 +1,4 @@
-"""What a snapshot contains about one network. Other networks may share its clusters."""
+"""Narrow a snapshot down to one network, since several networks can share the same clusters."""
 
 from __future__ import annotations
 
@@ -12,18 +12,19 @@ from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
 
 
 def select_network(snapshot: Snapshot, diagnosis: Diagnosis, name: str | None) -> tuple[Snapshot, Diagnosis]:
-    """The snapshot and its findings without other networks. A problem of another network stays if it causes one of this
-    network. Without a name, nothing is left out.
+    """Return the snapshot and diagnosis with all other networks filtered out. If `name` is None, nothing is filtered.
+
+    A finding for another network is kept if it causes a problem in this one.
     """
     networks = tuple(network for network in snapshot.networks if network.name == name)
     if not networks or len(networks) == len(snapshot.networks):
         return snapshot, diagnosis
     other_networks = [network for network in snapshot.networks if network.name != name]
-    other_places = _places(other_networks) - _places(networks)
-    other_hosts = _hosts(other_networks) - _hosts(networks)
+    other_places = _list_namespaces(other_networks) - _list_namespaces(networks)
+    other_hosts = _list_hosts(other_networks) - _list_hosts(networks)
     selection = replace(
         snapshot,
-        clusters=tuple(_without_places(cluster, other_places) for cluster in snapshot.clusters),
+        clusters=tuple(_omit_namespaces(cluster, other_places) for cluster in snapshot.clusters),
         networks=networks,
         checks=_select_checks(snapshot, networks[0].name, other_hosts),
         ledgers=tuple(figures for figures in snapshot.ledgers if figures.network in {"", name}),
@@ -32,14 +33,16 @@ def select_network(snapshot: Snapshot, diagnosis: Diagnosis, name: str | None) -
 
 
 def find_network_name(snapshot: Snapshot, cluster: str, namespace: str | None) -> str | None:
-    """The network that has this namespace."""
+    """Return the name of the network that uses a namespace, or None."""
     return next((each.name for each in snapshot.networks if namespace in each.namespaces.get(cluster, ())), None)
 
 
 def _select_checks(snapshot: Snapshot, name: str, other_hosts: set[str]) -> tuple[CheckResult, ...]:
     other_names = {network.name for network in snapshot.networks} - {name}
     own_checks = [check for check in snapshot.checks if check.facts.get(NETWORK_FACT, name) == name]
-    return tuple(one for one in own_checks if one.target not in other_names and _host(one.target) not in other_hosts)
+    return tuple(
+        one for one in own_checks if one.target not in other_names and _extract_host(one.target) not in other_hosts
+    )
 
 
 def _select_findings(
@@ -52,7 +55,7 @@ def _select_findings(
     return Diagnosis(findings=tuple(finding for finding in diagnosis.findings if finding.id in kept_ids))
 
 
-def _without_places(cluster: ClusterSnapshot, places: set[tuple[str, str | None]]) -> ClusterSnapshot:
+def _omit_namespaces(cluster: ClusterSnapshot, places: set[tuple[str, str | None]]) -> ClusterSnapshot:
     left_out = {namespace for name, namespace in places if name == cluster.cluster}
     if not left_out:
         return cluster
@@ -67,7 +70,7 @@ def _without_places(cluster: ClusterSnapshot, places: set[tuple[str, str | None]
     )
 
 
-def _places(networks: Iterable[NetworkFacts]) -> set[tuple[str, str | None]]:
+def _list_namespaces(networks: Iterable[NetworkFacts]) -> set[tuple[str, str | None]]:
     return {
         (cluster, namespace)
         for network in networks
@@ -76,21 +79,21 @@ def _places(networks: Iterable[NetworkFacts]) -> set[tuple[str, str | None]]:
     }
 
 
-def _hosts(networks: Iterable[NetworkFacts]) -> set[str]:
-    """The names, Services and gateways of these networks, as checks name them."""
+def _list_hosts(networks: Iterable[NetworkFacts]) -> set[str]:
+    """Return the hostnames, Services and gateways of these networks, as they appear in check targets."""
     return {
         host
         for network in networks
         for endpoint in network.endpoints
-        for host in (endpoint.host, _host(endpoint.service), endpoint.gateway)
+        for host in (endpoint.host, _extract_host(endpoint.service), endpoint.gateway)
     }
 
 
 def _is_about(finding: Finding, hosts: set[str]) -> bool:
     target = finding.name if finding.kind == "Host" else finding.facts.check_target
-    return bool(target) and _host(target) in hosts
+    return bool(target) and _extract_host(target) in hosts
 
 
-def _host(target: str) -> str:
-    """The host of a checked address, such as ``http://a.example.test:80``."""
+def _extract_host(target: str) -> str:
+    """Extract the host from a check target such as ``http://a.example.test:80``."""
     return target.rpartition("://")[2].partition(":")[0]

@@ -1,6 +1,6 @@
-"""Clusters and organizations with their states, for the dashboard and `bevel-tui status`.
+"""Summarize the state of each cluster and organization, for the dashboard and `bevel-tui status`.
 
-A state is the worst one that is known. Objects that cannot be read are ``unknown``, never ``ok``.
+Each row shows the worst known state. Objects that cannot be read count as ``unknown``, never as ``ok``.
 """
 
 from __future__ import annotations
@@ -23,13 +23,13 @@ from bevel_tui.views.state_labels import plural
 
 State = Literal["ok", "waiting", "warning", "failed", "unknown", "absent", "stopped"]
 
-#: the worst state first. A stopped network says nothing about those that run beside it
+#: states from worst to best; ``stopped`` is last so that a stopped network does not mask those running next to it
 _ORDER: tuple[State, ...] = ("failed", "unknown", "warning", "waiting", "absent", "ok", "stopped")
 
 
 @dataclass(frozen=True, slots=True)
 class OverviewPlace:
-    """An organization in a cluster. With `organization` None: the cluster's gateway and shared parts."""
+    """An organization in a cluster, or the cluster's gateway and shared components if `organization` is None."""
 
     cluster: str
     network: str
@@ -39,8 +39,10 @@ class OverviewPlace:
 
 @dataclass(frozen=True, slots=True)
 class OrganizationRow:
-    """`pods` and `releases` are pairs (ready, all); (0, 0) if the releases may not be read. `height` is the highest block of its nodes, `peers` the lowest
-    number of peers.
+    """An organization's row in the overview.
+
+    `pods` and `releases` are (ready, total) pairs; `releases` is (0, 0) if the user cannot read them. `height` is the
+    highest block among the organization's nodes, and `peers` is their lowest peer count.
     """
 
     place: OverviewPlace
@@ -54,7 +56,7 @@ class OrganizationRow:
 
     @property
     def ledger_text(self) -> str:
-        """Such as ``block 42, 4 peers``. Empty if the nodes report nothing."""
+        """A summary such as ``block 42, 4 peers``. Empty if the nodes report nothing."""
         height = f"block {self.height}" if self.height is not None else ""
         peers = plural(self.peers, "peer") if self.peers is not None else ""
         return ", ".join(filter(None, (height, peers)))
@@ -62,7 +64,10 @@ class OrganizationRow:
 
 @dataclass(frozen=True, slots=True)
 class ClusterRow:
-    """`nodes` is a pair (ready, all). `dns`, `reach` and `matrix` are pairs (successful, all) of checks."""
+    """A cluster's row in the overview.
+
+    `nodes` is (ready, total); `dns`, `reach` and `matrix` count checks as (passed, total).
+    """
 
     cluster: str
     context: str
@@ -80,13 +85,13 @@ class ClusterRow:
 
 @dataclass(frozen=True, slots=True)
 class Overview:
-    """The tables of the overview."""
+    """The data for the overview tables."""
 
     networks: tuple[str, ...] = ()
     platforms: tuple[str, ...] = ()
     clusters: tuple[ClusterRow, ...] = ()
     simulated: bool = False
-    #: the networks that were removed with their data kept
+    #: the networks that were removed but whose data was retained
     stopped: tuple[str, ...] = ()
 
     @property
@@ -96,20 +101,20 @@ class Overview:
 
 
 def worst(states: Iterable[State]) -> State:
-    """The worst of these states; ``ok`` if there are none."""
+    """Return the worst of the given states, or ``ok`` if there are none."""
     state_set = set(states)
     return next((state for state in _ORDER if state in state_set), "ok")
 
 
 def overview(snapshot: Snapshot, diagnosis: Diagnosis, *, unfinished: Collection[str] = ()) -> Overview:
-    """The rows for a snapshot. Clusters are in the snapshot's order, organizations in the plan's.
+    """Build the overview for a snapshot, with clusters in snapshot order and organizations in plan order.
 
-    In the `unfinished` networks, parts that no run has installed yet do not count as failed.
+    For the networks in `unfinished`, components that have not been installed yet do not count as failed.
     """
     stopped = tuple(network.name for network in snapshot.networks if is_stopped(snapshot, network))
     findings = [f for f in diagnosis.findings if not _awaits_resumption(snapshot, diagnosis, f, unfinished)]
-    rows = tuple(_cluster_row(snapshot, cluster, findings, stopped, unfinished) for cluster in snapshot.clusters)
-    rows += tuple(_missing_cluster(name, context) for name, context in snapshot.unseen.items())
+    rows = tuple(_build_cluster_row(snapshot, cluster, findings, stopped, unfinished) for cluster in snapshot.clusters)
+    rows += tuple(_build_missing_cluster_row(name, context) for name, context in snapshot.unseen.items())
     return Overview(
         tuple(network.name for network in snapshot.networks),
         tuple(network.platform for network in snapshot.networks),
@@ -126,15 +131,15 @@ def _awaits_resumption(snapshot: Snapshot, diagnosis: Diagnosis, finding: Findin
     return root.code == "HELM-MISSING" and find_network_name(snapshot, root.cluster, root.namespace) in unfinished
 
 
-def _missing_cluster(name: str, context: str) -> ClusterRow:
-    """A cluster of the network that the kubeconfig does not contain."""
+def _build_missing_cluster_row(name: str, context: str) -> ClusterRow:
+    """Return the row for a cluster whose context is not in the kubeconfig."""
     none = (0, 0)
     note = f"not read: the kubeconfig has no context {context}"
     return ClusterRow(name, context, "unknown", note, "", False, none, (), none, none, none, ())
 
 
 def places(snapshot: Snapshot, cluster: str) -> tuple[OverviewPlace, ...]:
-    """The organizations of a cluster, then its gateway. Without a plan, one entry for each namespace."""
+    """Return a cluster's organizations, followed by its gateway and any other namespaces that no organization uses."""
     cluster_places: list[OverviewPlace] = []
     for network in snapshot.networks:
         for name in (name for name, home in network.organizations.items() if home == cluster):
@@ -152,22 +157,22 @@ def _list_namespaces(network: NetworkFacts, cluster: str, organization: str) -> 
 
 
 def find_network(snapshot: Snapshot, place: OverviewPlace) -> NetworkFacts:
-    """The network of a place of this snapshot."""
+    """Return the network that `place` belongs to."""
     return next(network for network in snapshot.networks if network.name == place.network)
 
 
 def list_planned_releases(snapshot: Snapshot, place: OverviewPlace) -> list[SnapshotStep]:
-    """The steps that install a release in a place. Empty if the snapshot no longer has its network."""
+    """Return the steps that install releases in `place`, or an empty list if its network is no longer in the snapshot."""
     steps = [step for network in snapshot.networks if network.name == place.network for step in network.steps]
     return [s for s in steps if s.release and s.cluster == place.cluster and s.namespace in place.namespaces]
 
 
 def belongs(finding: Finding, place: OverviewPlace) -> bool:
-    """Whether a finding belongs to this place: to one of its namespaces."""
+    """Return whether a finding is in one of the namespaces of `place`."""
     return finding.cluster == place.cluster and finding.namespace in place.namespaces
 
 
-def _cluster_row(
+def _build_cluster_row(
     snapshot: Snapshot,
     cluster: ClusterSnapshot,
     findings: Sequence[Finding],
@@ -177,7 +182,7 @@ def _cluster_row(
     findings = [finding for finding in findings if finding.cluster == cluster.cluster]
     rows = []
     for place in places(snapshot, cluster.cluster):
-        row = _organization_row(snapshot, cluster, place, findings)
+        row = _build_organization_row(snapshot, cluster, place, findings)
         if place.network in unfinished and row.state == "failed" and not row.errors:
             row = replace(row, state="waiting")
         if place.network in stopped and row.state in {"absent", "waiting"}:
@@ -188,12 +193,12 @@ def _cluster_row(
     return ClusterRow(
         cluster.cluster,
         cluster.context,
-        _judge_cluster(rows, findings, stopped) if access.state == "ok" else "failed",
+        _evaluate_cluster(rows, findings, stopped) if access.state == "ok" else "failed",
         "" if access.state == "ok" else access.message or access.state,
         access.version,
         cluster.simulated,
         (sum(node.is_ready for node in nodes), len(nodes)),
-        _gateway_addresses(snapshot, cluster),
+        _list_gateway_addresses(snapshot, cluster),
         _count_passed(snapshot, cluster, {"dns"}),
         _count_passed(snapshot, cluster, {"gateway", "connection", "tls", "ledger", "objects"}),
         _count_passed(snapshot, cluster, {"clusters"}),
@@ -201,27 +206,27 @@ def _cluster_row(
     )
 
 
-def _judge_cluster(rows: Sequence[OrganizationRow], findings: Iterable[Finding], stopped: Container[str]) -> State:
+def _evaluate_cluster(rows: Sequence[OrganizationRow], findings: Iterable[Finding], stopped: Container[str]) -> State:
     states = [row.state for row in rows if row.place.network not in stopped or row.state != "ok"]
     namespaces = {name for row in rows for name in row.place.namespaces}
-    other_state = _of_findings(finding for finding in findings if finding.namespace not in namespaces)
+    other_state = _evaluate_findings(finding for finding in findings if finding.namespace not in namespaces)
     return worst(states if other_state == "ok" else [*states, other_state])
 
 
-def _organization_row(
+def _build_organization_row(
     snapshot: Snapshot, cluster: ClusterSnapshot, place: OverviewPlace, findings: Iterable[Finding]
 ) -> OrganizationRow:
     own_findings = [finding for finding in findings if belongs(finding, place)]
     (ready, pods) = _count_pods(cluster, place)
-    (releases, has_begun) = _count_releases(snapshot, cluster, place)
-    state = _of_findings(own_findings)
-    if not has_begun and not cluster.knows("Secret"):  # Helm keeps its releases in Secrets
+    (releases, has_started) = _count_releases(snapshot, cluster, place)
+    state = _evaluate_findings(own_findings)
+    if not has_started and not cluster.knows("Secret"):  # Helm stores its releases in Secrets
         state = "unknown" if state == "ok" else state
         releases = (0, 0)
     elif cluster.access.state != "ok" or not cluster.knows("Pod"):
         state = "unknown"
     elif state == "ok":
-        state = _judge_counts((ready, pods), releases, has_begun=has_begun)
+        state = _evaluate_counts((ready, pods), releases, has_started=has_started)
     if _is_blocked(snapshot, cluster, place):
         state = "failed"
     pods += _count_scaled_to_zero(cluster, place)
@@ -230,32 +235,35 @@ def _organization_row(
     return OrganizationRow(place, state, (ready, pods), releases, height, peers, counts["error"], counts["warning"])
 
 
-def _judge_counts(pods: tuple[int, int], releases: tuple[int, int], *, has_begun: bool) -> State:
-    if not has_begun and releases[1]:
+def _evaluate_counts(pods: tuple[int, int], releases: tuple[int, int], *, has_started: bool) -> State:
+    if not has_started and releases[1]:
         return "absent"
     return "ok" if pods[0] == pods[1] and releases[0] == releases[1] else "waiting"
 
 
 def _is_blocked(snapshot: Snapshot, cluster: ClusterSnapshot, place: OverviewPlace) -> bool:
-    """A finding has one place, but a partition stops the clients on both sides."""
+    """Return whether the organization's clients are blocked.
+
+    A partition affects both sides, but its finding has only one location.
+    """
     blocked = judge_health(snapshot, find_network(snapshot, place)).blocked
     return cluster.access.state == "ok" and place.organization in blocked
 
 
 def _count_scaled_to_zero(cluster: ClusterSnapshot, place: OverviewPlace) -> int:
-    """Such a node has no pod, but it should have one."""
+    """Count the nodes that are scaled to 0, each of which should have a pod but does not."""
     return sum(node.namespace in place.namespaces and node.replicas == 0 for node in cluster.of("StatefulSet"))
 
 
 def _count_pods(cluster: ClusterSnapshot, place: OverviewPlace) -> tuple[int, int]:
-    """(ready, all) of the pods that should run. Those of Jobs end."""
+    """Return (ready, total) for the long-running pods, ignoring those that belong to Jobs."""
     pods = [pod for pod in cluster.of("Pod") if pod.namespace in place.namespaces]
     pods = [pod for pod in pods if all(owner.kind != "Job" for owner in pod.owners)]
     return sum(pod.is_ready for pod in pods), len(pods)
 
 
 def _count_releases(snapshot: Snapshot, cluster: ClusterSnapshot, place: OverviewPlace) -> tuple[tuple[int, int], bool]:
-    """The releases of a place as (deployed, all), and whether any of them is installed."""
+    """Return (deployed, total) for the releases in `place`, and whether any of them is installed."""
     statuses = dict.fromkeys(argocd_releases(cluster, find_network(snapshot, place).steps), "deployed")
     statuses |= {(release.namespace, release.name): release.status for release in cluster.releases}
     statuses = {key: status for key, status in statuses.items() if key[0] in place.namespaces}
@@ -265,24 +273,26 @@ def _count_releases(snapshot: Snapshot, cluster: ClusterSnapshot, place: Overvie
 
 
 def list_figures(snapshot: Snapshot, place: OverviewPlace) -> list[LedgerFigures]:
-    """What the nodes of an organization report."""
+    """Return the metrics that an organization's nodes report."""
     in_network = (node for node in snapshot.ledgers if node.network in {"", place.network})
     return [node for node in in_network if (node.cluster, node.organization) == (place.cluster, place.organization)]
 
 
 def sum_up_figures(figures: Sequence[LedgerFigures]) -> tuple[int | None, int | None]:
-    """The highest block, and the lowest number of peers."""
+    """Return the highest block height and the lowest peer count."""
     height = max((one.height for one in figures if one.height is not None), default=None)
     return height, min((one.peers for one in figures if one.peers is not None), default=None)
 
 
-def _of_findings(findings: Iterable[Finding]) -> State:
+def _evaluate_findings(findings: Iterable[Finding]) -> State:
     severities = {finding.severity for finding in findings}
-    return "failed" if "error" in severities else "warning" if "warning" in severities else "ok"
+    if "error" in severities:
+        return "failed"
+    return "warning" if "warning" in severities else "ok"
 
 
-def _gateway_addresses(snapshot: Snapshot, cluster: ClusterSnapshot) -> tuple[str, ...]:
-    """The addresses of the cluster's gateways, as the plans name them."""
+def _list_gateway_addresses(snapshot: Snapshot, cluster: ClusterSnapshot) -> tuple[str, ...]:
+    """Return the addresses of the gateways that the networks' plans use in this cluster."""
     names = dict.fromkeys(
         endpoint.gateway
         for network in snapshot.networks

@@ -1,7 +1,7 @@
-"""Commands of remedies and actions, as the user can paste them.
+"""Prepare the commands in remedies and actions for the user to paste.
 
-They name their network, so that they use the deployed preset and not undeployed edits of a file. The file is needed only for a
-network that cannot be found by its name.
+Commands refer to a network by name, so that they use the deployed preset rather than a file with undeployed edits. The
+file is only needed if the network cannot be found by name.
 """
 
 from __future__ import annotations
@@ -13,7 +13,9 @@ from bevel_tui.records.snapshot import Snapshot
 
 
 def use_own_preset(command: str, snapshot: Snapshot, preset_option: str) -> str:
-    """The command with `preset_option`, such as ``--preset my.yaml``, in the place of a name that leads to no preset."""
+    """Replace the network name in a command with `preset_option`, such as ``--preset my.yaml``, if the name alone would
+    not work.
+    """
     has_own_kubeconfigs = any(cluster.kubeconfig for cluster in snapshot.clusters)
     for network in snapshot.networks if preset_option else ():
         if has_own_kubeconfigs or not (has_inventory(snapshot, network.name) or is_stopped(snapshot, network)):
@@ -23,12 +25,17 @@ def use_own_preset(command: str, snapshot: Snapshot, preset_option: str) -> str:
 
 
 def read_verb(command: str | None) -> str:
-    """The name of a command of bevel-tui, such as ``restore``. Empty for other programs and for a sequence of commands."""
+    """Return the subcommand of a bevel-tui command line, such as ``restore``, or "" if it does not start with
+    bevel-tui.
+    """
     program, verb, *_ = (*(command or "").split(), "", "")
     return verb if program == "bevel-tui" else ""
 
 
 def shorten_command(command: str) -> str:
-    """The command for a dialog, without its alternative. Empty for a pipeline, which explains nothing."""
+    """Shorten a command for a dialog by dropping its ``||`` fallback.
+
+    Return "" for a pipeline, which would not help the reader.
+    """
     short = command.partition(" || ")[0]
     return "" if " | " in short else short

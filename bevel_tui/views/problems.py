@@ -1,7 +1,7 @@
-"""The one layout of a problem: the cause, what it affects, the fix, and the command. The evidence follows on demand.
+"""Lay out a problem as its cause, what it affects, the fix, the command and, optionally, the evidence.
 
-Screens, terminals and reports all start from `list_paragraphs`, so a problem reads the same everywhere. The
-``from_...`` functions convert the released types.
+Screens, terminal output and reports all build on `list_paragraphs`, so a problem reads the same everywhere. The
+``from_...`` functions convert the public types to `Problem`.
 """
 
 from __future__ import annotations
@@ -24,15 +24,15 @@ if TYPE_CHECKING:
     from bevel_tui.records.findings import Finding
 
 _EFFECTS = {"restarts": "The command restarts pods.", "destroys": "The command destroys data."}
-#: findings of the kind Ledger have the name of a node, except those with these codes
+#: findings of kind Ledger are named after a node, except for these codes, which apply to the whole network
 _ABOUT_NETWORK = frozenset({"NET-PARTITION", "LEDGER-ROUNDS", "LEDGER-OUTAGE"})
-#: the most places that are named, and the most characters of their names; the others are counted
+#: how many affected places to list, and their maximum total width; the rest are only counted
 _NAMED_PLACES = 6
 _PLACES_WIDTH = 90
 
 
 class Labels(NamedTuple):
-    """The words before the parts of a problem, with their padding. `reading` is for a command that repairs nothing."""
+    """The padded labels for the parts of a problem. `reading` labels a read-only command."""
 
     change: str
     places: str
@@ -42,12 +42,12 @@ class Labels(NamedTuple):
 
 
 _ALIGNED = Labels("Changed  ", "Affects  ", "Fix      ", "Run      ", "Inspect  ")
-#: scripts search errors and the output of `-o plain` for these words
+#: scripts look for these labels in errors and in the output of `-o plain`
 PLAIN = Labels("change: ", "where:  ", "remedy: ", "  $ ", "inspect: ")
 
 
 class Paragraph(NamedTuple):
-    """A line before it is wrapped. `hang` indents its continuation."""
+    """A line of text before wrapping. `hang` is the indent for its continuation lines."""
 
     spans: Line
     hang: int
@@ -55,15 +55,15 @@ class Paragraph(NamedTuple):
 
 
 def from_error(error: BevelError) -> Problem:
-    """The problem that an error reports."""
+    """Convert an error to a problem."""
     return Problem(error.message, error.remedy, code=str(error.code), details=error.details)
 
 
 def from_finding(finding: Finding, place: str | None = None) -> Problem:
-    """The problem that a finding reports. `place` replaces the name of its Kubernetes object."""
+    """Convert a finding to a problem. If `place` is given, it replaces the name of the Kubernetes object."""
     from bevel_tui.diagnosis.short_findings import list_new_evidence, split_cause
 
-    place = _name_place(finding) if place is None else place
+    place = _describe_location(finding) if place is None else place
     cause, *details = split_cause(finding)
     return Problem(
         cause,
@@ -71,7 +71,7 @@ def from_finding(finding: Finding, place: str | None = None) -> Problem:
         code=finding.code,
         severity=finding.severity,
         places=(place,) if place else (),
-        # a whole cause has the change already
+        # if the cause was not split into parts, it already mentions the change
         change=finding.facts.change if finding.facts.problem else "",
         details=tuple(details),
         evidence=tuple(list_new_evidence(finding)),
@@ -81,7 +81,7 @@ def from_finding(finding: Finding, place: str | None = None) -> Problem:
     )
 
 
-def _name_place(finding: Finding) -> str:
+def _describe_location(finding: Finding) -> str:
     from bevel_tui.views.finding_subject import name_subject
 
     if finding.kind == "Ledger" and finding.code in _ABOUT_NETWORK:
@@ -93,7 +93,7 @@ def _name_place(finding: Finding) -> str:
 
 
 def from_check(check: CheckResult) -> Problem:
-    """The problem of a check that has failed or warns."""
+    """Convert a failed check, or a check with a warning, to a problem."""
     from bevel_tui.views.checks import about
 
     return Problem(
@@ -109,13 +109,15 @@ def from_check(check: CheckResult) -> Problem:
 
 
 def from_run(finished: RunFinished) -> Problem:
-    """The error that has ended a run."""
+    """Convert the error that ended a run to a problem."""
     cause, *details = (finished.error or "").splitlines() or [""]
     return Problem(cause, finished.remedy or "", code=finished.code or "", details=tuple(details))
 
 
 def merge_equal(problems: Iterable[Problem]) -> list[Problem]:
-    """One problem for each cause and remedy, with the places of all. Evidence and command are those of the first."""
+    """Merge problems with the same cause and remedy, combining their places and keeping the first one's evidence and
+    command.
+    """
     merged: dict[tuple[str, ...], Problem] = {}
     for problem in problems:
         key = (problem.code, problem.cause, problem.change, problem.remedy)
@@ -133,7 +135,10 @@ def list_paragraphs(
     indent: int = 2,
     labels: Labels = _ALIGNED,
 ) -> list[Paragraph]:
-    """The parts of a problem, in the order of reading. `heading` replaces the sign before the cause and the code after it."""
+    """Return the paragraphs of a problem in reading order.
+
+    `heading` replaces the symbol before the cause and the code after it.
+    """
     margin = " " * indent
     hang = indent + len(labels.remedy)
     if heading is None:
@@ -143,7 +148,7 @@ def list_paragraphs(
     else:
         paragraphs = [Paragraph((heading, (problem.cause, "")), indent)]
     paragraphs += [Paragraph(((f"{margin}- ", "dim"), (detail, "")), indent + 2) for detail in problem.details]
-    for name, text in ((labels.change, problem.change), (labels.places, _name_affected(problem))):
+    for name, text in ((labels.change, problem.change), (labels.places, _describe_affected(problem))):
         paragraphs += [Paragraph(((margin + name, "dim"), (text, "")), hang)] if text else []
     label = margin + labels.remedy
     for line in problem.remedy.splitlines():
@@ -159,7 +164,7 @@ def list_paragraphs(
     return paragraphs
 
 
-def _name_affected(problem: Problem) -> str:
+def _describe_affected(problem: Problem) -> str:
     fitting = sum(length <= _PLACES_WIDTH for length in accumulate(map(len, problem.places[:_NAMED_PLACES])))
     places = few(problem.places, max(1, fitting))
     consequences = join_names(problem.consequences)
@@ -167,12 +172,12 @@ def _name_affected(problem: Problem) -> str:
 
 
 def draw_problem(problem: Problem, canvas: Canvas, *, evidence: bool = True) -> list[Line]:
-    """The lines of a problem for a screen. They are wrapped and never cut, because a remedy must stay complete."""
+    """Draw a problem for a screen. Lines are wrapped rather than truncated, because a remedy must be shown in full."""
     return _wrap_paragraphs(list_paragraphs(problem, unicode=canvas.unicode, evidence=evidence), problem, canvas)
 
 
 def draw_problem_frame(problem: Problem, canvas: Canvas, *, evidence: bool = True, title: str = "") -> list[Line]:
-    """A problem in a frame, with `title` or the title of its code above."""
+    """Draw a problem in a frame. If `title` is empty, use the title of the problem's code."""
     from bevel_tui.diagnosis.catalogue import BY_CODE
 
     if not title:
@@ -195,11 +200,11 @@ def _wrap_paragraphs(paragraphs: Iterable[Paragraph], problem: Problem, canvas: 
 
 
 def format_error(error: BevelError) -> str:
-    """An error with its details and its remedy, as plain text."""
+    """Format an error with its details and remedy as plain text."""
     return format_problem(from_error(error))
 
 
 def format_problem(problem: Problem, *, evidence: bool = False) -> str:
-    """A problem as plain text without a sign, for dialogs, notifications and files."""
+    """Format a problem as plain text without a symbol, for dialogs, notifications and files."""
     paragraphs = list_paragraphs(problem, evidence=evidence, heading=("", ""), labels=PLAIN)
     return "\n".join(strip_styles(paragraph.spans) for paragraph in paragraphs)

@@ -1,4 +1,4 @@
-"""The renewal of certificates in words, for the command and the screens."""
+"""Describe the progress of a certificate renewal, for the command and the screens."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _SENTENCES = {
     "restored": ("restored", "bold red", "its old certificates were restored"),
 }
 _ROLES = {"ca": "CA", "tls": "Secret"}
-#: what "enrolled" means for certificates that no CA enrols
+#: replacements for "enrolled", for certificates that are not enrolled with a CA
 _ISSUED = {
     "ca": ("issued", "", "its Secret has a new certificate, valid until {day}"),
     "tls": ("issued", "", "it contains a new certificate, valid until {day}"),
@@ -33,14 +33,14 @@ _ISSUED = {
 
 
 def list_renewal_pauses(network: Network, due: Sequence[Renewal]) -> tuple[str, ...]:
-    """A sentence for each service that cannot spare a node that the renewal restarts."""
+    """Return a sentence for each service that will be interrupted when the renewal restarts one of its nodes."""
     names = {(renewal.organization, renewal.name) for renewal in due}
     restarting = [node.id for node in list_stoppable_nodes(network) if (node.organization, node.release) in names]
     return tuple(effect.reason for effect in list_pauses(network, restarting))
 
 
 def describe_renewal(renewal: Renewal) -> Line:
-    """The state of one identity, its place, and what the state means."""
+    """Return a line that shows an identity's renewal state, its location and an explanation of the state."""
     is_issued = renewal.state == "enrolled" and renewal.role in _ISSUED
     state, style, explanation = _ISSUED[renewal.role] if is_issued else _SENTENCES[renewal.state]
     place = f"{renewal.cluster}, {renewal.organization}: {_ROLES.get(renewal.role, renewal.role)} {renewal.name}"
@@ -49,7 +49,7 @@ def describe_renewal(renewal: Renewal) -> Line:
 
 
 def list_next_steps(network: Network, renewed: Sequence[Renewal]) -> list[str]:
-    """What is left to do after these identities were renewed, one sentence each."""
+    """Return the follow-up tasks after renewing these identities, with one sentence per task."""
     has_new_authority = any(renewal.role == "ca" for renewal in renewed)
     sentences = []
     if has_new_authority:

@@ -1,4 +1,4 @@
-"""What a network needs in its clusters, in words."""
+"""Describe the resources that a network needs in each of its clusters."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 
 def describe_requests(footprint: Footprint) -> str:
-    """The processors and the memory that the pods request."""
+    """Describe the CPU and memory that the pods request."""
     silent = f"{footprint.silent} of {footprint.pods} pods have no resource requests" if footprint.silent else ""
     if not footprint.memory:
         return silent or "nothing"
@@ -22,12 +22,12 @@ def describe_requests(footprint: Footprint) -> str:
 
 
 def list_requirements(footprints: Mapping[str, Footprint]) -> Iterator[str]:
-    """A line for each cluster."""
+    """Yield a line for each cluster that summarizes what the network needs there."""
     width = max(map(len, footprints), default=0)
     for cluster, footprint in footprints.items():
         facts = [plural(footprint.pods, "pod"), describe_requests(footprint)]
         if footprint.volumes:
-            facts.append(f"{plural(footprint.volumes, 'volume')} with {footprint.gibibytes} GiB")
+            facts.append(f"{plural(footprint.volumes, 'volume')} ({footprint.gibibytes} GiB)")
         if footprint.balancers:
             facts.append(plural(footprint.balancers, "load balancer"))
         if footprint.pods:

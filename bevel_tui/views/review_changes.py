@@ -1,6 +1,7 @@
-"""What a deployment would change in a running network, in the user's words: in the preset, on the ledger, and in the clusters.
+"""Describe what a deployment would change in a running network's preset, ledger and clusters.
 
-The changes of `api.preview` are steps. A user thinks of organizations, channels and nodes, so the steps are grouped by their owner.
+`api.preview` reports changes as steps, but users think in terms of organizations, channels and nodes, so the steps are
+grouped by owner.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ if TYPE_CHECKING:
     from bevel_tui.operations.deploy.plan_diff import Change, Preview
 
 _STYLES = {"+": "green", "~": "yellow", "-": "bold red", "✗": "bold red", "!": "bold yellow", "•": ""}
-#: what steps other than releases change
+#: what each kind of step changes, except for releases
 _OTHER_STEPS = {
     "dns": "DNS records",
     "secret": "a Secret",
@@ -38,7 +39,7 @@ _Entries = Mapping[str, Mapping[str, object]]
 
 
 class DifferenceRow(NamedTuple):
-    """One difference. `sign` is + (added), ~ (changed), - (deleted) or ✗ (refused)."""
+    """A row in the list of differences. `sign` is + (added), ~ (changed), - (deleted) or ✗ (refused)."""
 
     sign: str
     subject: str
@@ -48,7 +49,10 @@ class DifferenceRow(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class PresetComparison:
-    """A Network against its clusters. `deployed` is the preset that they have stored; None if it cannot be read."""
+    """A Network compared with its clusters.
+
+    `deployed` is the preset stored in the clusters, or None if it cannot be read.
+    """
 
     network: Network
     deployed: Network | None
@@ -56,22 +60,25 @@ class PresetComparison:
 
     @property
     def is_refused(self) -> bool:
-        """Whether no consent can make the deployment possible."""
+        """Whether the deployment would be refused even with the user's consent."""
         return any(change.group == "refuse" and not change.needs for change in self.preview.changes)
 
 
 def draw_comparison(comparison: PresetComparison, canvas: Canvas, *, brief: bool = False) -> list[Line]:
-    """The effects and the differences as lines. `brief` has only the differences that lose or block something."""
+    """Draw the effects and the differences.
+
+    If `brief` is true, only show differences that delete or block something.
+    """
     network = comparison.network
     deployed = comparison.deployed
     preview = comparison.preview
     preset_rows = [] if brief or deployed is None else list_preset_changes(deployed, network)
-    staying = _draw_list([("•", sentence) for sentence in preview.manual_changes], canvas, {"•": "dim"})
+    manual_lines = _draw_list([("•", sentence) for sentence in preview.manual_changes], canvas, {"•": "dim"})
     if not preset_rows and not preview.changes:
-        state = "was changed manually" if staying else "is running as described"
-        return wrap(canvas, ("✓ ", "green"), f"Network {network.name} {state}. Nothing would change.") + staying
-    effects = _draw_list(list_signed_effects(preview), canvas, _STYLES) + staying
-    end = (("Everything else stays as it is.", "dim"),)
+        state = "was changed manually" if manual_lines else "is running as described"
+        return wrap(canvas, ("✓ ", "green"), f"Network {network.name} {state}. Nothing would change.") + manual_lines
+    effects = _draw_list(list_signed_effects(preview), canvas, _STYLES) + manual_lines
+    end = (("Everything else is unchanged.", "dim"),)
     cluster_rows = list_cluster_changes(comparison)
     if brief:
         return [*effects, *_draw_differences({"": [row for row in cluster_rows if row.sign in "-✗"]}, canvas), end]
@@ -97,14 +104,14 @@ def _draw_differences(rows_by_title: Mapping[str, Sequence[DifferenceRow]], canv
 
 
 def list_preset_changes(before: Network, after: Network) -> list[DifferenceRow]:
-    """The settings that differ. Entries of lists are recognized by their names."""
+    """Return the settings that differ between two presets, matching list entries by name."""
     before = resolve_defaults(before)
-    after = resolve_defaults(after, before)  # what a preset omits stays as it is
-    return list(_compare_sections(_spell_out(before), _spell_out(after), (), "", after.platform.type))
+    after = resolve_defaults(after, before)  # settings that the preset omits keep their values
+    return list(_compare_sections(_expand_preset(before), _expand_preset(after), (), "", after.platform.type))
 
 
-def _spell_out(network: Network) -> Mapping[str, object]:
-    """The preset with the entries that exist by default, and with the nodes of each organization."""
+def _expand_preset(network: Network) -> Mapping[str, object]:
+    """Return the preset as a document, with its implicit entries and each organization's node section filled in."""
     draft = Draft.of(network)
     for table in tables.list_tables(draft):
         tables.fix_names(draft, table)
@@ -120,7 +127,7 @@ def _compare_sections(
     for key in dict.fromkeys((*after, *before)):
         old = before.get(key)
         new = after.get(key)
-        is_kept = key == "exposure" and owner and new is None  # without a value, an organization stays as it is
+        is_kept = key == "exposure" and owner and new is None  # if unset, the exposure is unchanged
         if old != new and not is_kept:
             yield from _compare_values(old, new, (*path, key), owner, platform)
 
@@ -142,7 +149,7 @@ def _compare_values(old: object, new: object, path: YamlPath, owner: str, platfo
 
 
 def _index_entries(value: object) -> _Entries | None:
-    """The entries of a list by their names. None if the value is no list of named entries."""
+    """Index a list's entries by name. Return None if the value is not a list of named entries."""
     if isinstance(value, list) and all(isinstance(entry, dict) and "name" in entry for entry in value):
         return {entry["name"]: entry for entry in value}
     return {} if value is None else None
@@ -170,7 +177,7 @@ def _show_value(value: object, path: YamlPath, platform: str) -> str:
 
 
 def list_cluster_changes(comparison: PresetComparison) -> list[DifferenceRow]:
-    """One row for each organization or gateway and each kind of change. Losses come first."""
+    """Return one row for each kind of change to each organization or gateway, with destructive changes first."""
     changes = [change for change in comparison.preview.changes if not change.is_effect]
     rows = [_describe_refusal(change) for change in changes if change.group == "refuse"]
     groups = _group_changes(changes, _index_steps(comparison.deployed) | _index_steps(comparison.network))
@@ -189,7 +196,7 @@ def _describe_refusal(change: Change) -> DifferenceRow:
 def _group_changes(
     changes: Sequence[Change], steps: Mapping[str, Step]
 ) -> dict[tuple[str, str, str], list[tuple[Step | None, Change]]]:
-    """The changes that a user would notice, with their steps, by sign, owner and verb."""
+    """Group the user-visible changes and their steps by sign, owner and verb."""
     groups: dict[tuple[str, str, str], list[tuple[Step | None, Change]]] = {}
     for change in changes:
         step = steps.get(change.step)
@@ -204,14 +211,14 @@ def _name_owner(change: Change, steps: Mapping[str, Step]) -> str:
     step = steps.get(change.step)
     if step is not None:
         return step.organization or f"cluster {step.cluster}"
-    # steps that depend on the history of the network are in neither plan; their ids begin with their namespace
+    # steps that depend on the network's history are in neither plan, but their IDs start with their namespace
     place = change.step.rpartition("/")[0] or change.step
     owners = {f"{step.cluster}/{step.namespace}": step.organization for step in steps.values() if step.organization}
     return owners.get(place) or change.needs or place
 
 
 def _name_change(step: Step | None, change: Change) -> tuple[str, str]:
-    """The sign and the verb of a change."""
+    """Return the symbol and the verb for a change."""
     if change.group == "add":
         return "+", "installs"
     if change.group == "remove":
@@ -224,7 +231,7 @@ def _is_node(step: Step | None) -> bool:
 
 
 def _name_members(members: Sequence[tuple[Step | None, Change]]) -> list[str]:
-    """The releases of a group, nodes first. Other steps are named only if it has no release."""
+    """Return the names of a group's releases, nodes first. If it has no releases, describe its other steps instead."""
     releases = []
     for step, change in sorted(members, key=lambda member: not _is_node(member[0])):
         if isinstance(step, ReleaseStep) or step is None:
@@ -235,5 +242,5 @@ def _name_members(members: Sequence[tuple[Step | None, Change]]) -> list[str]:
 def _index_steps(network: Network | None) -> dict[str, Step]:
     try:
         return {step.id: step for step in api.plan(network).steps} if network is not None else {}
-    except BevelError:  # today's rules may refuse a network that an earlier version has deployed
+    except BevelError:  # the current rules may refuse a network that an earlier version deployed
         return {}

@@ -1,4 +1,4 @@
-"""The parts of a `RunView`: objects, steps, organizations, domains and clusters."""
+"""The building blocks of a `RunView`, which track objects, steps, organizations, domains and clusters."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ ENDED: frozenset[StepState] = frozenset({"ok", "unchanged", "failed", "timed-out
 DONE: frozenset[StepState] = frozenset({"ok", "unchanged"})
 BAD: frozenset[StepState] = frozenset({"failed", "timed-out"})
 
-#: the most notices and log lines in memory; the journal has all of them
+#: maximum number of notices and log lines to keep in memory; the journal has all of them
 KEPT = 200
 _OUTCOMES: dict[ExitCode, events.RunOutcome] = {
     ExitCode.OK: "ok",
@@ -36,7 +36,7 @@ _OUTCOMES: dict[ExitCode, events.RunOutcome] = {
 def make_last_event(
     code: ExitCode, error: str | None, remedy: str | None, *, time: float, duration: float = 0.0
 ) -> events.RunFinished:
-    """The last event of a run that has ended without one."""
+    """Create the final event for a run that ended without emitting one."""
     outcome = _OUTCOMES.get(code, "failed")
     return events.RunFinished(
         time=time, outcome=outcome, exit_code=int(code), duration=duration, error=error, remedy=remedy
@@ -44,13 +44,13 @@ def make_last_event(
 
 
 def refused(finished: events.RunFinished) -> bool:
-    """Whether the run ended before its first step, so that nothing was changed."""
+    """Return whether the run ended before its first step, which means that nothing was changed."""
     return finished.code is not None and not finished.steps
 
 
 @dataclass(slots=True)
 class ResourceView:
-    """A Kubernetes object. `since` is the time of its last change of state."""
+    """The state of a Kubernetes object during a run. `since` is the time of its last state change."""
 
     kind: str
     namespace: str | None
@@ -60,7 +60,10 @@ class ResourceView:
     since: float = 0.0
 
     def judge(self, *, has_failed: bool) -> tuple[str, str]:
-        """The state for its sign, and its word. `has_failed`: its step has given up waiting for it."""
+        """Return the state for the object's symbol, and its label.
+
+        `has_failed` means that its step has stopped waiting for it.
+        """
         if has_failed and self.state in ("pending", "progressing"):
             return "failed", "not ready"
         return OF_OBJECTS.get(self.state, "planned"), self.state.replace("progressing", "starting")
@@ -68,7 +71,7 @@ class ResourceView:
 
 @dataclass(slots=True)
 class StepView:
-    """A step. Times are seconds since the epoch, durations are seconds."""
+    """The state of a step during a run. Times are in seconds since the epoch, and durations are in seconds."""
 
     id: str
     kind: str
@@ -95,13 +98,13 @@ class StepView:
     reason: str | None = None
     kept_by: str | None = None
     remedy: str | None = None
-    #: the newest log lines and events; the journal has all of them
+    #: the most recent log lines and events; the journal has all of them
     logs: deque[events.LogLine] = field(default_factory=lambda: deque(maxlen=KEPT))
     history: deque[tuple[float, str]] = field(default_factory=lambda: deque(maxlen=KEPT))
 
     @property
     def label(self) -> str:
-        """The release's name, or the id of the step without its cluster."""
+        """The release name, or the step ID without its cluster."""
         if self.release:
             return self.release
         short = self.id.removeprefix(f"{self.cluster}/")
@@ -109,27 +112,27 @@ class StepView:
 
     @property
     def ended(self) -> bool:
-        """Whether the step has ended."""
+        """Whether the step has reached a final state."""
         return self.state in ENDED
 
     @property
     def is_troubled(self) -> bool:
-        """Whether the step runs, and has a finding."""
+        """Whether the step is running and has a finding."""
         return self.state == "running" and bool(self.findings)
 
     @property
     def is_current(self) -> bool:
-        """Whether the step runs or has failed."""
+        """Whether the step is running or has failed."""
         return self.state == "running" or self.state in BAD
 
     def elapsed(self, now: float) -> float:
-        """Seconds from the start to the end, or to `now`."""
+        """Return the step's duration in seconds, or the time until `now` if it has not finished."""
         if self.finished is not None and self.ended:
             return self.duration
         return max(0.0, now - self.started) if self.started is not None else 0.0
 
     def start(self, event: events.StepStarted) -> None:
-        """The step starts, or starts again."""
+        """Mark the step as running, whether this is its first attempt or a retry."""
         self.state = "running"
         self.started = event.time
         self.finished = None
@@ -142,13 +145,13 @@ class StepView:
         self.history.append((event.time, f"started{attempt_text}"))
 
     def wait(self, event: events.StepWaiting) -> None:
-        """Set what the step waits for. The start of the wait stays if nothing has changed."""
+        """Record what the step is waiting for. `waiting_since` is only reset if that has changed."""
         if self.waiting_for != event.waiting_for:
             self.waiting_for = event.waiting_for
             self.waiting_since = event.time
 
     def finish(self, event: events.StepFinished) -> None:
-        """Store the outcome."""
+        """Record the step's outcome."""
         self.kept_by = event.kept_by
         self.state = event.outcome
         self.finished = event.time
@@ -159,7 +162,7 @@ class StepView:
         self.history.append((event.time, word(event.outcome) + (f": {event.reason}" if event.reason else "")))
 
     def requeue(self) -> None:
-        """The user retries the step: its earlier problems are removed."""
+        """Reset the step for a retry, clearing its earlier problems."""
         self.state = "planned"
         self.finished = None
         self.duration = 0.0
@@ -169,21 +172,21 @@ class StepView:
         self.findings.clear()
 
     def record_release(self, event: events.ReleaseApplied) -> None:
-        """Helm has applied the release."""
+        """Record that Helm has applied the step's release."""
         self.applied = event
         self.chart = event.chart
         revision = f", revision {event.revision}" if event.revision is not None else ""
         self.history.append((event.time, f"Helm {event.action} {event.chart} {event.chart_version}{revision}"))
 
     def record_resource(self, event: events.ResourceChanged) -> None:
-        """One of its objects has another state."""
+        """Record a state change in one of the step's objects."""
         key = (event.kind, event.namespace, event.name)
         self.resources[key] = ResourceView(*key, state=event.state, message=event.message, since=event.time)
         suffix = f": {event.message}" if event.message else ""
         self.history.append((event.time, f"{event.kind} {event.name} {event.state}{suffix}"))
 
     def add_finding(self, event: events.FindingRaised) -> None:
-        """Add a finding. It replaces an earlier one about the same object."""
+        """Add a finding, replacing any earlier finding with the same code and object."""
         finding = event.finding
         findings = {known.id: known for known in self.findings}
         if finding.id not in findings or findings[finding.id].cause != finding.cause:
@@ -193,7 +196,7 @@ class StepView:
 
 @dataclass(slots=True)
 class OrganizationView:
-    """An organization in one cluster. `name` None holds the cluster's own steps."""
+    """An organization's steps in one cluster. If `name` is None, these are the cluster's own steps."""
 
     name: str | None
     steps: dict[str, StepView] = field(default_factory=dict)
@@ -201,7 +204,7 @@ class OrganizationView:
 
 @dataclass(slots=True)
 class DnsView:
-    """A domain. `ready` holds the addresses once its names lead to the gateway."""
+    """The DNS state of a domain. `ready` holds the addresses once its hostnames resolve to the gateway."""
 
     step: str
     waiting: events.DnsWaiting | None = None
@@ -211,7 +214,7 @@ class DnsView:
 
 @dataclass(slots=True)
 class ClusterProgress:
-    """A cluster: organizations, gateway, domains and checks."""
+    """A cluster's progress during a run, including its organizations, gateway, domains and checks."""
 
     name: str
     simulated: bool = False
@@ -222,15 +225,15 @@ class ClusterProgress:
     checks: dict[tuple[str, str, str], CheckResult] = field(default_factory=dict)
 
     def take(self, result: CheckResult) -> None:
-        """Store a result. It replaces the earlier one of the same check."""
+        """Store a check result, replacing any earlier result for the same check."""
         self.checks[(result.id, result.target, result.vantage)] = result
 
     @property
     def steps(self) -> Iterator[StepView]:
-        """All steps of the cluster."""
+        """All steps in the cluster."""
         for organization in self.organizations.values():
             yield from organization.steps.values()
 
     def counts(self) -> Counter[StepState]:
-        """The number of steps in each state."""
+        """Return the number of steps in each state."""
         return Counter(step.state for step in self.steps)

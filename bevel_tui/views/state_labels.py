@@ -1,6 +1,6 @@
-"""Words, signs and colours for states, and `clean`, which makes text from clusters safe.
+"""The label, symbol and colour for each state, plus `clean`, which makes text from clusters safe to print.
 
-Each state has a word. The sign and the colour repeat its meaning.
+Every state has a label, so the symbol and the colour are never the only way to tell states apart.
 """
 
 from __future__ import annotations
@@ -8,21 +8,21 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-#: a text and the name of its style ("" for none)
+#: a piece of text and the name of its style ("" for none)
 Span = tuple[str, str]
 Line = tuple[Span, ...]
 
-#: C0, DEL, C1 (0x9b alone starts a sequence on some terminals), bidirectional overrides, line separators and lone
-#: surrogates (which no encoding can write)
+#: C0, DEL, C1 (0x9b alone starts an escape sequence on some terminals), bidirectional overrides, line separators and
+#: lone surrogates (which cannot be encoded)
 _UNSAFE = re.compile("[\x00-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ud800-\udfff]")
 
 
 def clean(text: str) -> str:
-    """The text on one line. Line breaks and tabs become spaces; other control characters become text such as ``\\x1b``."""
-    return _UNSAFE.sub(_visible, text)
+    """Replace line breaks and tabs with spaces, and other control characters with escapes such as ``\\x1b``."""
+    return _UNSAFE.sub(_escape_character, text)
 
 
-def _visible(match: re.Match[str]) -> str:
+def _escape_character(match: re.Match[str]) -> str:
     character = match.group()
     if character in "\n\t\r":
         return " "
@@ -30,7 +30,7 @@ def _visible(match: re.Match[str]) -> str:
     return f"\\x{code:02x}" if code < 0x100 else f"\\u{code:04x}"
 
 
-#: the word, sign, ASCII sign and style of each state
+#: the label, symbol, ASCII symbol and style for each state
 _STATES: dict[str, tuple[str, str, str, str]] = {
     "planned": ("pending", "·", ".", "dim"),
     "running": ("running", "◐", "*", "cyan"),
@@ -51,42 +51,44 @@ _STATES: dict[str, tuple[str, str, str, str]] = {
 }
 
 
-#: states of Kubernetes objects, and the states that provide their word
+#: Kubernetes object state -> the display state that represents it
 OF_OBJECTS = {"pending": "planned", "progressing": "running", "ready": "ok", "failed": "failed", "gone": "skipped"}
 
 
 def word(state: str) -> str:
-    """The word for a state."""
+    """Return the label for a state."""
     return _STATES[state][0] if state in _STATES else state
 
 
 def glyph(state: str, *, unicode: bool = True) -> str:
-    """The sign of a state."""
+    """Return the symbol for a state."""
     known = _STATES.get(state)
-    return "?" if known is None else known[1] if unicode else known[2]
+    if known is None:
+        return "?"
+    return known[1] if unicode else known[2]
 
 
 def style(state: str) -> str:
-    """The style of a state."""
+    """Return the style for a state."""
     return _STATES[state][3] if state in _STATES else ""
 
 
 def draw_sign(state: str, *, unicode: bool = True) -> Span:
-    """The sign of a state in its style, with a space after it."""
+    """Return a span with the state's styled symbol, followed by a space."""
     return f"{glyph(state, unicode=unicode)} ", style(state)
 
 
 def strip_styles(line: Line) -> str:
-    """The text of a line."""
+    """Return the plain text of a line."""
     return "".join(text for text, _ in line)
 
 
 def few(items: Sequence[str], most: int = 3) -> str:
-    """The first items, and the number of the others."""
+    """Join the first `most` items with commas, followed by a count of the rest."""
     more = f", and {len(items) - most} more" if len(items) > most else ""
     return ", ".join(items[:most]) + more
 
 
 def plural(count: int, one: str, many: str | None = None) -> str:
-    """``1 step``, ``2 steps``."""
+    """Format a count with its noun, such as ``1 step`` or ``2 steps``."""
     return f"{count} {one if count == 1 else many or one + 's'}"

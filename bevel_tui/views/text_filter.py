@@ -1,4 +1,4 @@
-"""What users type after `/`: words that a text must contain, and `!word` for those that it must not contain."""
+"""Filter text by what the user types after `/`. Every word must match, and `!word` excludes matches."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from bevel_tui.views.state_labels import Line, Span
 
 
 def is_match(text: str, pattern: str) -> bool:
-    """Whether a text contains every word of the pattern, in upper or lower case, and none that begins with `!`."""
+    """Return whether the text contains every word in the pattern and none of the `!` words, ignoring case."""
     lower_text = text.lower()
     return all(
         word[1:] not in lower_text if len(word) > 1 and word.startswith("!") else word in lower_text
@@ -17,7 +17,7 @@ def is_match(text: str, pattern: str) -> bool:
 
 
 def mark_matches(line: Line, pattern: str) -> Line:
-    """The line with the words of the pattern in the style `match`."""
+    """Highlight the pattern's words in a line with the `match` style."""
     words = [re.escape(word) for word in pattern.split() if not word.startswith("!")]
     if not words:
         return line

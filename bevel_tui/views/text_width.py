@@ -1,4 +1,4 @@
-"""Fits text into a number of terminal cells."""
+"""Wrap and truncate text to fit a given number of terminal cells."""
 
 from __future__ import annotations
 
@@ -10,26 +10,27 @@ from rich.cells import cell_len, set_cell_size
 
 from bevel_tui.views.state_labels import Line, Span, clean, draw_sign, glyph, strip_styles, style
 
-#: a word of a shell command; it may contain quoted spaces
+#: a word in a shell command, which may contain quoted spaces
 _WORD = re.compile(r"""(?:[^\s'"]|'[^']*'|"(?:\\.|[^"\\])*"|['"])+""")
 
 _OPTION = re.compile(r"--?[\w-]+")
-#: where a word that is longer than a line may break, the best place first: after a dot or a slash, after a hyphen, anywhere
+#: where to break a word that is longer than a line, in order of preference: after a dot or slash, after a hyphen,
+#: anywhere
 _NAME_PARTS = (r"[^./,]*[./,]+|[^./,]+", r"[^-_:=]*[-_:=]+|[^-_:=]+", r".")
-#: cells from which a badge leaves room for the usual sentences
+#: the minimum width at which a badge leaves enough room for a typical sentence
 _BADGE_FROM = 98
 
 
 @dataclass(frozen=True, slots=True)
 class Canvas:
-    """The available width and height, and whether signs beyond ASCII are possible."""
+    """The available width and height, and whether non-ASCII symbols can be used."""
 
     width: int
     height: int = 1_000_000
     unicode: bool = True
 
     def fit(self, *spans: Span | str) -> Line:
-        """The spans as one line. Text that does not fit ends in an ellipsis."""
+        """Join the spans into one line, truncating it with an ellipsis if it does not fit."""
         line = _clean_spans(spans)
         if measure(line) <= self.width:
             return line
@@ -44,29 +45,29 @@ class Canvas:
         return tuple(fitted)
 
     def column(self, text: str, width: int) -> str:
-        """The text, padded or cut to exactly `width` cells."""
+        """Pad or truncate the text to exactly `width` cells."""
         text = clean(text)
         if cell_len(text) <= width:
             return set_cell_size(text, width)
         return set_cell_size(text, width - 1) + self.ellipsis
 
     def sign(self, state: str) -> Span:
-        """The sign of a state in its style, with a space after it."""
+        """Return a span with the state's styled symbol, followed by a space."""
         return draw_sign(state, unicode=self.unicode)
 
     @property
     def ellipsis(self) -> str:
-        """The end of a text that was cut."""
+        """The marker for truncated text."""
         return "…" if self.unicode else "~"
 
     @property
     def dot(self) -> str:
-        """The separator between facts on one line."""
+        """The separator between items on one line."""
         return " · " if self.unicode else " | "
 
     @property
     def arrow(self) -> str:
-        """The arrow between steps of a path."""
+        """The arrow between the steps of a path."""
         return " → " if self.unicode else " -> "
 
 
@@ -76,7 +77,7 @@ def _clean_spans(spans: Iterable[Span | str]) -> Line:
 
 
 def wrap(canvas: Canvas, *spans: Span | str, hang: int = 2) -> list[Line]:
-    """The spans as lines that fit the canvas. Continuation lines are indented by `hang` cells."""
+    """Wrap the spans into lines that fit the canvas, indenting continuation lines by `hang` cells."""
     line = _clean_spans(spans)
     text = strip_styles(line)
     if len(text) <= canvas.width and text.isascii():
@@ -85,17 +86,17 @@ def wrap(canvas: Canvas, *spans: Span | str, hang: int = 2) -> list[Line]:
 
 
 def wrap_fact(canvas: Canvas, label: str, text: str, kind: str = "") -> list[Line]:
-    """A text that stays right of its dim label when it wraps. Empty without a text."""
+    """Wrap text after a dimmed label, with a hanging indent. Return no lines if the text is empty."""
     return wrap(canvas, (label, "dim"), (text, kind), hang=len(label)) if text else []
 
 
 def wrap_badge(canvas: Canvas, badge: Span, sentence: str, kind: str = "bold") -> list[Line]:
-    """A sentence that stays right of its badge when it wraps."""
+    """Wrap a sentence after a badge, with a hanging indent."""
     return wrap(canvas, badge, (f"  {sentence}", kind), hang=len(badge[0]) + 2)
 
 
 def _break_lines(text: str, width: int, hang: int) -> list[str]:
-    """The text as lines. Unlike `textwrap`, this breaks a long host name or URL between its parts."""
+    """Break text into lines. Unlike `textwrap`, this breaks long hostnames and URLs at their separators."""
     lines = [""]
     for spaces, whole_word in re.findall(r"( *)([^ ]+)", text):
         gap = spaces
@@ -109,14 +110,17 @@ def _break_lines(text: str, width: int, hang: int) -> list[str]:
 
 
 def _split_name(name: str, room: int, patterns: Sequence[str] = _NAME_PARTS) -> list[str]:
-    """The largest parts of a name that fit into `room` cells."""
+    """Split a name into the largest parts that fit in `room` cells."""
     if len(name) <= room or not patterns:
         return [name]
     return [piece for part in re.findall(patterns[0], name) for piece in _split_name(part, room, patterns[1:])]
 
 
 def draw_headline(canvas: Canvas, state: str, sentence: str, *, badge: str = "") -> list[Line]:
-    """The answer of a view, after the sign of its state. A wide canvas has the sign in a badge with this word."""
+    """Draw a view's headline after its state symbol.
+
+    On a wide canvas, the symbol and the `badge` label form a badge.
+    """
     sign = glyph(state, unicode=canvas.unicode)
     if badge and canvas.width >= _BADGE_FROM:
         return wrap_badge(canvas, (f" {sign} {badge.upper()} ", f"reverse {style(state)}"), sentence)
@@ -127,7 +131,10 @@ def draw_headline(canvas: Canvas, state: str, sentence: str, *, badge: str = "")
 def draw_frame(
     lines: Sequence[Line], canvas: Canvas, title: Sequence[Span], *, edge: str = "dim", note: str = "", foot: Line = ()
 ) -> list[Line]:
-    """Lines that are 4 cells narrower than the canvas, in a frame. `note` stands right of the title, `foot` in the lower edge."""
+    """Draw a frame around `lines`, which must be 4 cells narrower than the canvas.
+
+    `note` appears to the right of the title, and `foot` appears in the bottom border.
+    """
     corners, rule, bar = ("╭╮╰╯", "─", "│") if canvas.unicode else ("++++", "-", "|")
 
     def draw_border(start: str, label: Line, end: str, right: str = "") -> Line:
@@ -145,12 +152,12 @@ def draw_frame(
 
 
 def measure(spans: Iterable[Span]) -> int:
-    """The number of cells of a line."""
+    """Return the width of a line in terminal cells."""
     return sum(cell_len(text) for text, _ in spans)
 
 
 def command(canvas: Canvas, text: str, *, indent: int = 2) -> list[Line]:
-    """A shell command. Long commands continue after a backslash, so that they can be pasted."""
+    """Draw a shell command, wrapping it with backslashes so that it can still be pasted."""
     lines = []
     line = ""
     for word in _split_command(clean(text), canvas.width - indent):
@@ -164,7 +171,7 @@ def command(canvas: Canvas, text: str, *, indent: int = 2) -> list[Line]:
 
 
 def _split_command(text: str, room: int) -> list[str]:
-    """An option stays with its value, if one line holds both."""
+    """Split a command into words, keeping each option with its value if both fit on one line."""
     words: list[str] = []
     for word in _WORD.findall(text):
         is_value = words and _OPTION.fullmatch(words[-1]) and not word.startswith("-")
@@ -176,13 +183,14 @@ def _split_command(text: str, room: int) -> list[str]:
 
 
 def _break_long_word(line: str, indent: int, width: int) -> list[Line]:
-    """A line of a command in parts that fit. Further parts have no indent, which would split the word for a shell.
+    """Break one line of a command into parts that fit.
 
-    A line with single quotes stays whole, because a backslash does not continue it there.
+    Continuation parts are not indented, because the shell would then split the word. A line with single quotes is left
+    whole, because a backslash does not continue a line inside them.
     """
     parts: list[Line] = []
     while "'" not in line and indent + 10 < width < indent + len(line):
-        room = min(width - indent - 1, len(line) - 3)  # the last part keeps more than its own backslash
+        room = min(width - indent - 1, len(line) - 3)  # leave more than a backslash for the last part
         parts.append(((" " * indent, ""), (f"{line[:room]}\\", "cyan")))
         line = line[room:]
         indent = 0
@@ -190,7 +198,7 @@ def _break_long_word(line: str, indent: int, width: int) -> list[Line]:
 
 
 def _restore_styles(whole: str, pieces: list[str], given: Line, hang: int) -> list[Line]:
-    """Apply the styles of the characters to the wrapped lines."""
+    """Reapply the original styles to the wrapped lines."""
     styles = [kind for text, kind in given for _ in text]
     lines: list[Line] = []
     position = 0

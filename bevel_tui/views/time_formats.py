@@ -1,4 +1,4 @@
-"""Durations and times as text."""
+"""Format durations and times for display."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from bevel_tui.views.state_labels import plural
 
 
 def duration(seconds: float) -> str:
-    """``0.4 s``, ``12 s``, ``3 min 05 s``, ``1 h 02 min``."""
+    """Format a duration, such as ``0.4 s``, ``12 s``, ``3 min 05 s`` or ``1 h 02 min``."""
     if not math.isfinite(seconds):
         return "? s"
     if seconds < 9.95:
@@ -23,14 +23,14 @@ def duration(seconds: float) -> str:
 
 
 def clock(seconds: float) -> str:
-    """``00:42``, ``1:02:03``: for times that change every second."""
+    """Format a duration like a stopwatch (``00:42``, ``1:02:03``), for values that update every second."""
     whole = int(seconds) if math.isfinite(seconds) else 0
     minutes = f"{whole // 60 % 60:02d}:{whole % 60:02d}"
     return f"{whole // 3600}:{minutes}" if whole >= 3600 else minutes
 
 
 def time_of_day(seconds: float, zone: tzinfo | None) -> str:
-    """``12:03:44`` in `zone` (None: the machine's) for seconds since the epoch."""
+    """Format seconds since the epoch as ``12:03:44`` in `zone`, or in local time if `zone` is None."""
     try:
         return f"{datetime.fromtimestamp(seconds, zone):%H:%M:%S}"
     except (ValueError, OverflowError, OSError):
@@ -38,14 +38,14 @@ def time_of_day(seconds: float, zone: tzinfo | None) -> str:
 
 
 def format_time_left(seconds: float) -> str:
-    """``41 days``, ``5 hours``, ``expired``."""
+    """Format the time until an expiry, such as ``41 days``, ``5 hours`` or ``expired``."""
     if seconds <= 0:
         return "expired"
     return plural(int(seconds // 86400), "day") if seconds >= 86400 else plural(int(seconds // 3600), "hour")
 
 
 def format_age(now: float, when: float | None) -> str:
-    """The age as kubectl shows it, such as ``5m``. Empty without a time."""
+    """Format an age the way kubectl does, such as ``5m``. Return an empty string if `when` is None."""
     if when is None:
         return ""
     seconds = max(0.0, now - when)

@@ -1,1 +1,1 @@
-"""Rows and lines about running networks, for the dashboard and the start screen."""
+"""The rows and lines that describe running networks on the dashboard and the start screen."""

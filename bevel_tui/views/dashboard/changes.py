@@ -1,6 +1,6 @@
-"""The changes between two snapshots, one sentence each, for the dashboard.
+"""Describe the changes between two snapshots for the dashboard, with one sentence per change.
 
-It covers releases, Jobs, readiness, restarts, findings, checks, and clusters that stop answering.
+This covers releases, Jobs, readiness, restarts, findings, checks, and clusters that stop responding.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ _WATCHED = ("Job", "StatefulSet", "Deployment", "DaemonSet", "PersistentVolumeCl
 
 
 class ChangeEntry(NamedTuple):
-    """`about` is what has changed, `state` its state after the change, and `time` seconds since the epoch."""
+    """A single change. `about` is what changed, `state` is its new state, and `time` is in seconds since the epoch."""
 
     about: ScreenSubject | Finding | CheckResult
     state: str
@@ -28,7 +28,7 @@ class ChangeEntry(NamedTuple):
 
 
 def list_changes(before: Snapshot, after: Snapshot, was: Diagnosis, now: Diagnosis) -> list[ChangeEntry]:
-    """The changes between two snapshots: clusters, then findings, then checks."""
+    """Return the changes between two snapshots, listing clusters first, then findings, then checks."""
     changes = [*_compare_clusters(before, after), *_compare_findings(was, now), *_compare_checks(before, after)]
     return [change._replace(time=after.taken) for change in changes]
 
@@ -43,9 +43,9 @@ def _compare_clusters(before: Snapshot, after: Snapshot) -> Iterator[ChangeEntry
             yield ChangeEntry(ScreenSubject(new.cluster, "Cluster", None, new.cluster), state, text)
         yield from _compare_releases(old, new)
         for kind in _WATCHED:
-            for subject, former, obj in _pair_objects(old, new, kind):
+            for subject, previous, obj in _pair_objects(old, new, kind):
                 now = health(obj, kind)
-                if now != health(former, kind):
+                if now != health(previous, kind):
                     yield ChangeEntry(subject, now.state, f"{kind} {obj.namespace}/{obj.name}: {now.note}")
         yield from _compare_restarts(old, new)
 
@@ -67,19 +67,21 @@ def _compare_releases(old: ClusterSnapshot, new: ClusterSnapshot) -> Iterator[Ch
 def _pair_objects(
     old: ClusterSnapshot, new: ClusterSnapshot, kind: str
 ) -> Iterator[tuple[ScreenSubject, KubeObject, KubeObject]]:
-    """The objects that both snapshots have, each with its former and its present form."""
+    """Yield (subject, old version, new version) for each object of the given kind that is in both snapshots."""
     if old.objects.get(kind) is not new.objects.get(kind):
         for obj in new.of(kind):
-            former = old.find(kind, obj.namespace, obj.name)
-            if former is not None:
-                yield ScreenSubject(new.cluster, kind, obj.namespace, obj.name), former, obj
+            previous = old.find(kind, obj.namespace, obj.name)
+            if previous is not None:
+                yield ScreenSubject(new.cluster, kind, obj.namespace, obj.name), previous, obj
 
 
 def _compare_restarts(old: ClusterSnapshot, new: ClusterSnapshot) -> Iterator[ChangeEntry]:
-    for subject, *forms in _pair_objects(old, new, "Pod"):
-        before, count = (sum(status.restarts for status in Pod(form).statuses) for form in forms)
+    for subject, *versions in _pair_objects(old, new, "Pod"):
+        before, count = (sum(status.restarts for status in Pod(version).statuses) for version in versions)
         if count > before:
-            yield ChangeEntry(subject, "warning", f"Pod {subject.namespace}/{subject.name} restarted ({count} times)")
+            yield ChangeEntry(
+                subject, "warning", f"Pod {subject.namespace}/{subject.name} restarted ({count} in total)"
+            )
 
 
 def _compare_findings(was: Diagnosis, now: Diagnosis) -> Iterator[ChangeEntry]:
@@ -90,7 +92,7 @@ def _compare_findings(was: Diagnosis, now: Diagnosis) -> Iterator[ChangeEntry]:
             yield ChangeEntry(finding, finding.severity, f"{finding.code}: {finding.cause}")
     for key, finding in before.items():
         if key not in after:
-            yield ChangeEntry(finding, "ok", f"{finding.code} of {finding.kind} {finding.name} is resolved")
+            yield ChangeEntry(finding, "ok", f"{finding.code} on {finding.kind} {finding.name} is resolved")
 
 
 def _compare_checks(before: Snapshot, after: Snapshot) -> Iterator[ChangeEntry]:
@@ -98,4 +100,4 @@ def _compare_checks(before: Snapshot, after: Snapshot) -> Iterator[ChangeEntry]:
     for check in after.checks:
         old = was.get((check.id, check.cluster, check.target, check.vantage))
         if old not in (None, check.status, "skipped") and check.status != "skipped":
-            yield ChangeEntry(check, check.status, f"check {check.id} of {check.target}: {check.summary}")
+            yield ChangeEntry(check, check.status, f"check {check.id} on {check.target}: {check.summary}")

@@ -1,4 +1,4 @@
-"""The networks of a snapshot, one line each, for the start screen."""
+"""Summarize each network in a snapshot on one line, for the start screen."""
 
 from __future__ import annotations
 
@@ -23,13 +23,17 @@ from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style
 from bevel_tui.views.text_width import Canvas
 from bevel_tui.views.time_formats import format_time_left
 
-#: codes of the findings that a renewal ends
+#: the codes of findings that a certificate renewal resolves
 RENEWABLE = frozenset({"TLS-EXPIRING", "TLS-EXPIRED"})
 
 
 @dataclass(frozen=True, slots=True)
 class NetworkSummary:
-    """`attention` is the most urgent problem; empty if there is none. `details` are the ledger, its clusters and its block."""
+    """A network's entry on the start screen.
+
+    `attention` is the most urgent problem, or empty if there is none. `details` shows the platform, the clusters, the
+    node count and the block height.
+    """
 
     facts: NetworkFacts
     state: NetworkState
@@ -42,25 +46,28 @@ class NetworkSummary:
 
     @property
     def remark(self) -> str:
-        """What follows the word of the state in a list."""
+        """The text that follows the network's state in the list."""
         if self.state.is_about_ledger and self.attention:
             return self.attention
         return self.details if self.state.name == "running" else self.state.text
 
     @property
     def enter_label(self) -> str:
-        """What Enter does. The dashboard opens on the causes if there are any, and has the connection data."""
+        """The label for the Enter key.
+
+        The dashboard opens on the root causes, if any, and also shows connection details.
+        """
         return self.state.action.label if self.state.action in (RESUME, SHOW_CAUSE) else "Dashboard"
 
 
 def forget_state(summary: NetworkSummary) -> NetworkSummary:
-    """The summary of a network that was not watched for a while: only its name is still known."""
+    """Reset the summary of a network that has not been watched for a while, clearing its stale state."""
     state = NetworkState("asking", "Reading the clusters")
     return replace(summary, state=state, attention="", details="", drawing=Drawing(()), nodes=())
 
 
 def summarize_networks(snapshot: Snapshot, diagnosis: Diagnosis) -> list[NetworkSummary]:
-    """A summary of each network that is in the clusters, by name."""
+    """Return a summary of each network that exists in the clusters, sorted by name."""
     diagnosis = add_node_names(diagnosis, snapshot)
     states = judge_networks(snapshot, diagnosis, is_asking=True)
     return [
@@ -71,7 +78,7 @@ def summarize_networks(snapshot: Snapshot, diagnosis: Diagnosis) -> list[Network
 
 
 def _summarize(facts: NetworkFacts, state: NetworkState, snapshot: Snapshot, diagnosis: Diagnosis) -> NetworkSummary:
-    # other contexts of the kubeconfig say nothing about this network
+    # the kubeconfig's other contexts are irrelevant to this network
     own_clusters = tuple(cluster for cluster in snapshot.clusters if cluster.cluster in facts.clusters)
     snapshot = replace(snapshot, clusters=own_clusters)
     rows = overview(snapshot, diagnosis, unfinished=list_unfinished({facts.name: state}))
@@ -81,7 +88,7 @@ def _summarize(facts: NetworkFacts, state: NetworkState, snapshot: Snapshot, dia
     return NetworkSummary(
         facts,
         state,
-        _name_most_urgent(snapshot, rows, problems),
+        _describe_most_urgent(snapshot, rows, problems),
         " · ".join(filter(None, (title, few(list(facts.clusters)), count_nodes(nodes)))),
         describe_snapshot(snapshot, rows, diagnosis),
         rows.simulated,
@@ -90,7 +97,7 @@ def _summarize(facts: NetworkFacts, state: NetworkState, snapshot: Snapshot, dia
     )
 
 
-def _name_most_urgent(snapshot: Snapshot, rows: Overview, problems: Sequence[Finding]) -> str:
+def _describe_most_urgent(snapshot: Snapshot, rows: Overview, problems: Sequence[Finding]) -> str:
     if not problems:
         note = next((row.note for row in rows.clusters if row.note), "")
         return note or ("Insecure settings" if list_exposures(snapshot.checks) else "")
@@ -102,7 +109,7 @@ def _name_most_urgent(snapshot: Snapshot, rows: Overview, problems: Sequence[Fin
 
 
 def draw_nodes(nodes: Sequence[NodeRow], canvas: Canvas) -> list[Line]:
-    """A table of as many nodes as fit the canvas."""
+    """Draw a table with as many nodes as fit on the canvas."""
     table: list[list[Span]] = [[(title, "dim") for title in ("  Node", "Organization", "Cluster", "State", "Block")]]
     shown = nodes if len(nodes) < canvas.height else nodes[: max(0, canvas.height - 2)]
     for node in shown:

@@ -1,6 +1,7 @@
-"""The ledger nodes of a snapshot as rows of a table, each with its state in a few words.
+"""Build a table row for each ledger node in a snapshot, with a short description of its state.
 
-The state names what is broken nearest to the ledger: the pod, then the program, then the way to the node.
+The state reports the failure that is closest to the ledger, checking the pod first, then the process, then the network
+path to the node.
 """
 
 from __future__ import annotations
@@ -22,8 +23,8 @@ from bevel_tui.views.objects import ScreenSubject, find_pods
 from bevel_tui.views.overview import OrganizationRow, Overview, find_network, list_figures, sum_up_figures
 from bevel_tui.views.time_formats import format_age
 
-#: the words for a broken link. The other links lie before the node
-_LINK_WORDS = {
+#: the label for each kind of broken link; all other links are on the network path to the node
+_LINK_LABELS = {
     "blocks": "behind",
     "download": "behind",
     "vote": "no vote",
@@ -34,7 +35,7 @@ _LINK_WORDS = {
 
 
 class Condition(NamedTuple):
-    """A state of `state_labels`, a few words for the table, and a clause with more if there is more to say."""
+    """A node's condition, as a `state_labels` state, a short label for the table, and an optional explanation."""
 
     state: str
     words: str
@@ -43,10 +44,11 @@ class Condition(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class NodeRow:
-    """A node by the name of its release. With several channels, `height` is the highest and `peers` the lowest figure.
+    """A table row for a ledger node, which is named after its release.
 
-    `cause` is the root cause of a finding about the node's workload or pods. `container` runs the node's program, `machine` is
-    the Kubernetes node of its pod, and `age` is that of the pod, such as ``6d``.
+    If the node has several channels, `height` is the highest value and `peers` the lowest. `cause` is the root cause of
+    a finding about the node's workload or pods. `container` is the container that runs the node, `machine` is the
+    Kubernetes node that runs its pod, and `age` is the pod's age, such as ``6d``.
     """
 
     name: str
@@ -66,18 +68,18 @@ class NodeRow:
 
     @property
     def addresses(self) -> list[str]:
-        """Each ``host:port`` of the node, once."""
+        """The node's ``host:port`` addresses, without duplicates."""
         return list(dict.fromkeys(f"{endpoint.host}:{endpoint.port}" for endpoint in self.endpoints if endpoint.host))
 
     @property
     def key(self) -> str:
-        """What tells the row from all others."""
+        """A key that uniquely identifies the row."""
         place = self.organization.place
         return f"{place.cluster} {place.network} {place.organization} {self.name}"
 
 
 def list_node_rows(snapshot: Snapshot, overview: Overview, diagnosis: Diagnosis) -> list[NodeRow]:
-    """The nodes of all organizations: those with a problem first, the others in the order of the overview."""
+    """Return a row for every node. Nodes with problems come first, and the rest follow the order of the overview."""
     marks = locate_faults(snapshot, diagnosis)
     rows = [
         _make_row(snapshot, diagnosis, organization, step, node)
@@ -89,7 +91,7 @@ def list_node_rows(snapshot: Snapshot, overview: Overview, diagnosis: Diagnosis)
 
 
 def count_nodes(nodes: Sequence[NodeRow]) -> str:
-    """Such as ``5/6 nodes · block 4,312``. Empty without nodes."""
+    """Summarize the nodes as, for example, ``5/6 nodes · block 4,312``. Return an empty string if there are none."""
     if not nodes:
         return ""
     working = f"{sum(node.condition.state == 'ok' for node in nodes)}/{len(nodes)} nodes"
@@ -108,16 +110,16 @@ def _make_row(
     pods = find_pods(snapshot, workload) if workload is not None else []
     pod = next(iter(pods), Pod())
     figures = [each for each in list_figures(snapshot, place) if each.node == release]
-    condition = _judge_condition(node.state, pods, step, judge_health(snapshot, network))
+    condition = _evaluate_condition(node.state, pods, step, judge_health(snapshot, network))
     if condition.state == "ok" and any(each.is_leader for each in figures):
         condition = condition._replace(words="leader")
-    container = _find_program(pod, network.platform, node.role)
+    container = _find_main_container(pod, network.platform, node.role)
     height, peers = sum_up_figures(figures)
     return NodeRow(
         name=release,
         organization=organization,
         condition=condition,
-        version=_name_image(container).partition(":")[2],
+        version=_get_image_name(container).partition(":")[2],
         height=height,
         peers=peers,
         restarts=sum(status.restarts for each in pods for status in each.statuses),
@@ -136,7 +138,7 @@ def _list_workloads(step: SnapshotStep) -> list[ScreenSubject]:
     return [ScreenSubject(step.cluster, *key.split("/", 2)) for key in keys]
 
 
-def _judge_condition(drawn_state: str, pods: Sequence[Pod], step: SnapshotStep, health: Health) -> Condition:
+def _evaluate_condition(drawn_state: str, pods: Sequence[Pod], step: SnapshotStep, health: Health) -> Condition:
     if drawn_state == "stopped":
         return Condition("stopped", "stopped", "its data is kept")
     if drawn_state == "planned":
@@ -144,35 +146,39 @@ def _judge_condition(drawn_state: str, pods: Sequence[Pod], step: SnapshotStep, 
     states = {(state.cluster, state.node.organization, state.node.release): state for state in health.nodes}
     state = states.get((step.cluster, str(step.organization), str(step.release)))
     if state is not None and state.silent_programs:
-        return Condition("failed", "no answer", f"its pod runs, but {state.silent_programs[0]} does not answer")
+        return Condition("failed", "no reply", f"its pod is running, but {state.silent_programs[0]} is not responding")
     if state is None or state.state == "unseen":
         is_down = drawn_state in ("failed", "waiting", AFFECTED) and state is None
-        words = _describe_pods(pods) if is_down else "running" if drawn_state == "ok" else "unknown"
-        return Condition(drawn_state, words)
+        if is_down:
+            return Condition(drawn_state, _describe_pods(pods))
+        return Condition(drawn_state, "running" if drawn_state == "ok" else "unknown")
     if state.state != "ready":
         return Condition({"ok": "waiting", AFFECTED: "failed"}.get(drawn_state, drawn_state), _describe_pods(pods))
-    return _judge_ready_node(state, health)
+    return _evaluate_ready_node(state, health)
 
 
-def _judge_ready_node(state: NodeState, health: Health) -> Condition:
+def _evaluate_ready_node(state: NodeState, health: Health) -> Condition:
     for broken in health.broken_links:
         if broken.state.node == state.node:
-            return Condition(_judge_link(broken), _LINK_WORDS.get(broken.link, "unreachable"), broken.reason)
+            return Condition(_evaluate_link(broken), _LINK_LABELS.get(broken.link, "unreachable"), broken.reason)
     others = sorted({end for cut in health.cuts if state.cluster in cut for end in cut} - {state.cluster})
     if others:
-        return Condition("warning", "isolated", f"its cluster has no connection with {' and '.join(others)}")
+        return Condition("warning", "isolated", f"its cluster has no connection to {' and '.join(others)}")
     if any(figures.has_leader is False for figures in state.figures):
         return Condition("warning", "no leader")
-    return Condition("ok", "healthy") if state.is_working else Condition("ok", "running", "its program was not asked")
+    return Condition("ok", "healthy") if state.is_working else Condition("ok", "running", "its process was not queried")
 
 
-def _judge_link(broken: BrokenLink) -> str:
-    """The state of a node with a broken link. One that is only behind, or has no vote, still answers."""
+def _evaluate_link(broken: BrokenLink) -> str:
+    """Return the state of a node with a broken link.
+
+    A node that is lagging or cannot vote still responds, so it only gets a warning.
+    """
     return "warning" if broken.is_doubt or broken.link in ("blocks", "download", "vote") else "failed"
 
 
 def _describe_pods(pods: Sequence[Pod]) -> str:
-    """The word that `kubectl get pods` shows for a pod that is not ready."""
+    """Return the status that `kubectl get pods` shows for a pod that is not ready."""
     if not pods:
         return "no pod"
     for status in pods[0].all_statuses:
@@ -192,16 +198,19 @@ def _find_cause(diagnosis: Diagnosis, step: SnapshotStep, pods: Sequence[Pod]) -
     return None
 
 
-def _find_program(pod: Pod, platform: str, role: str) -> ContainerSpec:
-    """The container with the node's program. The images of its helpers are not named after the ledger and the role."""
+def _find_main_container(pod: Pod, platform: str, role: str) -> ContainerSpec:
+    """Return the container that runs the node.
+
+    Unlike the sidecars, its image is named after the ledger and the role.
+    """
     ledger = platform.partition("-")[0]
 
     def rank(container: ContainerSpec) -> tuple[bool, bool]:
-        return ledger in _name_image(container), f"-{role.lower()}" in _name_image(container)
+        return ledger in _get_image_name(container), f"-{role.lower()}" in _get_image_name(container)
 
     return max(pod.pod_spec.containers, key=rank, default=ContainerSpec())
 
 
-def _name_image(container: ContainerSpec) -> str:
-    """The name and the tag, without registry and digest."""
+def _get_image_name(container: ContainerSpec) -> str:
+    """Return the image's name and tag, without the registry or digest."""
     return container.image.partition("@")[0].rpartition("/")[2]

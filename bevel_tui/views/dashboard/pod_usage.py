@@ -1,4 +1,7 @@
-"""The CPU and memory of pods, from the metrics API. The API has only the latest sample, so the history is kept here."""
+"""Track the CPU and memory usage of pods.
+
+The metrics API only returns the latest sample, so the history is kept here.
+"""
 
 from __future__ import annotations
 
@@ -9,29 +12,29 @@ from typing import NamedTuple
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.text.quantities import quantity
 
-#: the samples in a chart
+#: the number of samples in a chart
 _SAMPLES = 4
-#: higher bars would touch those of the row above
+#: taller bars would touch the row above
 _BARS = "▁▂▃▄"
-#: below this peak, a chart stays low: the noise of an idle node is no load
+#: the minimum scale of a chart, so that noise from an idle node does not look like load
 _QUIET_MILLICORES = 500.0
 
 
 class Usage(NamedTuple):
-    """`millicores` has the recent samples, the latest last. `memory` is in bytes."""
+    """A pod's resource usage. `millicores` holds the recent CPU samples, oldest first, and `memory` is in bytes."""
 
     millicores: tuple[float, ...]
     memory: float
 
 
 class UsageHistory:
-    """The samples of all pods whose namespaces were recorded."""
+    """The recent usage samples for all pods in the recorded namespaces."""
 
     def __init__(self) -> None:
         self._samples: dict[tuple[str, str], dict[str, deque[tuple[float, float]]]] = {}
 
     def record(self, cluster: str, namespace: str, pod_metrics: Iterable[Object]) -> None:
-        """Add one sample for each PodMetrics. The namespace's other pods are forgotten."""
+        """Add a sample for each PodMetrics object, and drop the history of any other pods in the namespace."""
         earlier = self._samples.get((cluster, namespace), {})
         pods = {}
         for metrics in map(KubeObject, pod_metrics):
@@ -42,18 +45,18 @@ class UsageHistory:
         self._samples[cluster, namespace] = pods
 
     def find(self, cluster: str, namespace: str, pod: str) -> Usage | None:
-        """None if the pod has no sample."""
+        """Return a pod's usage, or None if there are no samples for it."""
         samples = self._samples.get((cluster, namespace), {}).get(pod)
         return Usage(tuple(millicores for millicores, _ in samples), samples[-1][1]) if samples else None
 
 
 def format_cpu(millicores: Sequence[float]) -> str:
-    """A chart of the samples and the latest one, such as ``▁▂▄  310m``."""
+    """Format CPU samples as a sparkline followed by the latest value, such as ``▁▂▄  310m``."""
     peak = max(_QUIET_MILLICORES, *millicores)
     chart = "".join(_BARS[min(len(_BARS) - 1, int(len(_BARS) * sample / peak))] for sample in millicores)
     return f"{chart:>{_SAMPLES}} {millicores[-1]:4.0f}m"
 
 
 def format_memory(memory: float) -> str:
-    """Bytes as ``92Mi`` or ``1.5Gi``."""
+    """Format a number of bytes as, for example, ``92Mi`` or ``1.5Gi``."""
     return f"{memory / 2**30:.1f}Gi" if memory >= 2**30 else f"{memory / 2**20:.0f}Mi"

@@ -1,4 +1,4 @@
-"""The first lines of the dashboard: the state of each network, and what is worth knowing although it works."""
+"""Draw the top of the dashboard, which shows the state of each network and any notes that do not affect that state."""
 
 from __future__ import annotations
 
@@ -17,7 +17,10 @@ from bevel_tui.views.text_width import Canvas, measure, wrap
 def draw_states(
     states: Mapping[str, NetworkState], nodes: Sequence[NodeRow], canvas: Canvas, *, menu_key: str
 ) -> list[Line]:
-    """`menu_key` opens the actions on a network; empty if there are none."""
+    """Draw the state of each network.
+
+    `menu_key` is the key that opens the network's actions, or empty if there are none.
+    """
     lines: list[Line] = []
     for name, state in states.items():
         own_nodes = [node for node in nodes if node.organization.place.network == name]
@@ -27,20 +30,23 @@ def draw_states(
 
 
 def draw_notes(snapshot: Snapshot, diagnosis: Diagnosis, canvas: Canvas) -> list[Line]:
-    """A line each for manual changes and for insecure settings. Neither changes a state."""
+    """Draw one line for manual changes and one for insecure settings. Neither affects the network's state."""
     lines: list[Line] = []
     changes = describe_harmless_changes(snapshot, diagnosis)
     if changes:
-        lines.append(canvas.fit(("Changed by hand: ", "dim"), changes))
+        lines.append(canvas.fit(("Manual changes: ", "dim"), changes))
     exposures = list_exposures(snapshot.checks)
     if exposures:
         warning = f"! {plural(len(exposures), 'insecure setting')}"
-        lines.append(canvas.fit((warning, "yellow"), (": see the tab Checks", "dim")))
+        lines.append(canvas.fit((warning, "yellow"), (": see the Checks tab", "dim")))
     return lines
 
 
 def _draw_state(state: NetworkState, name: str, note: str, canvas: Canvas) -> list[Line]:
-    """The note gives way to the sentence and its reason, which are never cut."""
+    """Draw a network's state, dropping the note if there is no room.
+
+    The sentence and its reason are never truncated.
+    """
     badge = state.draw_badge()
     line = (badge, (f"  {name}{state.sentence}", "bold"), (f": {state.reason}" if state.reason else "", ""))
     room = canvas.width - measure(line)

@@ -1,1 +1,1 @@
-"""What the screens and the terminal show of a run while it goes on."""
+"""Views of a run in progress, shared by the screens and the terminal output."""

@@ -1,6 +1,6 @@
-"""Work before a run, such as starting local clusters, as events for the same views.
+"""Present the work before a run, such as starting local clusters, as events for the same views as the run itself.
 
-The work reports through a callback, but views read a stream. This module joins the two.
+The work reports progress through a callback, but the views read a stream, so this module adapts one to the other.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ _T = TypeVar("_T")
 
 
 class Preparation(Generic[_T]):
-    """`work` gets a function that takes its events. `result` exists after `follow` has ended."""
+    """Runs `work`, passing it a callback for its events. `result` is available once `follow` has finished."""
 
     result: _T
 
@@ -29,7 +29,10 @@ class Preparation(Generic[_T]):
         self._cancel = cancel
 
     async def follow(self) -> AsyncIterator[AnyEvent]:
-        """Do the work, and yield its events. Raises what the work raises, and BevelError if the user stops it."""
+        """Run the work and yield its events.
+
+        Its exceptions propagate, and BevelError is raised if the user stops it.
+        """
         events: asyncio.Queue[AnyEvent | None] = asyncio.Queue()
 
         async def work() -> bool:
@@ -42,6 +45,6 @@ class Preparation(Generic[_T]):
             while (event := await events.get()) is not None:
                 yield event
             if not await task:
-                raise BevelError(Code.INTERRUPTED, "Interrupted before the deployment began.")
+                raise BevelError(Code.INTERRUPTED, "Interrupted before the deployment started.")
         finally:
             await stop_tasks(task)

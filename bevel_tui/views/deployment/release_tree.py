@@ -1,7 +1,7 @@
-"""The releases of an organization, each with its objects.
+"""List an organization's releases, each with its objects.
 
-An object belongs to a release if the plan says so, if its labels say so, or if it is owned by such an object. All
-others are listed without a release.
+An object belongs to a release if the plan or its labels assign it to the release, or if its owner belongs to the
+release. All other objects are listed without a release.
 """
 
 from __future__ import annotations
@@ -18,19 +18,21 @@ from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState, Snapshot
 from bevel_tui.views.object_health import ObjectHealth, health
 from bevel_tui.views.overview import OverviewPlace, list_planned_releases
 
-#: the kinds of objects that are shown, in this order
+#: the kinds of objects to show, in display order
 KINDS = (
     "Job", "StatefulSet", "Deployment", "DaemonSet", "Pod", "Service", "PersistentVolumeClaim", *ROUTE_KINDS,
     "Listener", "Host", "ConfigMap", "Secret",
 )  # fmt: skip
-_OWN = ("ConfigMap", "Secret")  # shown only if a plan or a label assigns them
+_ASSIGNED_ONLY = ("ConfigMap", "Secret")  # shown only if the plan or a label assigns them to a release
 _RELEASE_LABELS = ("app.kubernetes.io/instance", "app.kubernetes.io/release", "release")
 _PlannedObjects = Mapping[tuple[str, str], tuple[str, ...]]
 
 
 @dataclass(frozen=True, slots=True)
 class ObjectRow:
-    """An object. `missing`: the plan expects it and another object needs it, but it does not exist."""
+    """A row for an object. `missing` means that it does not exist, although the plan expects it and another object
+    needs it.
+    """
 
     kind: str
     namespace: str
@@ -41,8 +43,9 @@ class ObjectRow:
 
 @dataclass(frozen=True, slots=True)
 class ReleaseRow:
-    """A release. `name` None holds the objects without a release. `status` is Helm's; empty if Helm did not install the
-    release.
+    """A row for a release, or for the objects without a release if `name` is None.
+
+    `status` is the Helm status, or empty if Helm did not install the release.
     """
 
     namespace: str
@@ -54,7 +57,7 @@ class ReleaseRow:
 
 
 def releases(snapshot: Snapshot, diagnosis: Diagnosis, place: OverviewPlace) -> tuple[ReleaseRow, ...]:
-    """Releases in the order of the plan, then other releases, then objects without a release."""
+    """Return the planned releases in order, followed by other releases and then the objects without a release."""
     cluster = snapshot.cluster(place.cluster)
     if cluster is None:
         return ()
@@ -72,7 +75,7 @@ def releases(snapshot: Snapshot, diagnosis: Diagnosis, place: OverviewPlace) -> 
 
 
 class _ReleaseObjects:
-    """The objects of a place by their releases. `planned` has the keys of the objects of each (namespace, release)."""
+    """Groups the objects in `place` by release. `planned` maps each (namespace, release) to the keys of its objects."""
 
     def __init__(
         self, cluster: ClusterSnapshot, place: OverviewPlace, planned: _PlannedObjects, diagnosis: Diagnosis
@@ -81,13 +84,13 @@ class _ReleaseObjects:
         self._planned = planned
         self._by_release = _group_objects(cluster, place, planned)
         findings = [finding for finding in diagnosis.findings if finding.cluster == place.cluster]
-        findings.sort(key=lambda finding: finding.severity == "error")  # the last one about an object counts
+        findings.sort(key=lambda finding: finding.severity == "error")  # the last finding for an object wins
         self._findings = {(f.kind, f.namespace or "", f.name): f for f in findings if f.severity != "info"}
-        # pods may remove a planned object after use, so it is missing only if another object needs it
-        self._missed = {key for finding in findings for key in finding.blames}
+        # pods may delete a planned object after using it, so it only counts as missing if another object needs it
+        self._blamed = {key for finding in findings for key in finding.blames}
 
     def make_row(self, namespace: str, name: str, release: ReleaseState | None, application: str) -> ReleaseRow:
-        """`release` is Helm's record, and `application` that of Argo CD."""
+        """Build the row for a release from its Helm record (`release`) or its Argo CD Application (`application`)."""
         objects = self.list_rows(namespace, name)
         status, revision = (release.status, release.revision) if release is not None else ("", 0)
         state = _find_worst(objects)
@@ -107,19 +110,21 @@ class _ReleaseObjects:
         return ReleaseRow(namespace, name, status, revision, ObjectHealth(state, note), objects)
 
     def list_rows(self, namespace: str, release: str | None) -> tuple[ObjectRow, ...]:
-        """The objects of a release, with those that are missing. None stands for objects without a release."""
+        """Return rows for a release's objects, including missing ones. Pass None for the objects without a release."""
         rows = {
-            f"{kind}/{namespace}/{obj.name}": ObjectRow(kind, namespace, obj.name, self._judge_object(kind, obj))
+            f"{kind}/{namespace}/{obj.name}": ObjectRow(kind, namespace, obj.name, self._evaluate_object(kind, obj))
             for kind, obj in self._by_release.get((namespace, release), ())
         }
-        for key in self._missed.intersection(self._planned.get((namespace, str(release)), ())) - rows.keys():
+        for key in self._blamed.intersection(self._planned.get((namespace, str(release)), ())) - rows.keys():
             kind, own_namespace, name = key.split("/", 2)
             if kind in KINDS and own_namespace == namespace:
                 rows[key] = ObjectRow(kind, namespace, name, ObjectHealth("failed", "missing"), missing=True)
         return tuple(sorted(rows.values(), key=lambda row: (KINDS.index(row.kind), row.name)))
 
-    def _judge_object(self, kind: str, obj: KubeObject) -> ObjectHealth:
-        """An object may look well although something is wrong with it, such as a workload that somebody has scaled to 0."""
+    def _evaluate_object(self, kind: str, obj: KubeObject) -> ObjectHealth:
+        """Return an object's health, taking findings into account, because a workload scaled to 0, for example, looks
+        healthy.
+        """
         own_health = health(obj, kind)
         finding = self._findings.get((kind, obj.namespace or "", obj.name))
         if finding is None or own_health.state in ("failed", "warning"):
@@ -135,7 +140,7 @@ def _find_worst(objects: Iterable[ObjectRow]) -> str:
 def _group_objects(
     cluster: ClusterSnapshot, place: OverviewPlace, planned: _PlannedObjects
 ) -> dict[tuple[str, str | None], list[tuple[str, KubeObject]]]:
-    """The kinds and objects of each (namespace, release). An owner's kind comes before the kinds that it owns."""
+    """Group (kind, object) pairs by (namespace, release). Owner kinds are processed before the kinds that they own."""
     known = {key: release for (_, release), keys in planned.items() for key in keys}
     names = {release for _, release in planned} | {release.name for release in cluster.releases}
     groups: dict[tuple[str, str | None], list[tuple[str, KubeObject]]] = {}
@@ -146,7 +151,7 @@ def _group_objects(
             release = _find_release(kind, obj, known, names)
             if release is not None:
                 known[f"{kind}/{obj.namespace}/{obj.name}"] = release
-            if kind in KINDS and (release is not None or kind not in _OWN):
+            if kind in KINDS and (release is not None or kind not in _ASSIGNED_ONLY):
                 groups.setdefault((str(obj.namespace), release), []).append((kind, obj))
     return groups
 

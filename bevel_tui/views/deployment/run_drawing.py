@@ -1,4 +1,7 @@
-"""A run as a drawing: each cluster has one line for each of its topics. The steps behind them are in `run_outline`."""
+"""Describe a run as a drawing in which each cluster has one line per topic.
+
+`run_outline` shows the individual steps.
+"""
 
 from __future__ import annotations
 
@@ -25,15 +28,18 @@ from bevel_tui.views.host_rows import HERE, list_rows_by_origin
 from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, OrganizationView, StepView
 from bevel_tui.views.state import RunView
 
-#: the notes of a topic without nodes, by its state
+#: the note for a topic without nodes, by state
 _NOTES = {"ok": "ready", "running": "in progress", "warning": "in progress", "failed": "failed"}
-#: the topic that is at fault, by the category of a failed check. The other categories are about a node
+#: the topic to blame for each category of failed check; the other categories point to a node
 _SHARED_PARTS = {"dns": DNS, "gateway": GATEWAY, "connection": GATEWAY}
-_CLUSTER_NOTES = {"running": "starting", "ok": "runs on this machine"}
+_CLUSTER_NOTES = {"running": "starting", "ok": "running locally"}
 
 
 def describe_run(view: RunView, *, with_topics: bool = True, step_states: Mapping[str, str] | None = None) -> Drawing:
-    """The network of a run, as far as the run has come. `step_states` replaces the states of some nodes."""
+    """Return a drawing of the network at the run's current progress.
+
+    `step_states` overrides the states of some nodes.
+    """
     topics = assign_topics(view)
     titles = order_titles(view, topics) if with_topics else ()
     clusters = [
@@ -48,11 +54,13 @@ def describe_run(view: RunView, *, with_topics: bool = True, step_states: Mappin
 
 
 def describe_reachability(view: RunView, checks: Sequence[CheckResult]) -> Drawing:
-    """The network of a run with the results of `checks`. The first broken link on the way to a host name is marked."""
+    """Return a drawing of the network with the results of `checks`, marking the first point of failure for each
+    hostname.
+    """
     problems = _list_host_problems(checks)
     states = {host: AFFECTED if check.category in _SHARED_PARTS else "failed" for host, check in problems.items()}
     hosts = ((endpoint.id, split_target(endpoint.url)[0]) for endpoint in view.endpoints)
-    # the id of an endpoint begins with that of its release
+    # an endpoint's ID starts with the ID of its release
     step_states = {name.rpartition("/")[0]: states[host] for name, host in hosts if host in states}
     drawing = describe_run(view, with_topics=False, step_states=step_states)
     clusters = [_mark_shared_parts(box, _find_failed_topics(problems, box.name)) for box in drawing.clusters]
@@ -61,7 +69,7 @@ def describe_reachability(view: RunView, checks: Sequence[CheckResult]) -> Drawi
 
 
 def _list_host_problems(checks: Sequence[CheckResult]) -> dict[str, CheckResult]:
-    """The first failed check of each host name, from this machine."""
+    """Return the first failed check for each hostname, as seen from this machine."""
     if all(check.status != "failed" for check in checks):
         return {}
     rows = list_rows_by_origin(checks).get(HERE, ())
@@ -88,9 +96,9 @@ def _mark_shared_parts(box: ClusterBox, failed_topics: Collection[str]) -> Clust
 def _describe_cluster(
     view: RunView, cluster: ClusterProgress, phases: Sequence[Phase] | None, step_states: Mapping[str, str]
 ) -> ClusterBox:
-    """Without `phases`, the box names the gateway and the domains."""
+    """Return the box for a cluster. If `phases` is None, the box shows the gateway and domains instead."""
     boxes = tuple(
-        OrganizationBox(name, _list_nodes(view, own, step_states), _sum_states(view, own.steps.values()))
+        OrganizationBox(name, _list_nodes(view, own, step_states), _combine_states(view, own.steps.values()))
         for name, own in cluster.organizations.items()
         if name is not None
     )
@@ -105,7 +113,7 @@ def _list_nodes(view: RunView, organization: OrganizationView, step_states: Mapp
     nodes = []
     for step in organization.steps.values():
         if step.is_node:
-            state = step_states.get(step.id) or _judge_node(view, step)
+            state = step_states.get(step.id) or _evaluate_node(view, step)
             nodes.append(DrawnNode(name_role(step.label, str(organization.name)), state))
     return tuple(nodes)
 
@@ -117,11 +125,11 @@ def _list_phases(
     failed_topics = _find_failed_topics(_list_host_problems(view.checks), cluster.name)
     for title in titles:
         steps = [step for step in cluster.steps if topics[step.id].title == title]
-        # a preparation shows only while it runs or has failed
+        # a preparatory step is shown only while it is running or after it has failed
         shown = [step for step in steps if topics[step.id].is_counted or step.is_current]
         counted = [step for step in steps if topics[step.id].is_counted]
         if counted:
-            phase = _describe_topic(view, cluster, title, counted, _sum_states(view, shown))
+            phase = _describe_topic(view, cluster, title, counted, _combine_states(view, shown))
             phases.append(phase._replace(state="failed") if title in failed_topics else phase)
     return phases
 
@@ -129,8 +137,8 @@ def _list_phases(
 def _describe_topic(
     view: RunView, cluster: ClusterProgress, title: str, steps: Sequence[StepView], state: str
 ) -> Phase:
-    nodes = tuple(DrawnNode(title, _judge_node(view, step)) for step in steps if step.is_node)
-    done = sum(_judge_step(view, step) in DONE for step in steps)
+    nodes = tuple(DrawnNode(title, _evaluate_node(view, step)) for step in steps if step.is_node)
+    done = sum(_evaluate_step(view, step) in DONE for step in steps)
     if view.command == "destroy":
         return Phase(title, state, "removed" if state == "ok" else f"{done} of {len(steps)} removed", nodes)
     if title == CHECKS:
@@ -148,13 +156,13 @@ def _describe_gateway(cluster: ClusterProgress, steps: Sequence[StepView], state
     if cluster.addresses or state not in ("running", "warning"):
         return " ".join(cluster.addresses)
     is_waiting = any(step.kind == "address" and step.state == "running" for step in steps)
-    return "waits for an address" if is_waiting else "installing"
+    return "awaiting an address" if is_waiting else "installing"
 
 
 def _describe_dns(cluster: ClusterProgress, state: str) -> Phase:
     awaited = [domain.waiting for domain in cluster.domains.values() if domain.waiting and domain.ready is None]
     if state == "running" and awaited:
-        return Phase(DNS, "warning", "needs records fixed" if list_wrong_records(awaited) else "needs records")
+        return Phase(DNS, "warning", "has wrong records" if list_wrong_records(awaited) else "needs records")
     return Phase(DNS, state, ", ".join(f"*.{domain}" for domain in cluster.domains))
 
 
@@ -169,36 +177,42 @@ def _describe_checks(view: RunView, cluster: str, steps: Sequence[StepView], sta
         return Phase(CHECKS, "failed", f"{failed} failed, {passed} passed")
     if state == "failed":
         return Phase(CHECKS, state, "failed")
-    if not passed:  # the step begins by waiting for the nodes
+    if not passed:  # the step starts by waiting for the nodes
         return Phase(CHECKS, PLANNED if state == "running" else state)
     return Phase(CHECKS, state if all(step.ended for step in steps) else "running", f"{passed} passed")
 
 
 def _counts_for(check: CheckResult, cluster: str) -> bool:
-    """A check from a pod counts for the pod's cluster, as its step does. The Ledger line has a place of its own."""
+    """Return whether a check counts towards a cluster.
+
+    A check from a pod counts towards the pod's cluster, like its step. The Ledger line is shown separately.
+    """
     return (check.cluster if check.vantage == HERE else check.vantage) == cluster and check.id != "ledger-works"
 
 
-def _judge_step(view: RunView, step: StepView) -> str:
-    """The state of what a step is about. What existed before the run stays there until its step changes it or waits for it."""
-    is_kept = step.existed and view.command == "deploy"
+def _evaluate_step(view: RunView, step: StepView) -> str:
+    """Return the state of a step's resources.
+
+    Existing resources count as ok until the step changes them or waits for them.
+    """
+    is_existing = step.existed and view.command == "deploy"
     if step.is_troubled:
         return "warning"
     if step.state == "running":
         is_untouched = step.applied is None and not step.waiting_for
-        return "ok" if is_kept and is_untouched else "running"
+        return "ok" if is_existing and is_untouched else "running"
     if step.state in BAD or step.state in DONE:
         return "ok" if step.state in DONE else "failed"
     if step.started is None:
-        return "ok" if is_kept else PLANNED
+        return "ok" if is_existing else PLANNED
     return "cancelled" if step.state == "cancelled" else PLANNED
 
 
-def _sum_states(view: RunView, steps: Iterable[StepView]) -> str:
-    return find_worst(_judge_step(view, step) for step in steps)
+def _combine_states(view: RunView, steps: Iterable[StepView]) -> str:
+    return find_worst(_evaluate_step(view, step) for step in steps)
 
 
-def _judge_node(view: RunView, step: StepView) -> str:
+def _evaluate_node(view: RunView, step: StepView) -> str:
     is_removal = view.command == "destroy" or (step.applied is not None and step.applied.action == "uninstall")
-    state = _judge_step(view, step)
+    state = _evaluate_step(view, step)
     return {"ok": "absent", PLANNED: "ok"}.get(state, state) if is_removal else state

@@ -1,7 +1,7 @@
-"""A run as a tree: clusters, organizations, steps and objects, each with its state.
+"""Show a run as a tree of clusters, organizations, steps and objects, each with its state.
 
-`outline` returns the visible rows as small tuples; `draw` makes the line of one row. So only the rows on the screen are
-drawn.
+`outline` returns the visible rows as lightweight records and `draw` renders a single row, so only the rows on the
+screen have to be rendered.
 """
 
 from __future__ import annotations
@@ -18,15 +18,15 @@ from bevel_tui.views.text_filter import is_match
 from bevel_tui.views.text_width import Canvas, draw_frame
 from bevel_tui.views.time_formats import clock
 
-#: states by urgency; the most urgent state of the children is the parent's
-_LOUDEST = ("failed", "timed-out", "running", "planned", "cancelled", "skipped", "ok", "unchanged")
-#: cells below which the beginning of a detail says nothing
-_LEAST_DETAIL = 20
+#: states from most to least urgent; a parent takes the most urgent state of its children
+_BY_URGENCY = ("failed", "timed-out", "running", "planned", "cancelled", "skipped", "ok", "unchanged")
+#: the minimum width in cells at which a truncated detail is still useful
+_MIN_DETAIL_WIDTH = 20
 
 
 @dataclass(frozen=True, slots=True)
 class OutlineRow:
-    """One row. `key` never changes during a run. `open` is None if the row has no children."""
+    """A row in the tree. `key` is stable for the whole run. `open` is None if the row has no children."""
 
     key: str
     depth: int
@@ -38,21 +38,22 @@ class OutlineRow:
 
 
 def outline(view: RunView, shut: Collection[str], opened: Collection[str], pattern: str = "") -> list[OutlineRow]:
-    """The visible rows in the plan's order. `shut` and `opened` are the keys that the user closed or opened.
+    """Return the visible rows in plan order. `shut` and `opened` are the keys of the rows that the user collapsed or
+    expanded.
 
-    By default, clusters and organizations are open, and steps that run or have failed. With a `pattern`, the rows that
-    match it are visible, and the rows above them.
+    By default, clusters, organizations, and running or failed steps are expanded. If `pattern` is given, only the
+    matching rows and their ancestors are visible.
     """
     if not pattern:
         return list(_outline_rows(view, shut, opened))
     kept_rows: list[OutlineRow] = []
     for row in reversed(list(_outline_rows(view, (), {f"s/{step}" for step in view.steps}))):
-        if is_match(_row_words(row), pattern) or (kept_rows and row.depth < kept_rows[-1].depth):
+        if is_match(_build_search_text(row), pattern) or (kept_rows and row.depth < kept_rows[-1].depth):
             kept_rows.append(row)
     return kept_rows[::-1]
 
 
-def _row_words(row: OutlineRow) -> str:
+def _build_search_text(row: OutlineRow) -> str:
     if row.resource is not None:
         return f"{row.resource.kind} {row.resource.name} {row.resource.state}"
     if row.step is not None:
@@ -91,7 +92,7 @@ def _list_step_rows(
 
 
 def urgent(view: RunView) -> str | None:
-    """The key of the most urgent row: a failed step, else the running step on the critical path."""
+    """Return the key of the most urgent row, which is a failed step or else the running step on the critical path."""
     if view.held:
         return f"s/{view.held[0]}"
     running = view.list_steps("running")
@@ -105,7 +106,7 @@ def urgent(view: RunView) -> str | None:
 
 
 def draw(row: OutlineRow, now: float, canvas: Canvas) -> Line:
-    """The line for a row, in the canvas's width."""
+    """Render a row as a line that fits the width of the canvas."""
     opened, closed = "▾▸" if canvas.unicode else "-+"
     mark = {None: " ", True: opened, False: closed}[row.open]
     lead = (" " * (2 * row.depth), (f"{mark} ", "dim"))
@@ -120,11 +121,14 @@ def draw(row: OutlineRow, now: float, canvas: Canvas) -> Line:
     else:
         name = str(row.organization.name)
         steps = list(row.organization.steps.values())
-    return canvas.fit(*lead, canvas.sign(_state_of(steps)), (name, "bold"), "  ", *count_steps(steps))
+    return canvas.fit(*lead, canvas.sign(_combine_states(steps)), (name, "bold"), "  ", *count_steps(steps))
 
 
 def list_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
-    """A frame with the steps that run or have failed, and then with those that come next. Empty if nothing fits."""
+    """Draw a frame that lists the running and failed steps, followed by the upcoming ones.
+
+    Return no lines if none fit.
+    """
     all_steps = _list_now_and_next(view)
     steps = all_steps[: max(0, canvas.height - 3)]
     if not steps:
@@ -154,15 +158,15 @@ def _list_now_and_next(view: RunView) -> list[StepView]:
 
 
 def _describe_activity(view: RunView, step: StepView) -> tuple[str, str]:
-    """The state of a step, and what it waits for."""
+    """Return a step's state and a description of what it is waiting for."""
     if step.is_troubled:
-        return "warning", "has a problem"  # its cause appears once, above the table
+        return "warning", "has a problem"  # the cause is shown once, above the table
     if step.state == "running":
         return "running", _describe_wait(view, step)
     if step.state in BAD:
         return step.state, name_state(step)
     earlier = view.list_needs(step)
-    if view.command == "destroy":  # a removal runs backwards
+    if view.command == "destroy":  # a removal runs in reverse order
         earlier = [other for other in view.steps.values() if step.id in other.needs]
     return "planned", next((_name_need(need, step) for need in earlier if need.state not in DONE), "its turn")
 
@@ -185,11 +189,11 @@ def _describe_check(view: RunView, step: StepView) -> str:
         if step.cluster in (attempt.result.cluster, attempt.result.vantage):
             return "another attempt" if attempt.result.category != "ledger" else "the nodes to agree"
     is_current = all((need.finished or 0.0) < (step.waiting_since or 0.0) for need in needs)
-    return step.waiting_for[0] if step.waiting_for and is_current else "the answers"
+    return step.waiting_for[0] if step.waiting_for and is_current else "the results"
 
 
 def _name_need(need: StepView, step: StepView) -> str:
-    """The step that another one waits for. The row already names their common cluster or organization."""
+    """Return the name of the step `need`, omitting the cluster or organization if it is the same as that of `step`."""
     if need.kind == "namespace":
         return "its namespace"
     is_same_place = (need.cluster, need.organization) == (step.cluster, step.organization)
@@ -197,7 +201,7 @@ def _name_need(need: StepView, step: StepView) -> str:
 
 
 def _shorten(text: str, step: StepView, width: int, canvas: Canvas) -> str:
-    """Fit a wait into a column. An object's own reason says more than the beginning of its name."""
+    """Fit a "waiting for" text into a column, preferring an object's status message to its truncated name."""
     if len(text) > width and step.state == "running":
         reasons = (each.message for each in step.resources.values() if each.state in ("pending", "progressing"))
         text = next(filter(None, reasons), text)
@@ -207,11 +211,11 @@ def _shorten(text: str, step: StepView, width: int, canvas: Canvas) -> str:
     return whole_words + canvas.ellipsis if whole_words else text
 
 
-def _state_of(steps: list[StepView]) -> str:
+def _combine_states(steps: list[StepView]) -> str:
     states = {step.state for step in steps}
     if "planned" in states and states & DONE and not any(step.is_current for step in steps):
         return "waiting"
-    return next((state for state in _LOUDEST if state in states), "planned")
+    return next((state for state in _BY_URGENCY if state in states), "planned")
 
 
 def _draw_step(step: StepView, indent: int, now: float, canvas: Canvas) -> list[Span]:
@@ -221,13 +225,13 @@ def _draw_step(step: StepView, indent: int, now: float, canvas: Canvas) -> list[
     if step.state in ("planned", "skipped"):
         return spans
     spans.append((f" {clock(step.elapsed(now)):>5}", "dim"))
-    has_room = canvas.width - indent - width - 21 >= _LEAST_DETAIL  # the panel beside the tree has it, too
-    return [*spans, ("  ", ""), _step_detail(step)] if has_room else spans
+    has_room = canvas.width - indent - width - 21 >= _MIN_DETAIL_WIDTH  # the side panel shows it too
+    return [*spans, ("  ", ""), _draw_step_detail(step)] if has_room else spans
 
 
-def _step_detail(step: StepView) -> Span:
+def _draw_step_detail(step: StepView) -> Span:
     if step.state in BAD:
-        return ("", "")  # the panel beside the tree has the cause
+        return ("", "")  # the side panel shows the cause
     if step.ended:
         return (step.reason or "", "dim")
     if step.findings:
@@ -236,12 +240,12 @@ def _step_detail(step: StepView) -> Span:
 
 
 def _measure_name(indent: int, canvas: Canvas) -> int:
-    """The cells for a name, so that the states of all rows stand in one column."""
+    """Return the width of the name column at this indent, so that the states of all rows line up."""
     return max(10, min(max(36, canvas.width * 3 // 5) - indent, canvas.width - indent - 28))
 
 
 def _draw_resource(resource: ResourceView, has_failed: bool, indent: int, canvas: Canvas) -> list[Span]:
-    """An object of a step. After the step `has_failed`, an object that is not ready no longer counts as progressing."""
+    """Draw one of a step's objects. Once the step has failed, an unready object is no longer shown as progressing."""
     state, label = resource.judge(has_failed=has_failed)
     name = canvas.column(f"{resource.kind} {resource.name}", _measure_name(indent, canvas))
     message = "" if has_failed else f" {resource.message}"

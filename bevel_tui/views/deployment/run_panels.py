@@ -1,6 +1,6 @@
-"""The texts below the drawing of a run and beside its tree: the result, and the details of a step.
+"""Draw the panels below a run's drawing and beside its tree, which show the result and the details of a step.
 
-Texts are wrapped and never cut, because remedies must stay complete.
+Text is wrapped rather than truncated, because remedies must be shown in full.
 """
 
 from __future__ import annotations
@@ -26,7 +26,10 @@ from bevel_tui.views.time_formats import clock, duration, time_of_day
 
 
 def draw_result(view: RunView, canvas: Canvas, *, example: str = "") -> list[Line]:
-    """What a run that has ended leaves behind: what was verified, and how to connect. `example` is a call to paste."""
+    """Draw the result of a finished run, showing what was verified and how to connect.
+
+    `example` is a command to paste.
+    """
     finished = view.finished
     if finished is None:
         return []
@@ -43,9 +46,9 @@ def draw_result(view: RunView, canvas: Canvas, *, example: str = "") -> list[Lin
 
 def _list_remarks(view: RunView, finished: RunFinished) -> Iterator[str]:
     if view.rolling_back:
-        yield "bevel-tui removed everything that this run had created, and changed nothing else."
+        yield "bevel-tui removed everything that this run created. Nothing else was changed."
     elif finished.outcome == "interrupted" and not refused(finished):
-        yield "Everything in the clusters is kept. The next run resumes from this point."
+        yield "The clusters are left as they are. The next run resumes from this point."
     if view.command == "destroy":
         yield from (notice.text for notice in view.notices if notice.step is None)
 
@@ -64,7 +67,7 @@ def _list_verified(view: RunView, canvas: Canvas) -> list[Line]:
 
 
 def _list_addresses(view: RunView, canvas: Canvas) -> list[Line]:
-    """One address of each organization."""
+    """List one address for each organization."""
     endpoints = [endpoint for endpoint in view.endpoints if endpoint.exposed and endpoint.is_main]
     shown = endpoints[: 8 if canvas.height > TALL else 3]
     width = max((len(endpoint.organization) for endpoint in shown), default=0) + 2
@@ -75,22 +78,23 @@ def _list_addresses(view: RunView, canvas: Canvas) -> list[Line]:
 
 
 def _draw_example(example: str, canvas: Canvas) -> list[Line]:
-    """Only a large terminal has the call. The key for copying has it, too."""
+    """Draw the example command if the terminal is large enough. It is always available through the copy key."""
     has_room = canvas.height > TALL and all(len(part) + 4 <= canvas.width for part in example.split())
     return [(), *command(canvas, example, indent=0)] if example and has_room else []
 
 
 def ledger_line(found: CheckResult | None, canvas: Canvas, *, is_explained: bool = False) -> list[Line]:
-    """Whether the ledger works. Empty if no node was asked.
+    """Draw the line that reports whether the ledger works. Return no lines if no node was queried.
 
-    A summary that needs more than one line gives way to the bare answer, if all is well or the cause `is_explained` elsewhere.
+    If the summary would wrap, it is replaced by a short verdict when all is well or the cause is explained elsewhere
+    (`is_explained`).
     """
     if found is None:
         return []
     state = choose_ledger_state(found)
     sign = canvas.sign(state)
     lines = wrap(canvas, sign, f"Ledger {found.summary}")
-    answer = {"yes": "takes transactions", "no": "takes no transactions"}.get(found.facts.get("answer", ""))
+    answer = {"yes": "accepts transactions", "no": "is not accepting transactions"}.get(found.facts.get("answer", ""))
     if len(lines) == 1 or answer is None or not (is_explained or state == "ok"):
         return lines
     blocked = join_names(found.facts.get("not-from", "").split())
@@ -103,12 +107,13 @@ def ledger_line(found: CheckResult | None, canvas: Canvas, *, is_explained: bool
 def describe_step(
     view: RunView, step: StepView, now: float, canvas: Canvas, zone: tzinfo | None = None, *, problems: bool = True
 ) -> list[Line]:
-    """The details of a step: state, times, what it waits for, and its objects.
+    """Draw the details of a step, including its state, timing, what it is waiting for, and its objects.
 
-    `problems`: include its problems; otherwise only their evidence. If there is room, the latest events and log lines follow.
+    If `problems` is false, only the evidence for the step's problems is shown. The latest events and log lines follow
+    if there is room.
     """
     state = (f"{glyph(step.state, unicode=canvas.unicode)} {word(step.state)}", style(step.state))
-    lines = wrap(canvas, state, f"{canvas.dot}{_time_text(step, now)}") + _list_step_facts(view, step, canvas)
+    lines = wrap(canvas, state, f"{canvas.dot}{_describe_timing(step, now)}") + _list_step_facts(view, step, canvas)
     step_problems = list_step_problems(step)
     if not step_problems:
         lines += wrap_fact(canvas, "reason: ", step.reason or "")
@@ -118,7 +123,7 @@ def describe_step(
         else:
             lines += _draw_evidence(problem, canvas)
     lines += _list_resources(step, canvas)
-    latest = [] if step_problems else history(step, canvas, zone)  # its last entries repeat the cause
+    latest = [] if step_problems else history(step, canvas, zone)  # the last entries would repeat the cause
     for title, more in (("Latest", latest), ("Logs", logs(step, canvas, zone))):
         room = canvas.height - len(lines) - 2
         if more and room > 0:
@@ -151,7 +156,7 @@ def _list_resources(step: StepView, canvas: Canvas) -> list[Line]:
 
 
 def describe_cluster(cluster: ClusterProgress, canvas: Canvas) -> list[Line]:
-    """The details of a cluster: gateway, domains and checks."""
+    """Draw the details of a cluster, including its gateway, domains and checks."""
     lines = wrap(canvas, (cluster.name, "bold"), ("  simulated" if cluster.simulated else "", "yellow"))
     if cluster.addresses:
         lines += wrap_fact(canvas, "gateway: ", f"{' '.join(cluster.addresses)} ({cluster.service})")
@@ -167,7 +172,7 @@ def describe_cluster(cluster: ClusterProgress, canvas: Canvas) -> list[Line]:
     return lines
 
 
-def _time_text(step: StepView, now: float) -> str:
+def _describe_timing(step: StepView, now: float) -> str:
     if step.state == "planned":
         return f"usually {duration(step.estimate)}"
     if step.ended:
@@ -180,12 +185,12 @@ def _time_text(step: StepView, now: float) -> str:
 
 
 def history(step: StepView, canvas: Canvas, zone: tzinfo | None) -> list[Line]:
-    """The events of a step, oldest first."""
+    """Draw a step's events, oldest first."""
     return [line for time, text in step.history for line in wrap_fact(canvas, f"{time_of_day(time, zone)} ", text)]
 
 
 def logs(step: StepView, canvas: Canvas, zone: tzinfo | None) -> list[Line]:
-    """Log lines of a step's containers and of Helm, oldest first. A new source is named once."""
+    """Draw the log lines from a step's containers and Helm, oldest first, with a heading whenever the source changes."""
     lines: list[Line] = []
     source = None
     for line in step.logs:

@@ -1,4 +1,4 @@
-"""What a run needs from its user: problems, each cause once, and DNS records to create."""
+"""Show what needs the user's attention during a run: problems, grouped by cause, and DNS records to create."""
 
 from __future__ import annotations
 
@@ -21,36 +21,39 @@ from bevel_tui.views.state_labels import Line, glyph, plural, style
 from bevel_tui.views.text_width import Canvas, draw_frame, wrap
 from bevel_tui.views.time_formats import duration
 
-#: who creates the records of a DNS mode, if the user does not
+#: who creates the records in each DNS mode, if not the user
 _CREATORS = {
-    "external-dns": "external-dns creates",
-    "rfc2136": "bevel-tui sends",
+    "external-dns": "external-dns is creating",
+    "rfc2136": "bevel-tui is sending",
     "sandbox": "The sandbox should create",
 }
-#: seconds after which a sandbox has created the records, unless a fault prevents it
+#: seconds within which a sandbox creates the records, unless a fault prevents it
 _SANDBOX_DELAY = 15.0
-_HELD_BACK = "The sandbox has not created them, as with the fault record-missing. Its name server accepts nsupdate."
-_CHECK_TITLES = {"error": "A check has failed", "warning": "A check warns"}
-#: lines above which a canvas has room for evidence and for an example call
+_SANDBOX_OVERDUE = "The sandbox did not create them (see the record-missing fault). You can add them with nsupdate."
+_CHECK_TITLES = {"error": "A check failed", "warning": "Check warning"}
+#: a canvas taller than this many lines has room for evidence and an example command
 TALL = 14
 
 
 def draw_needs(view: RunView, canvas: Canvas, now: float = 0.0) -> list[Line]:
-    """A frame for each problem and for the DNS records to create. Empty if the user has nothing to do."""
+    """Draw a frame for each problem and for the DNS records to create.
+
+    Return no lines if the user has nothing to do.
+    """
     titled = [*(("", problem) for problem in list_run_problems(view)), *list_failed_checks(view)[:3]]
     lines: list[Line] = []
     for title, problem in titled:
         lines += draw_problem_frame(problem, canvas, evidence=len(titled) == 1 and canvas.height > TALL, title=title)
-    by_actor: dict[str, list[DnsWaiting]] = {}  # each party that creates records gets a frame
+    by_actor: dict[str, list[DnsWaiting]] = {}  # one frame for each party that creates records
     for event in list_open_domains(view):
-        by_actor.setdefault("sandbox" if _is_rehearsed(view, event) else event.mode, []).append(event)
+        by_actor.setdefault("sandbox" if _is_created_by_sandbox(view, event) else event.mode, []).append(event)
     for actor, events in by_actor.items():
         lines += _frame_records(view, actor, events, canvas, now)
     return lines
 
 
 def list_step_problems(step: StepView) -> list[Problem]:
-    """The findings of a step, or else the reason of its failure."""
+    """Return a step's findings as problems, plus the reason for its failure if no finding explains it."""
     place = name_place(step)
     problems = [from_finding(finding, place) for finding in step.findings]
     is_explained = any(finding.severity == "error" or finding.cause == step.reason for finding in step.findings)
@@ -60,12 +63,14 @@ def list_step_problems(step: StepView) -> list[Problem]:
 
 
 def list_run_problems(view: RunView) -> list[Problem]:
-    """The open problems of a run, errors first. Failed checks are not among them: see `list_failed_checks`."""
+    """Return a run's unresolved problems, errors first. For failed checks, see `list_failed_checks`."""
     finished = view.finished
     if finished is not None and finished.exit_code == 0:
         return []
     problems = [from_finding(finding) for step, finding in view.open_findings if step is None]
-    if finished is None or not refused(finished):  # a refusal's error has the details, such as a build's output
+    if finished is None or not refused(
+        finished
+    ):  # if the run was refused, its error has the details, such as build output
         problems += _list_problems_of_steps(view)
     if finished is not None and finished.error and finished.outcome not in ("interrupted", "unreachable"):
         problems = problems or [from_run(finished)]
@@ -73,32 +78,35 @@ def list_run_problems(view: RunView) -> list[Problem]:
 
 
 def _list_problems_of_steps(view: RunView) -> Iterator[Problem]:
-    """Problems that differ only in their node get the words of the first one, so that they share a frame."""
-    firsts: dict[tuple[str, ...], Problem] = {}
+    """Yield the steps' problems. Those that differ only by node reuse the first one's text, so that they share a frame."""
+    first_problems: dict[tuple[str, ...], Problem] = {}
     has_failed_checks = any(check.status == "failed" for check in view.checks)
     for step in view.list_steps("running", *BAD):
         is_explained = step.kind == "check" and has_failed_checks and not step.findings
         names = (step.label, *(finding.name for finding in step.findings))
         for problem in () if is_explained else list_step_problems(step):
             words = (blank_names(problem.cause, names), problem.remedy) if problem.severity == "error" else ()
-            first = firsts.setdefault((problem.code, *words), problem)
+            first = first_problems.setdefault((problem.code, *words), problem)
             yield replace(problem, cause=first.cause, remedy=first.remedy)
 
 
 def list_failed_checks(view: RunView) -> list[tuple[str, Problem]]:
-    """A title and a problem for each cause of failed checks, also while they are repeated. Warnings wait for the end."""
+    """Return a (title, problem) pair for each cause of failed checks, including checks that are being retried.
+
+    Warnings are included only after the run has finished.
+    """
     retried = [attempt.result for attempt in view.list_failing_links()]
     repeated = {(check.id, check.target, check.vantage) for check in retried}
     checks = [check for check in view.checks if (check.id, check.target, check.vantage) not in repeated]
     problems = _explain_checks([check for check in checks if view.finished is not None or check.status == "failed"])
     titled = [(_CHECK_TITLES[problem.severity], problem) for problem in problems]
     for problem in list_check_problems(retried):
-        titled.append(("A check fails, and is repeated", replace(problem, severity="warning")))
+        titled.append(("Retrying a failed check", replace(problem, severity="warning")))
     return titled
 
 
 def _explain_checks(checks: Sequence[CheckResult]) -> list[Problem]:
-    """The Ledger line is a problem only if no other check has failed."""
+    """Return the problems behind the checks. The Ledger line is included only if no other check has failed."""
     problems = list_check_problems(check for check in checks if check.id != "ledger-works")
     line = ledger(checks)
     if line is not None and line.status == "failed" and all(problem.severity != "error" for problem in problems):
@@ -107,12 +115,12 @@ def _explain_checks(checks: Sequence[CheckResult]) -> list[Problem]:
 
 
 def list_open_domains(view: RunView) -> list[DnsWaiting]:
-    """The domains that a run waits for, or that still lacked their records at its end."""
+    """Return the domains that a run is waiting for, or whose records were still missing when it finished."""
     return view.list_awaited_domains() if view.finished is None else view.list_missing_domains()
 
 
 def list_wrong_records(domains: Sequence[DnsWaiting]) -> list[DnsChange]:
-    """The changes of names that have records already, but with other values."""
+    """Return the changes for DNS names that already have records with the wrong values."""
     return [
         change
         for domain in domains
@@ -122,7 +130,7 @@ def list_wrong_records(domains: Sequence[DnsWaiting]) -> list[DnsChange]:
 
 
 def list_record_texts(domains: Sequence[DnsWaiting | DomainState]) -> list[tuple[str, str]]:
-    """The records of all these domains in each format, as (title, text). A format for one zone has a text for each."""
+    """Return (title, text) for the domains' records in each format. Single-zone formats get one entry per zone."""
     from bevel_tui.reachability.dns import record_formats
 
     changes = [change for domain in domains for change in record_formats.get_changes(domain)]
@@ -145,10 +153,12 @@ def list_record_texts(domains: Sequence[DnsWaiting | DomainState]) -> list[tuple
 
 
 def write_sandbox_update(view: RunView) -> str:
-    """A command that sends the missing records to the name server of simulated clusters. Empty for other clusters."""
+    """Return a command that sends the missing records to the sandbox's name server, or an empty string for real
+    clusters.
+    """
     from bevel_tui.reachability.dns import record_formats
 
-    domains = [domain for domain in list_open_domains(view) if _is_rehearsed(view, domain)]
+    domains = [domain for domain in list_open_domains(view) if _is_created_by_sandbox(view, domain)]
     host, _, port = next((server for each in domains for server in each.servers), "").rpartition(":")
     if not host.startswith("127."):
         return ""
@@ -160,7 +170,7 @@ def write_sandbox_update(view: RunView) -> str:
     return f"nsupdate <<'END'\nserver {host} {port}\n{record_formats.render_changes(changes, 'nsupdate')}\nEND"
 
 
-def _is_rehearsed(view: RunView, domain: DnsWaiting) -> bool:
+def _is_created_by_sandbox(view: RunView, domain: DnsWaiting) -> bool:
     return domain.mode == "manual" and domain.cluster in view.simulated
 
 
@@ -182,7 +192,7 @@ def _frame_records(view: RunView, actor: str, events: Sequence[DnsWaiting], canv
         title = f"Wrong address in {plural(len(wrong), 'DNS record')}" + (f", and {missing} missing" if missing else "")
     heading = (f"{glyph(state, unicode=canvas.unicode)} {title}", style(state))
     lines = _list_records(events, steps, Canvas(canvas.width - 4))
-    lines += wrap(Canvas(canvas.width - 4), _HELD_BACK) if is_overdue and not wrong else []
+    lines += wrap(Canvas(canvas.width - 4), _SANDBOX_OVERDUE) if is_overdue and not wrong else []
     return draw_frame(lines, canvas, [heading], edge=style(state), note=note)
 
 
@@ -198,7 +208,7 @@ def _list_records(events: Sequence[DnsWaiting], steps: Sequence[StepView], canva
         instead = (f"  (now {values})" if values else "", style("warning"))
         lines += wrap(canvas, (name, "bold"), (rest, "dim"), (record.value, "bold"), instead, hang=4)
     for server, answer in dict.fromkeys(pair for event in events for pair in event.servers.items()):
-        lines += wrap(canvas, (f"Name server {server} answers: {answer}", "dim"))
+        lines += wrap(canvas, (f"Name server {server} returns: {answer}", "dim"))
     for step in steps:
         for obstacle in step.waiting_for[1:]:
             lines += wrap(canvas, (obstacle, style("warning")))

@@ -1,4 +1,4 @@
-"""The answer about a run: one sentence, true counts, and the time. The screen and the terminal begin with it."""
+"""Draw the headline for a run, with a status sentence, step counts and timing, for the screen and the terminal."""
 
 from __future__ import annotations
 
@@ -19,39 +19,47 @@ _NOUNS = {"deploy": "Deployment", "destroy": "Removal", "check": "Check"}
 _REASONS = {"failed": "the run failed", "timed-out": "the time limit was reached", "interrupted": "interrupted"}
 
 
-def _state_run(view: RunView) -> tuple[str, str, str]:
-    """The state of a run, a sentence about it, and the word of its badge. Without a word, the network's state is the badge."""
+def _summarize_run(view: RunView) -> tuple[str, str, str]:
+    """Return a run's state, a sentence about it, and its badge label.
+
+    An empty label means to show the network's state.
+    """
     noun = _NOUNS.get(view.command, "Run")
     if view.finished is not None:
         return *state_result(view, view.finished, names_network=False), ""
     if view.rolling_back:
-        return "cancelled", "Rolling back what this run has created", "Stopping"
+        return "cancelled", "Rolling back what this run created", "Stopping"
     if view.interrupted:
-        return "cancelled", "The running steps finish first" if view.interrupted == 1 else "Stopping now", "Stopping"
+        return "cancelled", "Letting running steps finish" if view.interrupted == 1 else "Stopping now", "Stopping"
     if view.held:
         return "failed", f"{noun} stopped: fix the cause below, then retry", "Action needed"
     if view.paused:
-        return "waiting", f"{noun} paused: no new step starts", "Paused"
+        return "waiting", f"{noun} paused: no new steps will start", "Paused"
     if view.list_failing_links():
-        return "warning", "A check fails. The deployment goes on if it passes", "Retrying"
+        return "warning", "A check failed. The deployment continues if it passes", "Retrying"
     if view.list_steps(*BAD):
-        return "failed", "A step has failed. The other steps go on", "Action needed"
+        return "failed", "A step failed. The other steps continue", "Action needed"
     if any(view.is_left_to_user(event) for event in view.list_awaited_domains()):
-        return "warning", "Create the DNS records. The deployment then goes on", ""
+        return "warning", "Create the DNS records to continue the deployment", ""
     return "running", f"{noun} is waiting for DNS records" if view.list_awaited_domains() else describe_work(view), ""
 
 
 def state_result(view: RunView, finished: RunFinished, *, names_network: bool = True) -> tuple[str, str]:
-    """The state of a run that has ended, and the sentence that begins its summary."""
+    """Return the state of a finished run and the first sentence of its summary."""
     subject = _name_subject(view, names_network)
     done = _DONE.get(view.command, "done")
-    state = "ok" if finished.exit_code == 0 else "cancelled" if finished.outcome == "interrupted" else "failed"
+    if finished.exit_code == 0:
+        state = "ok"
+    elif finished.outcome == "interrupted":
+        state = "cancelled"
+    else:
+        state = "failed"
     if refused(finished):
         if finished.outcome == "interrupted":
             return state, f"Interrupted. {subject} was not changed."
         return state, f"{subject} could not be {done}. Nothing was changed."
     if finished.outcome == "ok" and view.command == "destroy" and (kept := view.count_kept_releases()):
-        return "warning", f"{subject} is still partly running: other programs manage {plural(kept, 'release')}."
+        return "warning", f"{subject} is still partly running: other tools manage {plural(kept, 'release')}."
     return state, f"{subject} {_describe_outcome(view, finished, done)}."
 
 
@@ -67,7 +75,7 @@ def _describe_outcome(view: RunView, finished: RunFinished, done: str) -> str:
     took = duration(view.elapsed())
     if finished.outcome == "ok":
         is_reachable = view.command == "deploy" and any(c.status == "ok" and c.id == "protocol" for c in view.checks)
-        return f"is {done}{' and reachable' if is_reachable else ''}, after {took}"
+        return f"is {done}{' and reachable' if is_reachable else ''} (took {took})"
     if finished.outcome == "unreachable":
         failed = sum(check.status == "failed" and check.id != "ledger-works" for check in view.checks)
         return f"is {done}, but {plural(max(1, failed), 'check')} failed"
@@ -81,12 +89,12 @@ def _describe_outcome(view: RunView, finished: RunFinished, done: str) -> str:
 
 
 def name_state(step: StepView) -> str:
-    """The one word that screens use for the state of a step."""
+    """Return the word that screens use for a step's state."""
     return {"ok": "done", "planned": "queued", "skipped": "blocked"}.get(step.state, word(step.state))
 
 
 def count_steps(steps: Iterable[StepView], *, has_ended: bool = False) -> list[Span]:
-    """``27 done, 3 failed, 12 blocked``. Each step counts once."""
+    """Summarize the steps by state, such as ``27 done, 3 failed, 12 blocked``. Each step is counted once."""
     counts = dict.fromkeys(("done", "running", "failed", "blocked", "queued", "not finished"), 0)
     for step in steps:
         unfinished = "not finished" if has_ended else name_state(step)
@@ -103,22 +111,24 @@ def count_steps(steps: Iterable[StepView], *, has_ended: bool = False) -> list[S
 def draw_progress(
     view: RunView, now: float, canvas: Canvas, *, has_badge: bool = False, purges: bool = False
 ) -> list[Line]:
-    """The sentence about the run. Below it are a bar, the counts and the time, unless the run has succeeded.
+    """Draw the run's status sentence, followed by a progress bar, counts and timing unless the run has succeeded.
 
-    `purges`: a removal deletes the data, too.
+    `purges` means that a removal also deletes the data.
     """
-    lines = _draw_with_badge(view, canvas, purges=purges) if has_badge else draw_headline(canvas, *_state_run(view)[:2])
+    lines = (
+        _draw_with_badge(view, canvas, purges=purges) if has_badge else draw_headline(canvas, *_summarize_run(view)[:2])
+    )
     if view.finished is not None and (view.finished.exit_code == 0 or not view.steps):
         return lines
     time = _describe_time(view, now)
-    if view.started is None:  # the plan is not known yet, so a bar would say nothing
-        note = "  Then the gateways, the nodes and the checks follow." if view.steps else ""
+    if view.started is None:  # the plan is not known yet, so a progress bar would be meaningless
+        note = "  Gateways, nodes and checks come next." if view.steps else ""
         return [*lines, canvas.fit((note.ljust(canvas.width - len(time)) + time, "dim"))]
     counts = [(f"{len(view.list_steps(*DONE))} of {plural(len(view.steps), 'step')} done", "")]
     busy = count_steps(view.list_steps("running", *BAD))
     if busy:
         counts += [(", ", "dim"), *busy]
-    # the bar has a steady width, and gives way to the longest counts and times
+    # the bar keeps a fixed width, and only shrinks to fit unusually long counts and times
     cells = max(0, min(40, canvas.width - 64 - 2 * len(str(len(view.steps)))))
     cells = min(cells, max(0, canvas.width - measure(counts) - len(time) - 5))
     left = [("  ", ""), *_draw_bar(view, cells, canvas), (" " if cells else "", ""), *counts]
@@ -126,7 +136,7 @@ def draw_progress(
 
 
 def draw_past_result(view: RunView, finished: RunFinished, canvas: Canvas, zone: tzinfo | None) -> list[Line]:
-    """The result of a run with its time, and without a state: the network may have changed since."""
+    """Draw the result of an earlier run with its time instead of a state, because the network may have changed since."""
     badge = f" RESULT OF {time_of_day(finished.time, zone)} ", "reverse"
     return wrap_badge(canvas, badge, state_result(view, finished, names_network=False)[1], "")
 
@@ -140,9 +150,9 @@ def _describe_time(view: RunView, now: float) -> str:
 
 
 def _draw_with_badge(view: RunView, canvas: Canvas, *, purges: bool) -> list[Line]:
-    from bevel_tui.views.network_state import RESUME, judge_run  # only screens have a badge, and this loads slowly
+    from bevel_tui.views.network_state import RESUME, judge_run  # slow to import, and only screens show a badge
 
-    state, sentence, own_word = _state_run(view)
+    state, sentence, own_word = _summarize_run(view)
     text = own_word or {"warning": "Partly done"}.get(state, word(state))
     badge = f" {glyph(state)} {text.upper()} ", f"reverse {style(state)}"
     if not own_word and (network := judge_run(view, purges=purges)) is not None:

@@ -1,7 +1,7 @@
-"""The steps of a run in the user's words: gateways, DNS, CAs, peers, channels.
+"""Group the steps of a run into user-facing topics, such as gateways, DNS, CAs, peers and channels.
 
-A topic comes from a step's kind, from the role of its node, or from a word in the name of its chart. Other steps, such
-as namespaces and copies of certificates, only prepare something. They take the topic that they prepare.
+A step's topic comes from its kind, its node's role, or a word in its chart's name. Preparatory steps, such as creating
+namespaces and copying certificates, take the topic of the step that they prepare for.
 """
 
 from __future__ import annotations
@@ -30,14 +30,14 @@ _IN_A_SENTENCE = {GATEWAY: "gateways", DNS: "DNS", SETUP: "the setup", "CAs": "C
 
 
 class RunTopic(NamedTuple):
-    """The topic of a step. Only steps that `is_counted` appear in its count."""
+    """The topic of a step. The step is included in the topic's count only if `is_counted` is true."""
 
     title: str
     is_counted: bool = True
 
 
 def assign_topics(view: RunView) -> dict[str, RunTopic]:
-    """The topic of each step, by its id."""
+    """Return the topic of each step, by step ID."""
     with_gateway = {step.cluster for step in view.steps.values() if step.kind == "address"}
     topics = {
         step.id: RunTopic(title)
@@ -46,15 +46,15 @@ def assign_topics(view: RunView) -> dict[str, RunTopic]:
     }
     _assign_preparations(view, topics)
     for step in view.steps.values():
-        if step.id not in topics:  # such as a copy for another cluster: it belongs to what it copies
+        if step.id not in topics:  # for example, a copy for another cluster takes the topic of its source
             needs = [need for need in _list_local_needs(view, step) if need in topics]
-            needs.sort(key=lambda need: topics[need].title not in _FIRST)  # nearly everything needs the first topics
+            needs.sort(key=lambda need: topics[need].title not in _FIRST)  # almost every step needs the first topics
             topics[step.id] = RunTopic(topics[needs[-1]].title, is_counted=False) if needs else RunTopic(SETUP)
     return topics
 
 
 def _assign_preparations(view: RunView, topics: dict[str, RunTopic]) -> None:
-    """Give each step without a topic that of the nearest step that needs it."""
+    """Give each step that has no topic the topic of the nearest step that depends on it."""
     waiting = deque(name for name, topic in topics.items() if topic.title != CHECKS)
     while waiting:
         step = view.steps[waiting.popleft()]
@@ -85,13 +85,13 @@ def _make_plural(role: str) -> str:
 
 
 def order_titles(view: RunView, topics: Mapping[str, RunTopic]) -> tuple[str, ...]:
-    """The titles in the order in which the plan begins them."""
+    """Return the topic titles in the order in which the plan starts them."""
     titles = dict.fromkeys(topics[name].title for name in view.steps if topics[name].is_counted)
     return tuple(sorted(titles, key=lambda title: _FIRST.index(title) if title in _FIRST else 4 + (title == CHECKS)))
 
 
 def describe_work(view: RunView) -> str:
-    """A sentence about the topics of the running steps."""
+    """Return a sentence that describes what the run is currently doing."""
     topics = assign_topics(view)
     running = {topics[step.id].title for step in view.list_steps("running")}
     if CLUSTER in running:
@@ -99,37 +99,37 @@ def describe_work(view: RunView) -> str:
     if view.started is None:
         return "Connecting to the clusters"
     if IMAGES in running:
-        return "Building the image of your code"
+        return "Building an image from your code"
     if all(step.started is None for step in view.steps.values()):
         return "Reading the clusters and the charts"
     if running == {CHECKS} or view.command == "check":
-        return "Checking whether the network can be reached"
+        return "Checking whether the network is reachable"
     titles = [title for title in order_titles(view, topics) if title in running and title != CHECKS]
     subjects = join_names([_IN_A_SENTENCE.get(title, title.lower()) for title in titles[:3]]) or "the network"
     return f"{'Removing' if view.command == 'destroy' else 'Deploying'} {subjects}"
 
 
 def name_step(step: StepView) -> str:
-    """The name of a release, or what another step does."""
+    """Return a step's display name, which is the release name or a short description of what the step does."""
     if step.kind == "handoff":
-        material, _, way = step.id.removeprefix("handoff/").partition("/")
-        target = way.rpartition("->")[2].partition("/")[0]
+        material, _, route = step.id.removeprefix("handoff/").partition("/")
+        target = route.rpartition("->")[2].partition("/")[0]
         words = describe_material(material)
-        return f"send {words} to {target}" if "->" in way else f"share {words}"
+        return f"send {words} to {target}" if "->" in route else f"share {words}"
     if step.kind == "check":
         return "checks from a pod" if step.id == f"{step.cluster}/matrix" else "checks from this machine"
     if step.kind == "keys":
         return step.id.rpartition("/")[2]
-    label = re.sub(r"-[0-9a-f]{8}$", "", step.label)  # a digest that tells releases apart says nothing to a user
+    label = re.sub(r"-[0-9a-f]{8}$", "", step.label)  # the digest that distinguishes releases means nothing to users
     return {"address": "gateway address", "dns": "DNS records", "cluster": "cluster"}.get(step.kind, label)
 
 
 def name_place(step: StepView) -> str:
-    """A step with its owner, such as ``peer0 of carrier`` or ``haproxy in east``."""
+    """Return a step's name together with its owner, such as ``carrier/peer0`` or ``haproxy in east``."""
     if step.kind == "cluster":
         return f"kind cluster in {step.cluster}"
     if step.kind in ("handoff", "image") or step.organization in step.label.split("-"):
         return name_step(step)
     if step.organization is None:
         return f"{name_step(step)} in {step.cluster}"
-    return f"{name_step(step)} of {step.organization}"
+    return f"{step.organization}/{name_step(step)}"

@@ -1,1 +1,1 @@
-"""The report of a run, made from its events: JSON (`facts`), Markdown, and an HTML page. `saved_runs` stores them."""
+"""Build a run's report from its events, as JSON (`facts`), Markdown or HTML. `saved_runs` stores the reports."""

@@ -1,4 +1,4 @@
-"""The report of a run as plain data, which is also its JSON form. The same events give the same report."""
+"""Build a run's report as plain data, which is also its JSON format. The same events always produce the same report."""
 
 from __future__ import annotations
 
@@ -20,19 +20,19 @@ from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
 
-#: increased when a field is renamed or changes its meaning
+#: increment this when a field is renamed or its meaning changes
 FORMAT = 1
-#: cells; they fit the page's column
+#: in cells, chosen to fit the page's column
 _DRAWING_WIDTH = 106
 
 
 def of(view: RunView) -> dict[str, object]:
-    """The report of a run, finished or not. Times are ISO 8601 in UTC, durations are seconds."""
+    """Return the report for a run, which may be unfinished. Times are ISO 8601 in UTC, and durations are in seconds."""
     finished = view.finished
-    begun = view.started or 0.0
+    run_start = view.started or 0.0
     path = critical_path(view)
-    steps = _in_order(view)
-    works = ledger(view.checks)
+    steps = _sort_by_start(view)
+    ledger_check = ledger(view.checks)
     return {
         "format": FORMAT,
         "bevel_tui": __version__,
@@ -43,15 +43,15 @@ def of(view: RunView) -> dict[str, object]:
         "plan": view.plan,
         "simulated": list(view.simulated),
         "helm": view.helm,
-        "started": _format_time(begun),
+        "started": _format_time(run_start),
         "finished": _format_time(finished.time) if finished else None,
         "duration": round(view.elapsed(), 2),
         **_outcome_facts(finished),
-        "ledger": {"status": works.status, "summary": works.summary} if works else None,
+        "ledger": {"status": ledger_check.status, "summary": ledger_check.summary} if ledger_check else None,
         "counts": dict(sorted(view.counts().items())),
         "clusters": [_cluster_facts(cluster) for cluster in view.clusters.values() if cluster.name],
         "drawing": [list(map(list, line)) for line in _draw_network(view)],
-        "timeline": [_step_facts(step, begun, critical=step.id in path) for step in steps],
+        "timeline": [_step_facts(step, run_start, critical=step.id in path) for step in steps],
         "critical_path": _path_facts(view),
         "endpoints": [endpoint.model_dump(mode="json") for endpoint in view.endpoints],
         "checks": [check.model_dump(mode="json") for check in sorted(view.checks, key=_order_check)],
@@ -60,7 +60,7 @@ def of(view: RunView) -> dict[str, object]:
             {"step": h.step, "source": h.source, "target": h.target, "bytes": h.bytes, "held_back": list(h.stripped)}
             for h in view.handoffs
         ],
-        "charts": _installed_charts(view),
+        "charts": _list_installed_charts(view),
         "notices": [{"level": notice.level, "step": notice.step, "text": notice.text} for notice in view.notices],
     }
 
@@ -90,7 +90,7 @@ def _trouble_facts(view: RunView, steps: list[StepView]) -> dict[str, object]:
 
 
 def _problem_facts(view: RunView) -> list[dict[str, object]]:
-    """The open problems of steps and checks, each cause once."""
+    """Return the unresolved problems of steps and checks, with one entry per cause."""
     return [
         {name: list(value) if isinstance(value, tuple) else value for name, value in asdict(problem).items()}
         for problem in (*list_run_problems(view), *list_check_problems(view.checks))
@@ -98,7 +98,7 @@ def _problem_facts(view: RunView) -> list[dict[str, object]]:
 
 
 def _draw_network(view: RunView) -> list[Line]:
-    """The drawing and the reachability table of the screen, as lines of (text, style)."""
+    """Return the drawing and the reachability table as the screen shows them, as lines of (text, style) spans."""
     canvas = Canvas(_DRAWING_WIDTH)
     rows_by_origin = list_rows_by_origin(view.checks)
     table = [entry.line for entry in draw_table(rows_by_origin[HERE], canvas)] if rows_by_origin.get(HERE) else []
@@ -107,8 +107,10 @@ def _draw_network(view: RunView) -> list[Line]:
 
 
 def critical_path(view: RunView) -> tuple[str, ...]:
-    """The chain of steps that decided the duration: the step that ended last, the requirement of it that ended last,
-    and so on.
+    """Return the chain of steps that determined the run's duration.
+
+    The chain is found by starting at the last step to finish and repeatedly following the dependency that finished
+    last.
     """
     path: list[str] = []
     step = _find_last(view.steps.values())
@@ -124,8 +126,10 @@ def _find_last(steps: Iterable[StepView]) -> StepView | None:
 
 
 def _path_facts(view: RunView) -> list[dict[str, object]]:
-    """The critical path with the seconds that each step added to the duration. Steps of one path may run at the same
-    time, because a step may start as soon as a part of another one is ready."""
+    """Return the critical path, with the number of seconds that each step added to the duration.
+
+    Steps on the path can overlap, because a step may start as soon as part of another step is ready.
+    """
     rows: list[dict[str, object]] = []
     end = 0.0
     for step in map(view.steps.__getitem__, critical_path(view)):
@@ -135,12 +139,12 @@ def _path_facts(view: RunView) -> list[dict[str, object]]:
     return rows
 
 
-def _in_order(view: RunView) -> list[StepView]:
-    """The steps by start time. Steps that never started come last, in the plan's order."""
+def _sort_by_start(view: RunView) -> list[StepView]:
+    """Sort the steps by start time. Steps that never started come last, in plan order."""
     return sorted(view.steps.values(), key=lambda step: (step.started is None, step.started or 0.0))
 
 
-def _step_facts(step: StepView, begun: float, *, critical: bool) -> dict[str, object]:
+def _step_facts(step: StepView, run_start: float, *, critical: bool) -> dict[str, object]:
     return {
         "step": step.id,
         "label": step.label,
@@ -149,7 +153,7 @@ def _step_facts(step: StepView, begun: float, *, critical: bool) -> dict[str, ob
         "namespace": step.namespace,
         "organization": step.organization,
         "state": step.state,
-        "begin": round(max(0.0, step.started - begun), 2) if step.started is not None else None,
+        "begin": round(max(0.0, step.started - run_start), 2) if step.started is not None else None,
         "seconds": round(step.duration, 2),
         "attempts": step.attempt,
         "critical": critical,
@@ -173,7 +177,7 @@ def _cluster_facts(cluster: ClusterProgress) -> dict[str, object]:
 
 
 def _release_facts(steps: Iterable[StepView]) -> list[dict[str, object]]:
-    """The releases that this run has not uninstalled."""
+    """Describe the steps' releases, except those that this run uninstalled."""
     return [
         {"name": step.label, "namespace": step.namespace, "chart": step.chart, "state": step.state}
         for step in steps
@@ -181,8 +185,8 @@ def _release_facts(steps: Iterable[StepView]) -> list[dict[str, object]]:
     ]
 
 
-def _installed_charts(view: RunView) -> list[dict[str, object]]:
-    """Each chart that this run installed, once."""
+def _list_installed_charts(view: RunView) -> list[dict[str, object]]:
+    """Describe each distinct chart that this run installed."""
     charts: dict[tuple[str, str, str], list[ReleaseApplied]] = {}
     for step in view.steps.values():
         applied = step.applied

@@ -1,7 +1,7 @@
-"""Logs of failed Jobs whose pods are gone, from the journals of runs on this machine.
+"""Recover the logs of failed Jobs whose pods are gone, from the run journals on this machine.
 
-A Job that fails permanently deletes its pod, and the log with it. The deployment has quoted its last lines in a finding,
-and its journal keeps them.
+When a Job fails permanently, its pod is deleted along with the log. The deployment quotes the last lines of that log in
+a finding, so they survive in the journal.
 """
 
 from __future__ import annotations
@@ -19,21 +19,21 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.text_files import read_lines
 
-#: the number of newest runs that are searched
+#: how many recent runs to search
 _RUNS = 20
 _CODE = "JOB-BACKOFF"
 
 
 def complete_findings(diagnosis: Diagnosis, snapshot: Snapshot) -> Diagnosis:
-    """Add the recorded log lines to findings about Jobs without a log."""
+    """Add recorded log lines to the findings for Jobs whose logs are gone."""
     findings = tuple(
-        _complete(finding, snapshot) if finding.code == _CODE and len(finding.evidence) <= 1 else finding
+        _add_recorded_log(finding, snapshot) if finding.code == _CODE and len(finding.evidence) <= 1 else finding
         for finding in diagnosis.findings
     )
     return diagnosis if findings == diagnosis.findings else diagnosis.model_copy(update={"findings": findings})
 
 
-def _complete(finding: Finding, snapshot: Snapshot) -> Finding:
+def _add_recorded_log(finding: Finding, snapshot: Snapshot) -> Finding:
     recorded = find_recorded(snapshot, finding.cluster, finding.namespace, finding.name)
     if recorded is None:
         return finding
@@ -42,8 +42,10 @@ def _complete(finding: Finding, snapshot: Snapshot) -> Finding:
 
 
 def find_recorded(snapshot: Snapshot, cluster: str, namespace: str | None, job: str) -> FindingRaised | None:
-    """The newest event with log lines of this Job. None if no run on this machine has seen them, or only those of an
-    earlier Job of the same name."""
+    """Return the latest recorded event that has log lines from this Job.
+
+    Return None if no run on this machine recorded any. Events for an earlier Job with the same name are ignored.
+    """
     observed_cluster = snapshot.cluster(cluster)
     observed_job = observed_cluster.find("Job", namespace, job) if observed_cluster is not None else None
     created = KubeObject(observed_job).created_at or 0.0
@@ -58,7 +60,7 @@ def find_recorded(snapshot: Snapshot, cluster: str, namespace: str | None, job: 
 
 @lru_cache(maxsize=_RUNS)
 def _read_findings(journal: Path, _modified: int) -> tuple[FindingRaised, ...]:
-    """The findings about failed Jobs in a journal, which is read again only after a change."""
+    """Return the findings for failed Jobs in a journal. The result is cached until the file changes."""
     events = []
     with suppress(OSError, ValidationError):
         for line in read_lines(journal):

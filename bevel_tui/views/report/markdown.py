@@ -1,4 +1,4 @@
-"""A report as Markdown: for merge requests, tickets and terminals."""
+"""Render a report as Markdown, for merge requests, tickets and terminals."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from bevel_tui.views.problems import format_problem
 from bevel_tui.views.state_labels import clean, word
 from bevel_tui.views.time_formats import duration
 
-#: characters with a meaning in Markdown
+#: characters that have a special meaning in Markdown
 _SPECIAL = re.compile(r"([\\`*_{}\[\]<>|#])")
 OUTCOMES = {
     "ok": "succeeded",
@@ -20,12 +20,12 @@ OUTCOMES = {
     "timed-out": "timed out",
     "unreachable": "finished, but some checks failed",
     "interrupted": "was cancelled",
-    "unfinished": "is not finished",
+    "unfinished": "has not finished",
 }
 
 
 def render(facts: Mapping[str, object]) -> str:
-    """The whole report, with a final newline."""
+    """Render the whole report as Markdown, with a trailing newline."""
     report = JsonView(facts)
     sections = {
         "Problems": _list_problems(report),
@@ -44,12 +44,12 @@ def render(facts: Mapping[str, object]) -> str:
 
 
 def text(value: object) -> str:
-    """Text from clusters, safe for terminals and Markdown."""
+    """Escape text from a cluster so that it is safe for terminals and Markdown."""
     return _SPECIAL.sub(r"\\\1", clean(str(value)))
 
 
 def table(head: tuple[str, ...], rows: Iterable[tuple[object, ...]]) -> str:
-    """A table; empty if there are no rows."""
+    """Render a Markdown table, or an empty string if there are no rows."""
     body = [f"| {' | '.join(text(cell) for cell in row)} |" for row in rows]
     if not body:
         return ""
@@ -57,7 +57,7 @@ def table(head: tuple[str, ...], rows: Iterable[tuple[object, ...]]) -> str:
 
 
 def describe_domain(domain: JsonView, prefix: str = "") -> str:
-    """The addresses of a domain of the report after `prefix`, or that it has none."""
+    """Return `prefix` followed by the domain's addresses, or a note that it does not resolve yet."""
     if domain["ready"] is None:
         return "does not resolve to the gateway yet"
     return prefix + ", ".join(domain.texts("ready"))
@@ -69,9 +69,9 @@ def _write_head(report: JsonView) -> str:
         lines += [f"**Simulated** clusters: {text(', '.join(report['simulated']))}. No containers were started.", ""]
     if report["error"]:
         lines += [text(report["error"].splitlines()[0]), ""]
-    works = report["ledger"]
-    if works:
-        lines += [f"**Ledger** {word(works['status'])}: {text(works['summary'])}", ""]
+    ledger_check = report["ledger"]
+    if ledger_check:
+        lines += [f"**Ledger** {word(ledger_check['status'])}: {text(ledger_check['summary'])}", ""]
     counts = ", ".join(f"{count} {word(state)}" for state, count in report["counts"].items())
     facts = [
         ("Platform", report["platform"]),
@@ -132,18 +132,18 @@ def _draw_timeline(report: JsonView) -> str:
             times = duration(step["begin"]), duration(step["seconds"])
             mark = "yes" if step["critical"] else ""
             rows.append((*times, step["cluster"], step["label"], word(step["state"]), mark))
-    body = table(("After", "Took", "Cluster", "Step", "State", "Critical path"), rows)
+    body = table(("Start", "Took", "Cluster", "Step", "State", "Critical path"), rows)
     path = " -> ".join(f"{text(part['step'])} ({duration(part['seconds'])})" for part in report.parts("critical_path"))
     return f"Critical path: {path}\n\n{body}" if path else body
 
 
 def _list_handoffs(report: JsonView) -> str:
     rows = [(h["source"], h["target"], h["bytes"], ", ".join(h.texts("held_back"))) for h in report.parts("handoffs")]
-    return table(("From", "To", "Bytes", "Held back"), rows)
+    return table(("From", "To", "Bytes", "Withheld"), rows)
 
 
 def name_source(chart: JsonView) -> str:
-    """Where a chart of the report came from."""
+    """Return the source of a chart in the report, noting whether it is a placeholder."""
     return chart.text("source") + (" (placeholder)" if chart.flag("stand_in") else "")
 
 

@@ -1,6 +1,6 @@
-"""The report as one HTML file: the result, then problems with their remedies, then details that are folded.
+"""Render a report as a single HTML file, with the result first, then problems and remedies, then collapsible details.
 
-The page has no scripts and loads nothing. It works on phones, in light and dark, and on paper.
+The page has no scripts or external resources. It works on phones, in light and dark mode, and in print.
 """
 
 from __future__ import annotations
@@ -48,23 +48,23 @@ table { border-collapse: collapse; width: 100%; font-size: .9rem; } th, td { tex
 @media print { body { background: none; } .card, details { break-inside: avoid; } }
 """
 _COMMANDS = {"deploy": "Deployment", "destroy": "Removal", "check": "Check"}
-#: the CSS class of each state; a word repeats its meaning
+#: the CSS class for each state; the colour is always accompanied by a label
 _COLOURS = {
     "ok": "ok", "unchanged": "ok", "failed": "bad", "timed-out": "bad", "error": "bad", "warning": "warn",
     "cancelled": "warn", "running": "busy", "skipped": "dim", "planned": "dim", "info": "dim", "removed": "dim",
 }  # fmt: skip
-#: the most characters of one value; logs and certificates can be longer
-_MOST = 2000
+#: maximum length of a single value; logs and certificates can be longer
+_MAX_LENGTH = 2000
 
 
-def escape_text(value: object, most: int = _MOST) -> str:
-    """Text from clusters, shortened and safe for HTML."""
+def escape_text(value: object, most: int = _MAX_LENGTH) -> str:
+    """Truncate text from a cluster and escape it for HTML."""
     text = clean(str(value))
     return escape(text if len(text) <= most else text[: most - 1] + "…")
 
 
 def render(run_facts: Mapping[str, object]) -> str:
-    """The whole page."""
+    """Render the whole report as an HTML page."""
     report = JsonView(run_facts)
     name = report["network"] or report["run"]
     headline = f"{_COMMANDS.get(report['command'], 'Run')} {OUTCOMES[report['outcome']]}"
@@ -77,10 +77,10 @@ def render(run_facts: Mapping[str, object]) -> str:
         f'<p class="dim">{escape_text(" · ".join(filter(None, facts)))}</p>',
         f'<p class="badge {colour}">{escape_text(headline)}</p>',
     ]
-    works = report["ledger"]
-    if works:
-        state = f'<b class="{_state_colour(works["status"])}">{word(works["status"])}</b>'
-        parts.append(f"<p><b>Ledger</b> {state}: {escape_text(works['summary'])}</p>")
+    ledger_check = report["ledger"]
+    if ledger_check:
+        state = f'<b class="{_state_colour(ledger_check["status"])}">{word(ledger_check["status"])}</b>'
+        parts.append(f"<p><b>Ledger</b> {state}: {escape_text(ledger_check['summary'])}</p>")
     if report["simulated"]:
         note = f"Simulated clusters: {escape_text(', '.join(report['simulated']))}. No containers were started."
         parts.append(f'<div class="card"><b>Rehearsal.</b> {note}</div>')
@@ -103,7 +103,7 @@ def render(run_facts: Mapping[str, object]) -> str:
     )
 
 
-# ---------------------------------------------------------------- what everybody reads
+# ---------------------------------------------------------------- main sections
 
 
 def _main_numbers(report: JsonView) -> str:
@@ -111,20 +111,20 @@ def _main_numbers(report: JsonView) -> str:
     counts = report["counts"]
     finished_steps = counts.get("ok", 0) + counts.get("unchanged", 0)
     checks = [check for check in report["checks"] if check["status"] != "skipped"]
-    well = sum(check["status"] != "failed" for check in checks)
+    passed_count = sum(check["status"] != "failed" for check in checks)
     releases = sum(len(o["releases"]) for cluster in report["clusters"] for o in cluster["organizations"])
     facts = [
         (f"{finished_steps} of {len(steps)}", "steps done"),
         (str(releases), "releases"),
         (str(len(report["clusters"])), "clusters"),
-        (f"{well} of {len(checks)}", "checks passed") if checks else ("", ""),
+        (f"{passed_count} of {len(checks)}", "checks passed") if checks else ("", ""),
     ]
     cells = "".join(f"<div><b>{escape_text(number)}</b>{name}</div>" for number, name in facts if number)
     return f'<div class="numbers">{cells}</div>'
 
 
 def _drawing_section(report: JsonView) -> str:
-    """The drawing of the screens, character by character."""
+    """Render the same drawing that the screens show, as preformatted text."""
     colours = {"dim": "dim", "green": "ok", "cyan": "busy", "yellow": "warn", "bold red": "bad", "bold": "strong"}
     lines = [
         "".join(
@@ -137,7 +137,7 @@ def _drawing_section(report: JsonView) -> str:
 
 
 def _problems_section(report: JsonView) -> str:
-    """Each open problem once, with cause and remedy. The evidence is folded."""
+    """Render each unresolved problem with its cause and remedy. The evidence is collapsed."""
     problems = [Problem(**fields) for fields in report["problems"]]
     title = "Problems" if any(problem.severity == "error" for problem in problems) else "Warnings"
     return f"<h2>{title} ({len(problems)})</h2>\n" + "\n".join(map(_problem_card, problems)) if problems else ""
@@ -158,7 +158,7 @@ def _clusters_section(report: JsonView) -> str:
 
 
 def _cluster_card(cluster: JsonView) -> str:
-    """Its gateway, the states of its releases by organization, and its domains."""
+    """Render a card with a cluster's gateway, its release states by organization, and its domains."""
     rows = []
     for organization in cluster.parts("organizations"):
         states = Counter(release.text("state") for release in organization.parts("releases"))
@@ -180,7 +180,7 @@ def _state_colour(state: str) -> str:
     return _COLOURS.get(state, "dim")
 
 
-# ---------------------------------------------------------------- what is folded
+# ---------------------------------------------------------------- collapsible sections
 
 
 def _foldable_section(title: str, note: str, body: str) -> str:
@@ -189,7 +189,7 @@ def _foldable_section(title: str, note: str, body: str) -> str:
 
 
 def _fold_table(title: str, head: Sequence[str], rows: Sequence[Sequence[object]], note: str | None = None) -> str:
-    """Without a `note`, the title has the number of rows."""
+    """Render a collapsible table. If `note` is None, the row count is shown next to the title."""
     body = "".join(f"<tr>{''.join(f'<td>{escape_text(cell)}</td>' for cell in row)}</tr>" for row in rows)
     table = f"<table><tr>{''.join(f'<th>{name}</th>' for name in head)}</tr>{body}</table>" if body else ""
     return _foldable_section(title, str(len(rows)) if note is None else note, table)
@@ -202,7 +202,7 @@ def _endpoints_section(report: JsonView) -> str:
 
 
 def _checks_section(report: JsonView) -> str:
-    """A row for each kind of check and its state."""
+    """Render the checks table, with a row that counts the results for each kind of check and status."""
     kinds = Counter((c["cluster"], c["id"], c["vantage"], c["status"]) for c in report["checks"])
     rows = [
         (word(status), cluster, "this machine" if vantage == "here" else f"cluster {vantage}", f"{name}: {count}")
@@ -212,7 +212,7 @@ def _checks_section(report: JsonView) -> str:
 
 
 def _timeline_section(report: JsonView) -> str:
-    """A bar for each step, from start to end."""
+    """Render the timeline, with a bar from each step's start to its end."""
     steps = [step for step in report["timeline"] if step["begin"] is not None]
     total_seconds = max([step["begin"] + step["seconds"] for step in steps] + [report["duration"], 0.1])
     rows = []
@@ -243,7 +243,7 @@ def _list_support_details(report: JsonView) -> list[str]:
     return [
         _fold_table("Resolved problems", ("Code", "Cause"), resolved),
         _fold_table("Skipped steps", ("Step", "Reason"), skipped),
-        _fold_table("Public material exchanged between clusters", ("Bytes", "Held back", "From and to"), handoffs),
+        _fold_table("Public material exchanged between clusters", ("Bytes", "Withheld", "From / to"), handoffs),
         _fold_table("Charts", ("Chart", "Version", "Source and digest"), charts),
         _fold_table("Notices", ("Level", "Text"), [(n["level"], n["text"]) for n in report.parts("notices")]),
         _fold_table("About this run", ("", ""), run, note=""),

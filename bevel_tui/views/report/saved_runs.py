@@ -1,4 +1,4 @@
-"""Runs and their reports on disk."""
+"""Find recorded runs on disk, and save and load their reports."""
 
 from __future__ import annotations
 
@@ -16,22 +16,21 @@ from bevel_tui.views.report import facts, markdown, page
 from bevel_tui.views.state import RunView
 
 Form = Literal["md", "html", "json"]
-#: formats, and their files beside events.jsonl
+#: the file name for each report format; the files are stored next to events.jsonl
 NAMES: dict[Form, str] = {"md": "report.md", "html": "report.html", "json": "report.json"}
 
 
 def render(report: Mapping[str, object], form: Form) -> str:
-    """The report in one format."""
+    """Render the report in the given format."""
     if form == "json":
         return json.dumps(report, indent=2, ensure_ascii=False) + "\n"
     return markdown.render(report) if form == "md" else page.render(report)
 
 
 def save(view: RunView) -> Path | None:
-    """Write the report of a run in all formats, beside its journal. Returns the folder, or None for a run without a
-    journal.
+    """Write a run's report in all formats next to its journal, and return the folder.
 
-    Never raises, because an unwritable report must not fail a deployment.
+    Return None if the run has no journal or the report cannot be written, because that must not fail a deployment.
     """
     folder = locations.runs() / view.run
     if not view.run or not (folder / locations.JOURNAL).is_file():
@@ -48,10 +47,10 @@ def save(view: RunView) -> Path | None:
 
 
 def journal(run: str | None) -> Path:
-    """The journal of a run. `run` is its id, the start of its id, or the path of a file or folder; None is the latest
-    run.
+    """Return the path of a run's journal.
 
-    Raises BevelError(USAGE) if none matches, or more than one.
+    `run` is a run ID, a prefix of one, or the path of a file or folder; None selects the latest run. Raise
+    BevelError(USAGE) unless exactly one run matches.
     """
     if run is not None:
         for candidate in (Path(run), Path(run) / locations.JOURNAL):
@@ -63,7 +62,7 @@ def journal(run: str | None) -> Path:
     matches = list(names)[-1:] if run is None else [name for name in names if name.startswith(run)]
     if len(matches) > 1:
         raise BevelError(
-            Code.USAGE, f"{len(matches)} runs begin with {run}", remedy=f"Name one: {', '.join(matches[-8:])}"
+            Code.USAGE, f"{len(matches)} run IDs start with {run}", remedy=f"Specify one of: {', '.join(matches[-8:])}"
         )
     if not matches:
         hint = f"the latest are {', '.join(list(names)[-3:])}" if names else "each deployment or removal records a run"
@@ -73,9 +72,9 @@ def journal(run: str | None) -> Path:
 
 
 def events(path: Path) -> Iterator[AnyEvent]:
-    """The events of a journal. Incomplete lines and unknown events are skipped.
+    """Yield the events in a journal, skipping incomplete lines and unknown events.
 
-    Raises BevelError(USAGE) if the file cannot be read or has no events.
+    Raise BevelError(USAGE) if the file cannot be read or has no events.
     """
     event_count = 0
     try:
@@ -95,5 +94,5 @@ def events(path: Path) -> Iterator[AnyEvent]:
 
 
 def of(run: str | None) -> dict[str, object]:
-    """The report of a run. Raises BevelError(USAGE)."""
+    """Build the report for a recorded run. Raise BevelError(USAGE) if its journal cannot be found or read."""
     return facts.of(RunView.of(events(journal(run))))
