@@ -1,1 +1,1 @@
-"""The plan: the steps of the platform and of the gateways, joined into one ordered graph. This package performs no I/O."""
+"""Combine the platform and gateway steps into a plan, which is one ordered graph. This package performs no I/O."""

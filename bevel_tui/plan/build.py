@@ -1,7 +1,7 @@
-"""Build the plan of a network from the steps of its platform and its gateways.
+"""Build the plan of a network from its platform and gateway steps.
 
-This module adds the parts that belong to neither of them: the order of releases in a lane, the removal of needs on
-missing steps, and a check for each cluster. It reads no kubeconfig and resolves no secret reference.
+This module adds what neither of them provides: it orders the releases within each lane, drops dependencies on steps
+that don't exist, and adds a check for each cluster. It does not read a kubeconfig or resolve secret references.
 """
 
 from __future__ import annotations
@@ -44,16 +44,16 @@ from bevel_tui.records.fields import SecretRef
 from bevel_tui.records.preset_problem import PresetProblem, error, format_path
 from bevel_tui.records.steps import CheckStep, Endpoint, HandoffStep, ReleaseStep, Step
 
-#: nominal seconds for the check of a cluster
+#: estimated duration of a cluster's check, in seconds
 CHECK_SECONDS = 1.0
 
 
 @pause_garbage_collection()
 def build(network: Network, past: PermanentFacts | None = None) -> Plan:
-    """Return the plan of a network. Equal networks and pasts give equal plans.
+    """Return the plan for a network. The same arguments always produce the same plan.
 
-    `past` is the recorded state of a network that is already running. Raises BevelError(PRESET_INVALID) with all
-    problems if a rule forbids the network, and PlanError for a bug in bevel-tui.
+    `past` is the recorded state of a network that is already running. Raise BevelError(PRESET_INVALID), listing all
+    problems, if the network fails validation. A PlanError indicates a bug in bevel-tui.
     """
     network = resolve_network(network, past)
     if past is not None:
@@ -106,9 +106,9 @@ def build(network: Network, past: PermanentFacts | None = None) -> Plan:
 
 
 def refuse_invalid_preset(preset: Network, planner: Callable[[Network, None], Plan] = build) -> None:
-    """Raise the BevelError(PRESET_INVALID) that `build` would raise, without the cost of a plan where that is possible.
+    """Raise the BevelError(PRESET_INVALID) that `build` would raise, without building a plan if possible.
 
-    Only a plan shows whether `env` or `values` override what bevel-tui relies on.
+    A plan is only needed to find out whether `env` or `values` override settings that bevel-tui relies on.
     """
     sections = (vars(section) for section in list_sections(preset) if not isinstance(section, SecretRef))
     if any(fields.get("env") or fields.get("values") for fields in sections):
@@ -118,7 +118,7 @@ def refuse_invalid_preset(preset: Network, planner: Callable[[Network, None], Pl
 
 
 def list_sections(settings: object) -> Iterator[BaseModel]:
-    """Yield a preset and all models in it, at any depth."""
+    """Yield every pydantic model in `settings` recursively, including `settings` itself."""
     if isinstance(settings, BaseModel):
         yield settings
         settings = vars(settings)
@@ -128,29 +128,29 @@ def list_sections(settings: object) -> Iterator[BaseModel]:
 
 
 def _check_rules(network: Network) -> tuple[str, ...]:
-    """Return the warnings about a resolved network. Raises BevelError(PRESET_INVALID) for its errors."""
+    """Validate a resolved network and return the warnings. Raise BevelError(PRESET_INVALID) if there are errors."""
     rule_problems = rules.problems(network)
     errors = [problem for problem in rule_problems if rules.is_refusal(problem)]
     if not errors and network.gateway.type not in MODULES:
         errors = [error("gateway", ("gateway", "type"), f"this version does not support {network.gateway.type} yet")]
     if errors:
-        raise _refusal(network, errors)
+        raise _make_preset_error(network, errors)
     return tuple(p.message for p in rule_problems)
 
 
 def refuse_new_network(network: Network, *, has_own_charts: bool = False) -> None:
-    """Refuse what only a network that runs already may keep, such as a version with which Bevel's charts start no node.
+    """Raise BevelError(PRESET_INVALID) for settings that are only tolerated in an existing network.
 
-    Raises BevelError(PRESET_INVALID).
+    An example is a version with which Bevel's charts cannot start a node.
     """
     errors = [problem for problem in rules.problems(resolve_network(network, None)) if problem.severity == "error"]
     if has_own_charts:
         errors = [problem for problem in errors if problem.code != rules.CANNOT_START]
     if errors:
-        raise _refusal(network, errors)
+        raise _make_preset_error(network, errors)
 
 
-def _refusal(network: Network, errors: Sequence[PresetProblem]) -> BevelError:
+def _make_preset_error(network: Network, errors: Sequence[PresetProblem]) -> BevelError:
     return BevelError(
         Code.PRESET_INVALID,
         f"network {network.name} cannot be planned: {len(errors)} problem{'s' if len(errors) > 1 else ''}",
@@ -161,14 +161,17 @@ def _refusal(network: Network, errors: Sequence[PresetProblem]) -> BevelError:
 def mark_founding_genesis(network: Network, steps: Iterable[Step]) -> list[Step]:
     """Mark the founder's genesis release so that it is never upgraded.
 
-    A new genesis would separate its nodes from all others.
+    A new genesis would cut the founder's nodes off from all the others.
     """
     ids = list_founder_ids(network, "genesis")
     return [replace(step, once=True) if isinstance(step, ReleaseStep) and step.id in ids else step for step in steps]
 
 
 def mark_release_forms(network: Network, steps: Iterable[Step]) -> list[Step]:
-    """Mark the releases with their exposure and defaults, so that Helm's records tell it if those of the network are lost."""
+    """Mark each release with its exposure and its set of defaults.
+
+    Both can then be recovered from the Helm release records if the network's own records are lost.
+    """
     closed = {organization.name for organization in network.organizations if organization.is_closed}
     return [
         replace(step, is_closed=step.organization in closed, has_current_defaults=network.has_current_defaults)
@@ -179,9 +182,9 @@ def mark_release_forms(network: Network, steps: Iterable[Step]) -> list[Step]:
 
 
 def mark_existing_releases(network: Network, steps: Iterable[Step]) -> list[Step]:
-    """Mark releases that others deployed with the values that the preset determines.
+    """Mark each adopted release with the paths of the values that the preset controls.
 
-    Their endpoints are those that Bevel's own charts serve.
+    The endpoints of these releases are replaced with the ones that Bevel's upstream charts serve.
     """
     existing = {organization.name for organization in network.organizations if organization.state == "existing"}
     adoption = platform(network.platform.type).adoption()
@@ -196,10 +199,10 @@ def mark_existing_releases(network: Network, steps: Iterable[Step]) -> list[Step
 
 
 def without_empty_barriers(network: Network, steps: Sequence[Step]) -> list[Step]:
-    """Remove needs on a cluster's CRDs, gateway, address or DNS step if the cluster has no such step.
+    """Drop dependencies on a cluster's CRD, gateway, address or DNS step if the cluster has no such step.
 
-    This applies to gateway `none`, existing gateways and gateways without CRDs. A need on any other missing step stays,
-    and causes an error later.
+    This happens with gateway `none`, existing gateways and gateways without CRDs. A dependency on any other missing
+    step is left in place and causes an error later.
     """
     step_ids = {step.id for step in steps}
     barriers = {
@@ -220,9 +223,9 @@ def without_empty_barriers(network: Network, steps: Sequence[Step]) -> list[Step
 
 
 def order_lanes(steps: Sequence[Step]) -> list[Step]:
-    """Make each release of a lane need the previous one, so that they run one at a time.
+    """Make each release in a lane depend on the previous one, so that they run one at a time.
 
-    The order is that of their declaration, as far as their other needs allow. This prevents cycles.
+    To avoid cycles, releases keep their declaration order only as far as their other dependencies allow.
     """
     if all(step.lane is None for step in select_releases(steps)):
         return list(steps)
@@ -238,19 +241,19 @@ def order_lanes(steps: Sequence[Step]) -> list[Step]:
 
 
 def plan_checks(network: Network, steps: Iterable[Step], endpoints: dict[str, list[Endpoint]]) -> list[CheckStep]:
-    """Return one check for each cluster with endpoints, to run as early as possible.
+    """Return a check step for each cluster that has endpoints, scheduled as early as possible.
 
-    A check needs all steps of its cluster, including DNS. It does not wait for other clusters: a probe connects to one
-    component at a time, and each component responds as soon as its release is ready.
+    A check depends on all steps of its cluster, including DNS. It does not wait for other clusters, because a probe
+    connects to one component at a time, and each component responds as soon as its release is ready.
     """
-    # a handoff from this cluster concerns the cluster that receives it
-    standing = [step for step in steps if not isinstance(step, HandoffStep)]
+    # an outgoing handoff only affects the cluster that receives it
+    local_steps = [step for step in steps if not isinstance(step, HandoffStep)]
     return [
         CheckStep(
             id=check_step_id(cluster.name),
             cluster=cluster.name,
             managed=any(org.managed for org in network.organizations if org.cluster == cluster.name),
-            needs=_list_last_ids(standing, cluster.name),
+            needs=_list_last_ids(local_steps, cluster.name),
             estimate=CHECK_SECONDS,
             endpoints=tuple(endpoints[cluster.name]),
             domain=cluster.domain if network.gateway.type != "none" else None,
@@ -261,6 +264,6 @@ def plan_checks(network: Network, steps: Iterable[Step], endpoints: dict[str, li
 
 
 def _list_last_ids(steps: Iterable[Step], cluster: str) -> tuple[str, ...]:
-    """Return the steps of a cluster that none of its other steps needs. All others are done before them."""
+    """Return the IDs of a cluster's final steps, which no other step in that cluster depends on."""
     own_steps = [step for step in steps if step.cluster == cluster]
     return tuple(sorted({step.id for step in own_steps}.difference(*(step.needs for step in own_steps))))

@@ -1,7 +1,7 @@
-"""Objects that a planned release's chart renders, and behaviour of its pods.
+"""Look up the objects that a planned release's chart renders, and how its pods behave.
 
-Both come from the platform or gateway module that planned the release. Placeholder charts, the sandbox and `expects` use
-this module, so that they always agree.
+Both come from the platform or gateway module that planned the release. Placeholder charts, the sandbox and `expects`
+all use this module, so they always agree.
 """
 
 from __future__ import annotations
@@ -31,10 +31,10 @@ if TYPE_CHECKING:
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """Return the objects that the chart of a release step renders.
+    """Return the objects that a release step's chart renders.
 
-    They are complete for charts of origin ``own``, otherwise in reduced form. Raises KeyError for a chart that no
-    platform and no gateway of this version installs.
+    The manifests are complete for charts of origin ``own``, and simplified for all other charts. Raise KeyError if no
+    platform or gateway in this version installs the chart.
     """
     if step.chart == policy_chart.NAME:
         return policy_chart.manifests(step)
@@ -61,7 +61,7 @@ def _apply_patches(step: ReleaseStep, manifest: Object) -> Object:
 
 
 def _ledger_charts() -> Iterator[ReleasePlanner]:
-    """Yield the modules of the platforms' charts. Each platform is imported only when its turn comes."""
+    """Yield the chart modules of all platforms, importing each platform lazily."""
     for record in list_used_first():
         yield from record.charts()
 

@@ -1,7 +1,8 @@
-"""The corrections that a running release lacks, from the revisions that it has stored.
+"""Determine which corrections an installed release is missing, based on the revisions stored with it.
 
-A release stores the revision of each marked correction, and of each patch beyond revision 1. So a missing entry means
-revision 1 for a patch, and "not there" for a correction. Releases of versions that stored nothing need no special case.
+A release stores the revision of each marked correction, and of each patch whose revision is greater than 1. A missing
+entry therefore means revision 1 for a patch and "not applied" for a correction, so releases from versions that stored
+no revisions need no special handling.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from bevel_tui.platforms.common.pod_policy import LONG_RUNNING
 from bevel_tui.platforms.patch_catalogue import find_patch
 from bevel_tui.records.steps import Correction, ReleaseStep
 
-#: by the name of a patch or a correction
+#: revision numbers by patch or correction name
 Revisions = Mapping[str, int]
 
 _ABSENT = object()
@@ -22,7 +23,7 @@ _ABSENT = object()
 
 @dataclass(frozen=True, slots=True)
 class AvailableCorrection:
-    """A correction, and the ids of the steps whose releases lack it."""
+    """A correction, with the IDs of the steps whose releases don't have it yet."""
 
     name: str
     revision: int
@@ -32,13 +33,16 @@ class AvailableCorrection:
 
 
 def has_only_jobs(step: ReleaseStep) -> bool:
-    """Whether a release runs Jobs, and no pod that keeps running."""
+    """Return whether a release runs only Jobs, and no long-running pods."""
     kinds = {item.ref.kind for item in step.expects}
     return "Job" in kinds and kinds.isdisjoint(LONG_RUNNING)
 
 
 def takes_corrections(step: ReleaseStep) -> bool:
-    """Whether a correction may upgrade a release. It never repeats a genesis or a Job, and leaves adopted releases alone."""
+    """Return whether a release may be upgraded to apply a correction.
+
+    Corrections never rerun a genesis or a Job, and never change an adopted release.
+    """
     return not step.once and step.decided is None and not has_only_jobs(step)
 
 
@@ -49,7 +53,7 @@ def list_revisions(step: ReleaseStep) -> dict[str, int]:
 
 
 def list_missing_corrections(step: ReleaseStep, stored: Revisions) -> tuple[Correction, ...]:
-    """Return the corrections that an installed release would get with an upgrade."""
+    """Return the corrections that an upgrade would apply to an installed release."""
     if not takes_corrections(step):
         return ()
     marked = (change.correction for change in step.corrections if change.has_effect)
@@ -58,14 +62,14 @@ def list_missing_corrections(step: ReleaseStep, stored: Revisions) -> tuple[Corr
 
 
 def _list_revised_patches(step: ReleaseStep) -> list[Correction]:
-    if step.origin == "own":  # generated from manifests that have the changes already
+    if step.origin == "own":  # generated from manifests that already include the changes
         return []
     patches = (find_patch(name) for name in step.patches)
     return [Correction(one.name, one.reason, one.revision, one.is_security) for one in patches if one.revision > 1]
 
 
 def group_corrections(missing_by_step: Mapping[str, Iterable[Correction]]) -> tuple[AvailableCorrection, ...]:
-    """Return each correction once, those for security first."""
+    """Group the steps by the correction that they are missing, and list security corrections first."""
     steps_by_correction: dict[Correction, list[str]] = {}
     for step_id, corrections in missing_by_step.items():
         for correction in corrections:
@@ -78,28 +82,28 @@ def group_corrections(missing_by_step: Mapping[str, Iterable[Correction]]) -> tu
 
 
 def take_back_corrections(step: ReleaseStep, stored: Revisions) -> ReleaseStep:
-    """Return the values and patches that the preset gives a release with only the stored corrections."""
+    """Return the step with all corrections reverted that the installed release does not have yet."""
     missing = [change for change in step.corrections if change.correction.name not in stored]
     if not missing:
         return step
     values = step.values
     patches = step.patches
     for change in reversed(missing):
-        values = _take_back(values, change.values_before, change.values_after)
+        values = _revert_change(values, change.values_before, change.values_after)
         patches = tuple(name for name in patches if name not in change.added_patches)
     kept = tuple(change for change in step.corrections if change.correction.name in stored)
     return replace(step, values=values, patches=patches, corrections=kept)
 
 
-def _take_back(current: object, before: object, after: object) -> Any:
-    """Undo the change from `before` to `after`, and keep what the plan has changed since."""
+def _revert_change(current: object, before: object, after: object) -> Any:
+    """Revert the change from `before` to `after` in `current`, preserving any later changes."""
     if current == after:
         return before
     if not isinstance(current, Mapping) or not isinstance(after, Mapping):
         return current
     former = before if isinstance(before, Mapping) else {}
     entries = {
-        key: _take_back(current.get(key, _ABSENT), former.get(key, _ABSENT), after.get(key, _ABSENT))
+        key: _revert_change(current.get(key, _ABSENT), former.get(key, _ABSENT), after.get(key, _ABSENT))
         for key in (*current, *former)
     }
     return {key: value for key, value in entries.items() if value is not _ABSENT}

@@ -1,8 +1,8 @@
-"""Early starts: conditions on earlier steps that are met before those steps end.
+"""Let a step start early, as soon as an earlier step meets a condition, instead of waiting for it to finish.
 
-A step that needs another one can rely on all steps before that one. If a step starts early, this is no longer true for
-the steps that depend on it. They therefore also wait for the end of those earlier steps, unless the platform defines a
-weaker condition for them.
+Normally, a step can rely on all of its transitive dependencies having finished. That no longer holds if one of its
+dependencies started early. The step therefore also waits for those earlier steps to finish, unless the platform defines
+a weaker condition.
 """
 
 from __future__ import annotations
@@ -17,19 +17,21 @@ from bevel_tui.records.steps import AddressStep, DnsStep, ReleaseStep, Step, Ste
 
 
 def collect_waits(steps: Iterable[Step]) -> dict[str, dict[str, StepNeed | None]]:
-    """Return by step all earlier steps that it waits for, each with its condition.
+    """Return, for each step ID, the earlier steps that it waits for and the condition for each.
 
-    None means the end of the earlier step. `steps` must be ordered.
+    A condition of None means that the earlier step must finish. `steps` must be in dependency order.
     """
     waits_by_step: dict[str, dict[str, StepNeed | None]] = {}
     for step in steps:
         declared = {wait.step: wait for wait in step.waits if wait.early}
-        waits_by_step[step.id] = {name: declared.get(name) for name in (*step.needs, *_passed_on(step, waits_by_step))}
+        waits_by_step[step.id] = {
+            name: declared.get(name) for name in (*step.needs, *_find_inherited_waits(step, waits_by_step))
+        }
     return waits_by_step
 
 
 def add_waits(steps: Iterable[Step], find_rule: Callable[[Step], EarlyRule | None]) -> list[Step]:
-    """Return the steps in the given order, with the weaker conditions that the platform's rules define for them."""
+    """Return the steps in their original order, with the platform's early start conditions added."""
     steps = tuple(steps)
     by_id = {step.id: step for step in steps}
     early_waits: dict[str, dict[str, StepNeed]] = {}
@@ -38,10 +40,10 @@ def add_waits(steps: Iterable[Step], find_rule: Callable[[Step], EarlyRule | Non
         waits = early_waits[step.id] = {}
         if rule is None:
             continue
-        passed_on = _passed_on(step, early_waits)
-        for name in dict.fromkeys((*step.needs, *passed_on)):
+        inherited = _find_inherited_waits(step, early_waits)
+        for name in dict.fromkeys((*step.needs, *inherited)):
             earlier = by_id[name]
-            wait = rule(earlier, passed_on.get(name)) if isinstance(earlier, ReleaseStep) else None
+            wait = rule(earlier, inherited.get(name)) if isinstance(earlier, ReleaseStep) else None
             if wait is not None:
                 waits[name] = wait
     return [
@@ -50,15 +52,17 @@ def add_waits(steps: Iterable[Step], find_rule: Callable[[Step], EarlyRule | Non
     ]
 
 
-def _find_gateway_wait(step: Step, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
-    """Address and DNS steps do not wait for the gateway's pods: its Service has an address before they run."""
-    if isinstance(step, AddressStep) and passed_on is None:
+def _find_gateway_wait(step: Step, earlier: ReleaseStep, inherited: StepNeed | None) -> StepNeed | None:
+    """Let address and DNS steps start before the gateway's pods are ready, as its Service gets an address sooner."""
+    if isinstance(step, AddressStep) and inherited is None:
         return StepNeed(earlier.id, "applied")
-    return passed_on
+    return inherited
 
 
-def _passed_on(step: Step, waits_by_step: Mapping[str, Mapping[str, StepNeed | None]]) -> dict[str, StepNeed]:
-    """Return the earlier steps whose end the step's needs did not wait for, each with the condition they waited for."""
+def _find_inherited_waits(
+    step: Step, waits_by_step: Mapping[str, Mapping[str, StepNeed | None]]
+) -> dict[str, StepNeed]:
+    """Return the earlier steps that a step's dependencies only waited for in part, each with its condition."""
     return {
         name: wait
         for need in step.needs

@@ -1,7 +1,7 @@
-"""Resources that a plan needs in each cluster: pods, Jobs, volumes, and requested CPU and memory.
+"""Calculate the resources that a plan needs in each cluster: pods, Jobs, volumes, and CPU and memory requests.
 
-The numbers are counted from the objects that the charts render. Without the pod policy, Bevel's charts request CPU and
-memory for their nodes only, so the pods without requests are counted too.
+The numbers come from the objects that the charts render. Without the pod policy, Bevel's charts only request CPU and
+memory for ledger nodes, so pods without requests are counted too.
 """
 
 from __future__ import annotations
@@ -21,24 +21,25 @@ from bevel_tui.records.objects import Workload
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.quantities import quantity
 
-#: objects whose manifests have nothing to count. Most releases of a large plan have only these
+#: kinds that can be counted without rendering their manifests. Most releases in a large plan contain only these
 _COUNTED_BY_KIND = frozenset({"ConfigMap", "Job", "Role", "RoleBinding", "Secret", "ServiceAccount"})
 
 
 @cache
 def requests_by_chart() -> Mapping[str, Mapping[str, tuple[int, int]]]:
-    """Return the requests of the charts' pods, in the format of `Platform.requests`."""
+    """Return the resource requests of each chart's pods, in the format of `Platform.requests`."""
     return {chart: requests for record in PLATFORMS.values() for chart, requests in record.requests.items()}
 
 
 @dataclass(frozen=True, slots=True)
 class Footprint:
-    """Resources of the managed releases in one cluster.
+    """The resources that the managed releases need in one cluster.
 
-    `pods` run permanently, `jobs` end. `storage` is the sum of all claims in bytes. `balancers` counts Services of type
-    LoadBalancer. `millicores` and `memory` (bytes) are the requests of the permanent pods, and `silent` is the number
-    of those without requests. `unrestricted` counts the ledger's releases with pods that Pod Security ``restricted``
-    refuses, and `privileged` its pods that ``baseline`` refuses too.
+    `pods` counts long-running pods, and `jobs` counts Jobs. `storage` is the total size of all claims in bytes.
+    `balancers` counts LoadBalancer Services. `millicores` and `memory` (in bytes) are the requests of the long-running
+    pods, and `silent` is the number of those pods that have no requests. `unrestricted` counts the ledger releases
+    whose pods violate the ``restricted`` Pod Security level, and `privileged` counts the ledger pods that also violate
+    ``baseline``.
     """
 
     releases: int = 0
@@ -58,17 +59,19 @@ class Footprint:
 
     @property
     def security_level(self) -> str:
-        """Return the strictest Pod Security level that admits the pods in the ledger's namespaces."""
-        return "privileged" if self.privileged else "baseline" if self.unrestricted else "restricted"
+        """The strictest Pod Security level that admits the pods in the ledger's namespaces."""
+        if self.privileged:
+            return "privileged"
+        return "baseline" if self.unrestricted else "restricted"
 
     @property
     def gibibytes(self) -> int:
-        """Return the storage in GiB, rounded up."""
+        """The storage in GiB, rounded up."""
         return math.ceil(self.storage / 2**30)
 
 
 def footprint(plan: Plan) -> Mapping[str, Footprint]:
-    """Return the footprint of every cluster of the plan, by cluster name."""
+    """Return the plan's footprint in each cluster, by cluster name."""
     fixed_size_charts = {chart for record in PLATFORMS.values() for chart in record.fixed_size_charts}
     fixed_counts: dict[tuple[str, str], list[tuple[str, int]]] = {}
     totals: dict[str, Counter[str]] = {cluster: Counter() for cluster in plan.clusters}
@@ -83,7 +86,7 @@ def footprint(plan: Plan) -> Mapping[str, Footprint]:
 
 
 def _count_release(step: ReleaseStep) -> Iterator[tuple[str, int]]:
-    """Yield fields of `Footprint`, each with a number to add."""
+    """Yield (`Footprint` field, amount) pairs for the resources that a release needs."""
     yield "releases", 1
     kinds = [item.ref.kind for item in step.expects]
     rules = read_policy(step.values).get("rules", ())
@@ -113,7 +116,10 @@ def _count_objects(manifest: Workload) -> Iterator[tuple[str, int]]:
 
 
 def _sum_requests(chart: str, workload: Workload, *, is_sized: bool) -> Iterator[tuple[str, int]]:
-    """`is_sized`: the pod policy has written the requests into the manifest. Otherwise they are the chart's."""
+    """Yield a workload's CPU and memory requests.
+
+    If `is_sized`, the pod policy has written the requests into the manifest. Otherwise the chart's defaults are used.
+    """
     chart_requests = requests_by_chart().get(chart, {})
     cores, memory = next((requests for part, requests in chart_requests.items() if part in workload.name), (0, 0))
     if is_sized:

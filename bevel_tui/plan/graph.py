@@ -1,8 +1,8 @@
-"""The plan as a graph: its steps in an order that respects their needs.
+"""Represent a plan as a dependency graph, with its steps in topological order.
 
-Equal networks give the same order. A plan never changes after its creation. A cycle, or a need that refers to no step,
-is a bug in bevel-tui and not in the preset, and raises `PlanError`. The id of a plan is equal for equal plans on every
-machine.
+Plans are immutable and deterministic: the same network always produces the same order and the same plan ID, on any
+machine. A cycle or a dependency on an unknown step raises `PlanError`, because it is a bug in bevel-tui rather than in
+the preset.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ class PlanError(Exception):
 
 
 def index_steps(steps: Iterable[Step]) -> dict[str, Step]:
-    """Return the steps by id. Raises PlanError for a duplicate id and for a need that refers to no step."""
+    """Return the steps by ID. Raise PlanError for a duplicate ID or a dependency on an unknown step."""
     table: dict[str, Step] = {}
     for step in steps:
         if step.id in table:
@@ -43,7 +43,7 @@ def index_steps(steps: Iterable[Step]) -> dict[str, Step]:
 
 
 def dependants_of(table: Mapping[str, Step]) -> dict[str, list[str]]:
-    """Return for each step the ids of the steps that need it."""
+    """Map each step ID to the IDs of the steps that depend on it."""
     dependants: dict[str, list[str]] = {name: [] for name in table}
     for step in table.values():
         for need in dict.fromkeys(step.needs):
@@ -52,9 +52,10 @@ def dependants_of(table: Mapping[str, Step]) -> dict[str, list[str]]:
 
 
 def sort_steps(steps: Iterable[Step], rank: Rank = _BY_ID) -> tuple[Step, ...]:
-    """Return the steps in an order in which each follows all steps that it needs. Steps with a lower rank come first.
+    """Sort the steps topologically, using `rank` to break ties (lowest first).
 
-    Raises PlanError for a cycle (and names it), a duplicate id, or a need that refers to no step.
+    Raise PlanError for a cycle, a duplicate ID or a dependency on an unknown step. The error for a cycle lists its
+    steps.
     """
     table = index_steps(steps)
     waiting = {step.id: len(set(step.needs)) for step in table.values()}
@@ -75,7 +76,7 @@ def sort_steps(steps: Iterable[Step], rank: Rank = _BY_ID) -> tuple[Step, ...]:
 
 
 def _find_cycle(table: Mapping[str, Step], waiting: Mapping[str, int]) -> list[str]:
-    """Return one cycle among the remaining steps. Each of these needs another one of them."""
+    """Return one cycle among the unsorted steps, each of which depends on at least one other unsorted step."""
     stuck = {name for name, count in waiting.items() if count}
     name = min(stuck)
     positions: dict[str, int] = {}
@@ -88,9 +89,9 @@ def _find_cycle(table: Mapping[str, Step], waiting: Mapping[str, int]) -> list[s
 
 
 def longest_path(steps: Sequence[Step]) -> tuple[str, ...]:
-    """Return the ids along the path with the largest sum of estimates. `steps` must be ordered.
+    """Return the step IDs along the path with the longest total estimate. `steps` must be in dependency order.
 
-    Among paths of equal length, the one with the smallest last id is used, then the one with the smallest previous ids.
+    Ties are broken by the smallest ID, starting from the end of the path.
     """
     length: dict[str, float] = {}
     previous: dict[str, str | None] = {}
@@ -108,10 +109,10 @@ def longest_path(steps: Sequence[Step]) -> tuple[str, ...]:
 
 @dataclass(frozen=True)
 class Plan:
-    """The steps that create a Network, in order. `id` is a digest of the plan's content.
+    """The ordered steps that create a network. `id` is a digest of the plan's content.
 
-    `gateway` is the title of the gateway. `notes` are facts that the user should know before the deployment, such as
-    licences.
+    `gateway` is the gateway's display name. `notes` are things that the user should know before deploying, such as
+    licence terms.
     """
 
     network_name: str
@@ -123,7 +124,7 @@ class Plan:
 
     @cached_property
     def id(self) -> str:
-        """Twelve hexadecimal digits, equal for equal plans."""
+        """A 12-digit hexadecimal digest of the plan's content."""
         return digest(self)
 
     @cached_property
@@ -140,24 +141,24 @@ class Plan:
 
     @property
     def clusters(self) -> tuple[str, ...]:
-        """The clusters in which steps act, sorted."""
+        """The sorted names of the clusters that the plan has steps in."""
         return tuple(sorted({step.cluster for step in self.steps}))
 
     def step(self, name: str) -> Step:
-        """Return the step with this id. Raises KeyError."""
+        """Return the step with this ID. Raise KeyError if there is none."""
         return self._table[name]
 
     def dependants(self, name: str) -> tuple[str, ...]:
-        """Return the ids of the steps that directly need this step, sorted. Raises KeyError."""
+        """Return the sorted IDs of the steps that directly depend on this step. Raise KeyError for an unknown step."""
         return tuple(sorted(self._dependants[name]))
 
     def critical_path(self) -> tuple[str, ...]:
-        """Return the ids along the path with the longest estimated time, first to last."""
+        """Return the step IDs along the path with the longest estimated duration, from first to last."""
         return self._critical_path
 
     @property
     def estimate(self) -> float:
-        """Nominal seconds along the critical path."""
+        """The estimated duration of the critical path, in seconds."""
         return sum(self._table[name].estimate for name in self._critical_path)
 
 
@@ -169,17 +170,17 @@ def _drop_early_waits(step: Step) -> Step:
 
 
 def digest(plan: Plan) -> str:
-    """Return the first `LENGTH` hexadecimal digits of a SHA-256 over the plan's content.
+    """Return the first `LENGTH` hexadecimal digits of the SHA-256 hash of the plan's content.
 
-    Secrets are masked, because a digest of a secret would help to guess it. References and all other values count. The
-    conditions under which steps may start early do not count, because they do not change the result.
+    Secrets are masked, because a hash would help an attacker guess them. Secret references and all other values are
+    included. Early start conditions are excluded, because they do not affect the result.
     """
     encode = json.JSONEncoder(sort_keys=True, separators=(",", ":"), ensure_ascii=True, check_circular=False).encode
     content_hash = hashlib.sha256()
 
     def add_list(items: Iterable[Mapping[str, object]]) -> None:
         separator = b"["
-        for item in items:  # one by one: a large plan has millions of values
+        for item in items:  # one at a time, because a large plan has millions of values
             content_hash.update(separator + encode(item).encode())
             separator = b","
         content_hash.update(b"[]" if separator == b"[" else b"]")

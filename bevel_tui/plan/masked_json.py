@@ -1,8 +1,8 @@
-"""The plan as plain JSON data without secrets. `plan -o json` prints it, and the plan's id is its digest.
+"""Convert a plan to plain JSON data without secrets. `plan -o json` prints this data, and the plan ID is its digest.
 
-Values may contain secret references (`SecretValue`, shown as ``<env:NAME>``) and default passwords of Bevel's charts.
-The passwords are masked, by the names of their keys. A reference is shown, because it is not secret: the preset
-contains it.
+Values may contain secret references (`SecretValue`, shown as ``<env:NAME>``) and the default passwords of Bevel's
+charts. Passwords are masked based on their key names. References are shown, because they are already in the preset and
+are not secret.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ from bevel_tui.records.steps import (
 )
 
 MASK = "***"
-#: results of `masked` by the `id` of their mappings, which must live as long as this cache
+#: cached results of `masked`, keyed by the `id` of each mapping. The mappings must outlive the cache
 MaskedTrees = dict[int, dict[str, object]]
 
 #: key names whose strings are treated as secrets...
@@ -46,10 +46,10 @@ NOT_SECRET_KEY = re.compile(
 
 
 def masked(value: object, key: str = "", cache: MaskedTrees | None = None) -> Any:
-    """Return a tree of values as JSON.
+    """Convert a value tree to JSON data with secrets masked.
 
-    References are shown by name, and strings under keys that look secret as ``***``. With a `cache`, a mapping
-    that occurs in many trees is converted once.
+    References are shown by name, and strings under keys that look secret are replaced with ``***``. With a `cache`, a
+    mapping that appears in many trees is only converted once.
     """
     if isinstance(value, Mapping):
         return _mask_mapping(value, {} if cache is None else cache)
@@ -68,7 +68,7 @@ def _mask_mapping(mapping: Mapping[str, object], cache: MaskedTrees) -> dict[str
     if id(mapping) in cache:
         return cache[id(mapping)]
     result: dict[str, object] = {}
-    for key, item in mapping.items():  # the usual types come first: a large plan has millions of values
+    for key, item in mapping.items():  # check the common types first, because a large plan has millions of values
         name = str(key)
         if type(item) is str:
             result[name] = MASK if item and is_secret_key(name) else item
@@ -78,7 +78,7 @@ def _mask_mapping(mapping: Mapping[str, object], cache: MaskedTrees) -> dict[str
             result[name] = item
         else:
             result[name] = masked(item, name, cache)
-    # an entry of a pod's environment: the entry's name shows whether its value is secret
+    # for an environment variable, the name indicates whether the value is secret
     if "value" in mapping and isinstance(variable := mapping.get("name"), str) and is_secret_key(variable):
         result["value"] = masked(mapping["value"], variable, cache)
     cache[id(mapping)] = result
@@ -87,12 +87,12 @@ def _mask_mapping(mapping: Mapping[str, object], cache: MaskedTrees) -> dict[str
 
 @functools.lru_cache(maxsize=4096)
 def is_secret_key(key: str) -> bool:
-    """Whether a string under this key must be masked."""
+    """Return whether a string under this key must be masked."""
     return bool(SECRET_KEY.search(key)) and not NOT_SECRET_KEY.search(key)
 
 
 def object_ref(ref: ObjectRef) -> dict[str, object]:
-    """Return the reference of an object as JSON."""
+    """Return an object reference as JSON."""
     return {"apiVersion": ref.api_version, "kind": ref.kind, "namespace": ref.namespace, "name": ref.name}
 
 
@@ -117,7 +117,7 @@ def endpoint(item: Endpoint) -> dict[str, object]:
 
 
 def _if_set(**fields: object) -> dict[str, object]:
-    """Fields that few plans use are left out elsewhere, so that the ids of other plans stay the same."""
+    """Return only the fields that are set, so that rarely used fields don't change the IDs of other plans."""
     return {name: value for name, value in fields.items() if value}
 
 
@@ -130,7 +130,7 @@ def _convert_recorded(item: Recorded) -> dict[str, object]:
 
 
 def step(item: Step, cache: MaskedTrees | None = None) -> dict[str, object]:
-    """Return a step as JSON. All kinds have the same keys; the data of a particular kind is under ``detail``."""
+    """Return a step as JSON. Every kind of step has the same keys, with kind-specific data under ``detail``."""
     release = item if isinstance(item, ReleaseStep) else None
     return {
         "id": item.id,
@@ -150,7 +150,7 @@ def step(item: Step, cache: MaskedTrees | None = None) -> dict[str, object]:
         ],
         "expects": [{**object_ref(e.ref), "hook": e.hook} for e in (release.expects if release else ())],
         "estimate": item.estimate,
-        # `waits` lists the needs that are met before the other step ends
+        # `waits` lists the dependencies that are satisfied before the other step finishes
         "detail": {**_convert_detail(item), **_if_set(waits=[_convert_need(need) for need in item.waits])},
     }
 

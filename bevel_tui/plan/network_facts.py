@@ -1,7 +1,7 @@
-"""What `Health` and the diagnosis know about a running network: its plan's objects and endpoints, and its voters. Pure.
+"""Collect the facts that `Health` and the diagnosis need about a network: its planned objects, endpoints and voters.
 
-`Running` holds keys, so it cannot be saved in a snapshot. These facts are its public part. Every command that prints the Ledger
-line gets them here.
+The observed state contains keys, so it cannot be saved in a snapshot. These facts are its non-secret part, and every
+command that prints the Ledger line gets them from here. This module performs no I/O.
 """
 
 from __future__ import annotations
@@ -39,14 +39,17 @@ from bevel_tui.records.steps import (
 def build_network_facts(
     network: Network, document: str, founding: Mapping[str, str] | None = None, planner: Planner = build
 ) -> NetworkFacts:
-    """Return the facts of a Network for snapshots. `document` is its YAML, and `founding` its recorded state, because a
-    network that has changed since its genesis has other releases and objects than a new one.
+    """Return the facts about a network for use in snapshots.
 
-    If no plan can be built for the Network, the result only has its name, clusters and organizations.
+    `document` is the network's YAML. `founding` is its recorded state, which is needed because a network that has
+    changed since its genesis has different releases and objects than a new one. If no plan can be built, the result
+    only contains the network's name, clusters and organizations.
     """
     try:
         past = read_past(network, founding)
-        if network.defaults is None:  # a preset, whose document others read as a record
+        if (
+            network.defaults is None
+        ):  # resolve a preset's defaults, because readers treat the document as a stored record
             document = dump(resolve_network(network, past))
         plan = planner(network, past)
     except BevelError:
@@ -66,7 +69,7 @@ def _describe_preset(network: Network, document: str) -> NetworkFacts:
 
 
 def describe_network(network: Network, document: str, plan: Plan, past: PermanentFacts | None) -> NetworkFacts:
-    """Like `build_network_facts`, for a caller that has the plan."""
+    """Return the same facts as `build_network_facts`, from a plan that is already built."""
     gateways = {step.cluster: step.service for step in plan.steps if isinstance(step, AddressStep)}
     passwords = {
         step.id: object_key("Secret", step.namespace, step.name)
@@ -104,7 +107,7 @@ def _list_endpoints(plan: Plan, gateways: Mapping[str, ObjectRef]) -> tuple[Plan
 
 
 def list_voters(network: Network, past: PermanentFacts) -> tuple[ListedVoters, ...]:
-    """The lists that the ledger has reported (`past.listed`), and those in which the records keep voters that have left."""
+    """Return the voter lists reported by the ledger (`past.listed`), and recorded lists with departed voters."""
     lists = []
     for membership in list_memberships(past):
         if membership.is_interim or not membership.list_name:
@@ -124,9 +127,9 @@ def list_voters(network: Network, past: PermanentFacts) -> tuple[ListedVoters, .
 
 
 def rename_clusters(facts: NetworkFacts, names: Mapping[str, str], contexts: Mapping[str, str]) -> NetworkFacts:
-    """Return facts with other names of the clusters (old -> new), and other contexts (by old name).
+    """Return the facts with clusters renamed and their contexts replaced.
 
-    `document` keeps the names.
+    Both `names` and `contexts` are keyed by the old cluster name. The `document` field is not updated.
     """
     if all(old == new for old, new in names.items()) and contexts.items() <= facts.clusters.items():
         return facts
@@ -149,7 +152,7 @@ def rename_clusters(facts: NetworkFacts, names: Mapping[str, str], contexts: Map
 
 
 def read_past(network: Network, founding: Mapping[str, str] | None) -> PermanentFacts | None:
-    """Return the past from the recorded state. None if a newer version wrote it."""
+    """Parse the recorded state in a founding record. Return None if it is missing or was written by a newer version."""
     try:
         return predict_facts(read_facts(founding, network), network) if founding else None
     except (ValueError, KeyError, TypeError, AttributeError, BevelError):
@@ -161,15 +164,18 @@ def _make_key(ref: ObjectRef) -> str:
 
 
 def _list_release_objects(step: ReleaseStep, passwords: Mapping[str, str]) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """Return what a release renders, and what it produces. Passwords count as products, because their loss is a loss of keys."""
-    # only the values of an adopted release say whether it has a class of its own
+    """Return the objects that a release renders, and those that it produces.
+
+    Password Secrets count as produced, because losing them means losing the keys that they protect.
+    """
+    # for an adopted release, only its values show whether it has its own StorageClass
     rendered = (ref for ref in list_rendered(step) if step.decided is None or ref.kind != "StorageClass")
     produced = [_make_key(product.ref) for product in step.produces]
     return tuple(map(_make_key, rendered)), (*produced, *(passwords[need] for need in step.needs if need in passwords))
 
 
 def _summarize_step(step: Step, passwords: Mapping[str, str]) -> SnapshotStep | None:
-    """`passwords` are the Secrets that protect keys, by step."""
+    """Summarize a step for a snapshot. `passwords` maps step IDs to the Secrets that protect keys."""
     renders: tuple[str, ...] = ()
     produces: tuple[str, ...] = ()
     cluster = step.cluster

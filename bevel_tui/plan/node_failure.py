@@ -1,8 +1,11 @@
-"""Rules of the pod policy that let a network survive the loss of a Kubernetes node. Running networks get them as corrections.
+"""Add pod policy rules that let a network survive the loss of a Kubernetes node.
 
-The scheduler gives no score to a node that lacks any key of a pod's soft spread constraints, so a constraint for zones
-disables the one for host names on kind, k3s and bare metal. A preferred anti-affinity needs no label, and also sees the
-voters in other namespaces. Both are preferences, so that a small cluster takes all pods.
+Running networks get these rules as corrections.
+
+The scheduler does not score a Kubernetes node that is missing any topology key in a pod's soft spread constraints. A
+zone constraint therefore disables the hostname constraint on kind, k3s and bare metal. A preferred anti-affinity does
+not need the label, and also considers voters in other namespaces. Both are only preferences, so a small cluster can
+still schedule all pods.
 """
 
 from __future__ import annotations
@@ -16,17 +19,19 @@ from bevel_tui.records.objects import JsonView
 from bevel_tui.records.pods import Role
 from bevel_tui.records.steps import ReleaseStep
 
-SPREAD = Correction("spread", "Redundant pods can share a Kubernetes node, and fail together.")
-SECOND_SERVER = Correction("second-chaincode-server", "A chaincode stops with the Kubernetes node of its only server.")
+SPREAD = Correction("spread", "Redundant pods can share a Kubernetes node and fail together.")
+SECOND_SERVER = Correction(
+    "second-chaincode-server", "A chaincode stops if the machine that runs its only server fails."
+)
 
-#: the label with the release of a chaincode server, whose pods stand in only for each other
+#: the label that holds a chaincode server's release name, because only pods of the same server can replace each other
 SERVER_LABEL = "bevel-tui.dev/server"
 _HOST = "kubernetes.io/hostname"
 _ZONE = "topology.kubernetes.io/zone"
 
 
 def spread_pods(step: ReleaseStep, role: Role, *, is_voter: bool) -> ReleaseStep:
-    """Return the release with pods that avoid the Kubernetes nodes and zones of their replicas."""
+    """Return the release with rules that spread redundant pods across Kubernetes nodes and zones."""
     labels = {SERVER_LABEL: step.release} if role == "chaincode" else {NODE_ROLE: role}
     selector = {"labelSelector": {"matchLabels": labels}}
     term = {**selector, **({"namespaceSelector": {}} if is_voter else {})}
@@ -35,7 +40,7 @@ def spread_pods(step: ReleaseStep, role: Role, *, is_voter: bool) -> ReleaseStep
         for key, weight in ((_HOST, 100), (_ZONE, 50))
     ]
     affinity = {"podAntiAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": preferences}}
-    # it remains if the preset has an anti-affinity of its own
+    # this constraint still applies if the preset sets its own anti-affinity
     constraint = {**selector, "maxSkew": 1, "topologyKey": _HOST, "whenUnsatisfiable": "ScheduleAnyway"}
 
     def change_rule(rule: JsonView) -> dict[str, object]:
@@ -52,7 +57,7 @@ def spread_pods(step: ReleaseStep, role: Role, *, is_voter: bool) -> ReleaseStep
 
 
 def add_second_server(step: ReleaseStep, *, is_small: bool) -> ReleaseStep:
-    """Return a chaincode's server with two pods, except at the small size. Peers reach either one through its Service."""
+    """Scale a chaincode server to two pods, except at the small size. Peers reach either pod through the Service."""
     rules = read_policy(step.values)["rules"]
     doubled = [{**rule, "replicas": 2} if _is_for_nodes(rule) else rule for rule in rules]
     return _mark_rules(SECOND_SERVER, step, rules if is_small else doubled)
@@ -67,7 +72,7 @@ def _mark_rules(correction: Correction, step: ReleaseStep, rules: list[Mapping[s
 
 
 def _sort_keys(tree: object) -> object:
-    """Sort as in Helm's records, so that the installed rules generate the installed chart again."""
+    """Sort keys recursively, as Helm's records do, so that the stored rules regenerate an identical chart."""
     if isinstance(tree, Mapping):
         return {key: _sort_keys(tree[key]) for key in sorted(tree)}
     return [_sort_keys(item) for item in tree] if isinstance(tree, list) else tree

@@ -1,7 +1,7 @@
-"""Values that an object in the cluster contains. They are filled in just before Helm gets the values.
+"""Resolve Helm values that come from an object in the cluster, just before the values are passed to Helm.
 
-Substrate's nodes need the id of their boot node, which is only known when that node's keys exist. A value must match
-the pattern of its reference, because a chart inserts it unchanged into a script.
+For example, Substrate nodes need the ID of their boot node, which is only known once that node's keys exist. A value
+must match the pattern in its reference, because the chart inserts it into a script without escaping.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ from bevel_tui.records.trees import map_leaves
 
 
 def put_object_values(tree: object, get: Callable[[ObjectRef], Object | None]) -> Any:
-    """Return a copy of a tree of values with every `ObjectValue` replaced.
+    """Return a copy of a value tree with every `ObjectValue` resolved.
 
-    Raises BevelError(STEP_FAILED) if an object is missing or has no matching text.
+    Raise BevelError(STEP_FAILED) if an object is missing or does not contain a matching value.
     """
     references = tuple(dict.fromkeys(find_placeholders(tree, ObjectValue)))
     objects = {ref: get(ref) for ref in dict.fromkeys(value.ref for value in references)}
@@ -32,7 +32,8 @@ def put_object_values(tree: object, get: Callable[[ObjectRef], Object | None]) -
 def read_value(value: ObjectValue, obj: Object | None) -> str:
     """Return the text that `value` refers to.
 
-    Raises BevelError(STEP_FAILED); the message does not contain the actual text.
+    Raise BevelError(STEP_FAILED) if it is missing or does not match the pattern. The error never includes the text
+    itself.
     """
     object_name = f"{value.ref.kind} {value.ref.namespace}/{value.ref.name}"
     if obj is None:

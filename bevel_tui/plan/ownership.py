@@ -1,14 +1,14 @@
-"""Division of a plan among the operators of a consortium: own steps, awaited steps and owed steps.
+"""Divide a plan among the operators of a consortium into own, awaited and owed steps.
 
-Each operator plans all steps of the network and performs only those of its own organizations. Two kinds of steps cross
-the border between operators:
+Each operator plans the whole network, but only performs the steps of its own organizations. Two kinds of steps cross
+the boundary between operators:
 
-- A handoff from another operator takes its content from the bundle that the other operator exports. It waits for no
-  other step of that operator.
-- A step of another operator that an own step needs directly (the channel that a peer joins, a gateway's address) is
-  *awaited*. The other operator's bundle reports when it is done.
+- A handoff from another operator gets its content from the bundle that the other operator exports. It does not wait for
+  any of that operator's other steps.
+- Another operator's step is *awaited* if one of our steps depends on it directly, such as the channel that a peer joins
+  or a gateway's address. The other operator's bundle reports when it is done.
 
-On the sending side these are handoffs to export, and steps that are *owed*. The module performs no I/O.
+On the sending side, these are handoffs to export and *owed* steps. This module performs no I/O.
 """
 
 from __future__ import annotations
@@ -45,9 +45,9 @@ def assign_operators(network: Network, steps: Iterable[Step]) -> list[Step]:
 
 
 def owners_of(network: Network, step: Step) -> frozenset[str]:
-    """Return the owners of a step.
+    """Return the organizations that own a step.
 
-    This is its organization or, for a shared step (gateway, DNS), all organizations of the cluster.
+    A shared step, such as a gateway or DNS step, is owned by all organizations in its cluster.
     """
     if step.organization is not None:
         return frozenset({step.organization})
@@ -69,7 +69,7 @@ def _find_receivers(
 
 
 def list_own_clusters(network: Network) -> set[str]:
-    """Return the clusters of this operator's organizations. All managed steps act in these."""
+    """Return the clusters of this operator's organizations, which is where all managed steps run."""
     return {organization.cluster for organization in network.organizations if organization.managed}
 
 
@@ -83,7 +83,7 @@ def acting_in(step: Step) -> tuple[str, ...]:
 
 
 def select_reachable(steps: Iterable[Step], clusters: Collection[str]) -> list[Step]:
-    """Return the steps that act only in these clusters."""
+    """Return the steps that can be performed with access to only the given clusters."""
     return [step for step in steps if all(name in clusters for name in acting_in(step))]
 
 
@@ -92,7 +92,7 @@ def _is_import(step: Step) -> bool:
 
 
 def _is_needed_by_receiver(step: Step, need: Step) -> bool:
-    """Whether an exported handoff needs this step only at the receiver, such as the target namespace."""
+    """Return whether an exported handoff only depends on `need` on the receiving side, like its target namespace."""
     if not isinstance(step, HandoffStep) or step.crossing != "export":
         return False
     if need.organization is None:
@@ -101,7 +101,7 @@ def _is_needed_by_receiver(step: Step, need: Step) -> bool:
 
 
 def awaited_steps(steps: Iterable[Step]) -> dict[str, tuple[Step, ...]]:
-    """Return the steps of other operators that own steps need directly, each with those own steps."""
+    """Map the ID of each other operator's step that our steps directly depend on to those dependent steps."""
     steps = tuple(steps)
     unmanaged = {step.id: step for step in steps if not step.managed}
     dependants_by_step: dict[str, list[Step]] = {}
@@ -114,7 +114,7 @@ def awaited_steps(steps: Iterable[Step]) -> dict[str, tuple[Step, ...]]:
 
 
 def owed_steps(steps: Iterable[Step]) -> dict[str, tuple[Step, ...]]:
-    """Return the own steps that steps of other operators need directly, each with those other steps."""
+    """Map the ID of each of our steps that other operators directly depend on to their dependent steps."""
     steps = tuple(steps)
     ours = {step.id for step in steps if step.managed and not isinstance(step, HandoffStep)}
     dependants_by_step: dict[str, list[Step]] = {}
@@ -127,10 +127,10 @@ def owed_steps(steps: Iterable[Step]) -> dict[str, tuple[Step, ...]]:
 
 
 def run_needs(steps: Iterable[Step]) -> dict[str, tuple[str, ...]]:
-    """Return for each step the steps that it waits for in a run of this operator: own steps and awaited steps.
+    """Return the dependencies of each step in this operator's run, limited to own and awaited steps.
 
-    A need on another step is replaced by the needs of that step. An import thus starts to wait only when all own steps
-    that its sender depends on are done.
+    A dependency on any other step is replaced with that step's own dependencies. An import therefore only starts
+    waiting once we have finished all the steps that its sender depends on.
     """
     steps = tuple(steps)
     waiting = awaited_steps(steps)
@@ -151,13 +151,13 @@ def run_needs(steps: Iterable[Step]) -> dict[str, tuple[str, ...]]:
 
 
 def senders(network: Network, step: Step) -> tuple[str, ...]:
-    """Return the organizations of other operators whose bundle an import or an awaited step needs."""
+    """Return the other operators' organizations whose bundle is needed for an import or an awaited step."""
     ours = {organization.name for organization in network.organizations if organization.managed}
     return tuple(sorted(owners_of(network, step) - ours))
 
 
 def facts_of(steps: Iterable[Step], clusters: Iterable[str]) -> dict[ClusterFact, list[Step]]:
-    """Return the addresses in `clusters` that values of releases refer to, each with those releases."""
+    """Map each address in `clusters` that is referenced in Helm values to the releases that reference it."""
     cluster_names = set(clusters)
     releases_by_fact: dict[ClusterFact, list[Step]] = {}
     for step in steps:
@@ -169,7 +169,7 @@ def facts_of(steps: Iterable[Step], clusters: Iterable[str]) -> dict[ClusterFact
 
 
 def describe_bundles(network: Network, steps: Iterable[Step]) -> tuple[str, ...]:
-    """Return notes for the plan: the bundles that this operator waits for or must export, with their content."""
+    """Return plan notes that describe the bundles this operator is waiting for or must export."""
     steps = tuple(steps)
     notes = []
     for name, content in _join_by_operator(_list_expected_content(network, steps)).items():
@@ -194,7 +194,7 @@ def _list_owed_content(network: Network, steps: Sequence[Step]) -> Iterator[tupl
 
 
 def _join_by_operator(contents: Iterable[tuple[Iterable[str], str]]) -> dict[str, str]:
-    """`contents` are the parts of bundles, each with the organizations on the other side."""
+    """Return a summary of the bundle contents for each organization on the other side."""
     parts: dict[str, dict[str, None]] = {}
     for names, content in contents:
         for name in names:
@@ -207,5 +207,5 @@ def _abbreviate(parts: Collection[str], most: int = 4) -> str:
 
 
 def _content_of(step: Step) -> str:
-    """Return the name of a handoff's content from the handoff's id: ``handoff/<what>/<from>-><to>``."""
+    """Extract the content name from a handoff's ID, which has the form ``handoff/<what>/<from>-><to>``."""
     return step.id.split("/")[1] if step.id.count("/") >= 2 else step.id

@@ -1,7 +1,7 @@
-"""The preset's settings for pods and the defaults of new networks, as rules of the pod policy for the whole plan.
+"""Turn the preset's pod settings and the defaults for new networks into pod policy rules for the whole plan.
 
-Planners know nothing of this, so no platform, gateway or hook can miss it. With the old defaults, a release keeps its
-values and patches unless `pods` says something about its pods. So a running network restarts nothing.
+The rules are applied after planning, so no platform, gateway or hook can miss them. With the old defaults, a release
+keeps its values and patches unless `pods` configures its pods, so nothing in a running network restarts.
 """
 
 from __future__ import annotations
@@ -40,25 +40,28 @@ from bevel_tui.records.steps import ReleaseStep, SecretStep, Step
 
 Rule = dict[str, Any]
 
-#: roles whose charts are not Bevel's. They run in their own namespaces, as the users that their makers chose
+#: roles whose charts don't come from Bevel. They run in their own namespaces, as the users chosen upstream
 GATEWAY_ROLES = ("gateway", "external-dns")
-#: roles whose pods stand in for each other
+#: roles whose pods can replace each other
 _SPREAD_ROLES = ("orderer", "peer", "chaincode", "validator", "member")
 #: the user and group of all restricted pods
 _USER = 1000
 
-#: for containers that lack a request or a limit, because a ResourceQuota refuses them
+#: defaults for containers without a request or limit, which a ResourceQuota would reject
 _SIDECAR = make_resources("10m 32Mi", "500m 512Mi")
 _DEFAULT_RESOURCES: Mapping[Role, Resources] = {
     "job": make_resources("25m 64Mi", "1 1Gi"),
     "gateway": make_resources("50m 128Mi", "2 1Gi"),
 }
-#: planned values on which nothing relies
-_FREE_VALUES = frozenset({"logLevel", "replicaCount", "readinessProbe", "healthCheck", "timeout-stop"})
+#: planned values that bevel-tui does not rely on, so the preset may override them
+_OVERRIDABLE_VALUES = frozenset({"logLevel", "replicaCount", "readinessProbe", "healthCheck", "timeout-stop"})
 
 
 def without_placement(network: Network) -> Network:
-    """Return the network for the planners. They only write `placement` into the releases that may have it already."""
+    """Return the network to pass to the planners, with `placement` cleared where the pod policy handles it.
+
+    Planners only write `placement` into releases that may already have it.
+    """
     is_adopted = any(organization.state == "existing" for organization in network.organizations)
     if is_adopted or not network.has_current_defaults or network.placement == Placement():
         return network
@@ -66,9 +69,9 @@ def without_placement(network: Network) -> Network:
 
 
 def apply_pod_settings(network: Network, steps: Iterable[Step]) -> list[Step]:
-    """Return the steps with the rules for their pods. Raises BevelError(PRESET_INVALID) for refused `values`.
+    """Return the steps with pod policy rules added. Raise BevelError(PRESET_INVALID) for disallowed `values`.
 
-    Releases of adopted organizations get only what the preset states, and only if bevel-tui installs them.
+    Releases of adopted organizations only get the preset's explicit settings, and only if bevel-tui installs them.
     """
     has_settings = network.pods != Pods() or any(cluster.pods != Pods() for cluster in network.clusters)
     if not network.has_current_defaults and not has_settings:
@@ -76,7 +79,7 @@ def apply_pod_settings(network: Network, steps: Iterable[Step]) -> list[Step]:
     roles = find_roles(network)
     list_rules = cache(partial(_list_rules, network))
     find_settings = cache(network.pod_settings)
-    list_stated_rules = cache(partial(_list_rules, network.model_copy(update={"defaults": BEVEL_DEFAULTS})))
+    list_explicit_rules = cache(partial(_list_rules, network.model_copy(update={"defaults": BEVEL_DEFAULTS})))
     pull_secrets: dict[str, SecretStep] = {}
 
     def apply(step: ReleaseStep) -> ReleaseStep:
@@ -85,10 +88,10 @@ def apply_pod_settings(network: Network, steps: Iterable[Step]) -> list[Step]:
             rules = list_rules(step.cluster, role, has_manager)
             step = _prepare_for_node_failure(network, _add_rules(step, rules), role)
         else:
-            rules = list_stated_rules(step.cluster, role, has_manager)
+            rules = list_explicit_rules(step.cluster, role, has_manager)
             step = _add_rules(step, rules)
         if role != "gateway" or step.id == gateway_ready_id(step.cluster):
-            step = _add_stated_values(step, role, find_settings(step.cluster, role).values)
+            step = _add_preset_values(step, role, find_settings(step.cluster, role).values)
         if role in GATEWAY_ROLES and (secret := _plan_pull_secret(network, step, rules)):
             pull_secrets[secret.id] = secret
             step = replace(step, needs=(*step.needs, secret.id))
@@ -107,7 +110,7 @@ def _classify_pods(step: ReleaseStep, roles: Mapping[str, Role]) -> tuple[Role, 
 
 
 def _prepare_for_node_failure(network: Network, step: ReleaseStep, role: Role) -> ReleaseStep:
-    """Spread the pods that can replace each other. A gateway that is a DaemonSet runs on every Kubernetes node already."""
+    """Spread redundant pods across Kubernetes nodes. A DaemonSet gateway is skipped, as it already runs on all."""
     defaults = platform(network.platform.type).pod_defaults
     is_replicated_gateway = step.id == gateway_ready_id(step.cluster) and list_rendered(step, "Deployment")
     if defaults is None or not network.has_current_defaults or not (role in _SPREAD_ROLES or is_replicated_gateway):
@@ -116,7 +119,9 @@ def _prepare_for_node_failure(network: Network, step: ReleaseStep, role: Role) -
     if role == "chaincode":
         return add_second_server(step, is_small=not has_second_server(network, step.cluster))
     if is_replicated_gateway:
-        from bevel_tui.gateways.ambassador import prepare_for_drain  # the planner loads only the gateway in use
+        from bevel_tui.gateways.ambassador import (
+            prepare_for_drain,
+        )  # imported here so that the planner only loads the gateway in use
 
         with_budget = is_enabled(network, step.cluster, "disruption_budget")
         return prepare_for_drain(step, network.pod_settings(step.cluster, role), with_budget=with_budget)
@@ -124,9 +129,10 @@ def _prepare_for_node_failure(network: Network, step: ReleaseStep, role: Role) -
 
 
 def apply_to_job(network: Network, cluster: str, job: Object, *, as_node: bool = False) -> MutableObject:
-    """Return a Job that bevel-tui starts itself, with the settings of the role ``job``.
+    """Apply the settings of the ``job`` role to a Job that bevel-tui starts itself.
 
-    It keeps its user, unless it must run `as_node`, like a restricted node. OpenShift chooses all users except root.
+    The Job keeps its user unless `as_node` is set, in which case it runs like a restricted node. On OpenShift, any
+    non-root user is left for the cluster to assign.
     """
     values = pod_policy.extend_policy({}, rules=list_job_rules(network, cluster, as_node=as_node))
     changed_job = dict(pod_policy.change_manifest(job, values))
@@ -138,17 +144,17 @@ def apply_to_job(network: Network, cluster: str, job: Object, *, as_node: bool =
 
 
 def list_job_rules(network: Network, cluster: str, *, as_node: bool = False) -> list[Rule]:
-    """Return the rules of `apply_to_job`."""
+    """Return the pod policy rules that `apply_to_job` applies."""
     return [{"job": True, **_build_rule(network, cluster, "job", is_restricted=as_node)}]
 
 
 def has_restricted_pods(network: Network) -> bool:
-    """Whether the ledger's pods get the security context for Pod Security ``restricted``."""
+    """Return whether the ledger's pods get a security context that meets the ``restricted`` Pod Security level."""
     return network.has_current_defaults and platform(network.platform.type).pod_defaults is not None
 
 
 def is_enabled(network: Network, cluster: str, field: str) -> bool:
-    """Whether a cluster gets the ``network_policy`` or the ``disruption_budget``."""
+    """Return whether `field` (``network_policy`` or ``disruption_budget``) is enabled for a cluster."""
     if platform(network.platform.type).pod_defaults is None:
         return False
     choices = (getattr(pods, field) for pods in (network.cluster(cluster).pods, network.pods))
@@ -163,13 +169,13 @@ def _add_rules(step: ReleaseStep, rules: list[Rule]) -> ReleaseStep:
         step,
         values=pod_policy.extend_policy(step.values, rules=rules, **({} if has_policy else {"keepsToken": True})),
         patches=step.patches if has_policy else (*step.patches, POD_POLICY),
-        # earlier forms lack the rules, which only matters for pods that still run
+        # earlier forms don't have the rules, which only matters for long-running pods
         earlier=() if list_rendered(step, *LONG_RUNNING) else step.earlier,
     )
 
 
 def _plan_pull_secret(network: Network, step: ReleaseStep, rules: list[Rule]) -> SecretStep | None:
-    """The registry's pull secret for the namespace of a gateway, if its pods use it."""
+    """Return a step that creates the registry pull secret in a gateway's namespace, if its pods use that secret."""
     login = build_registry_login(network)
     name = network.registry.pull_secret if network.registry else ""
     if not login or all(rule.get("pullSecret") != name for rule in rules):
@@ -178,7 +184,7 @@ def _plan_pull_secret(network: Network, step: ReleaseStep, rules: list[Rule]) ->
 
 
 def plan_secret_beside(step: ReleaseStep, name: str) -> SecretStep:
-    """Return an empty Secret in the namespace of a release."""
+    """Return a step that creates an empty Secret in the release's namespace."""
     return SecretStep(
         id=secret_id(step.cluster, str(step.namespace), name),
         cluster=step.cluster,
@@ -193,8 +199,8 @@ def plan_secret_beside(step: ReleaseStep, name: str) -> SecretStep:
 
 
 def _list_rules(network: Network, cluster: str, role: Role, has_manager: bool) -> list[Rule]:
-    """The rules for a release of a role. Empty if the planners have done all that they would do."""
-    # sorted as in Helm's records, so that the installed rules generate the installed chart again
+    """Return the pod policy rules for a role's releases, or none if they would add nothing to the planners' output."""
+    # sorted as in Helm's records, so that the stored rules regenerate an identical chart
     rules: list[Rule] = json.loads(json.dumps(list(_build_rules(network, cluster, role, has_manager)), sort_keys=True))
     if network.has_current_defaults:
         return rules
@@ -220,12 +226,12 @@ def _build_rules(network: Network, cluster: str, role: Role, has_manager: bool) 
 
 
 def _build_rule(network: Network, cluster: str, role: Role, *, is_restricted: bool) -> Rule:
-    """The changes for the pods of a role, as `pod_policy` reads them."""
+    """Return the changes to a role's pods, in the format that `pod_policy` reads."""
     settings = network.pod_settings(cluster, role)
     moves_images = bool(settings.mirror or settings.images)
     pull_secret = settings.pull_secret
     if role in GATEWAY_ROLES and not moves_images and network.registry and pull_secret == network.registry.pull_secret:
-        pull_secret = None  # their namespaces have no such Secret
+        pull_secret = None  # this Secret does not exist in gateway namespaces
     spec = {
         "nodeSelector": settings.node_selector,
         "tolerations": [toleration.model_dump(exclude_none=True) for toleration in settings.tolerations or ()],
@@ -250,7 +256,7 @@ def _without_empty(tree: Mapping[str, object]) -> dict[str, object]:
 
 
 def _describe_images(network: Network, settings: RoleSettings) -> dict[str, object]:
-    """Images of the user's own registries and replacements are not moved to the mirror."""
+    """Return the image rewriting rules. Replacement images and the user's own registries bypass the mirror."""
     replacements = {
         pod_policy.qualify_image(old): pod_policy.qualify_image(new) for old, new in settings.images.items()
     }
@@ -284,13 +290,16 @@ def _choose_resources(network: Network, role: Role, settings: RoleSettings) -> d
 
 
 def _build_security(network: Network, cluster: str) -> dict[str, object]:
-    """The security contexts for Pod Security ``restricted``. OpenShift refuses a pod that chooses its user."""
+    """Return the security contexts for the ``restricted`` Pod Security level.
+
+    The user is omitted on OpenShift, which rejects pods that choose their own.
+    """
     user = {"runAsUser": _USER, "runAsGroup": _USER, "fsGroup": _USER}
     return {
         "pod": {
             **({} if network.cluster(cluster).provider == "openshift" else user),
             "runAsNonRoot": True,
-            # otherwise every start changes the group of all files of the ledger
+            # otherwise, every start would change the group of all ledger files
             "fsGroupChangePolicy": "OnRootMismatch",
             "seccompProfile": {"type": "RuntimeDefault"},
         },
@@ -299,7 +308,7 @@ def _build_security(network: Network, cluster: str) -> dict[str, object]:
 
 
 def _describe_node(network: Network, cluster: str, role: Role) -> dict[str, object] | None:
-    """The label of a node's pod, and its spread without the correction in `node_failure`."""
+    """Return the labels and spread constraints for a node's pod, before the correction in `node_failure`."""
     labels = {NODE_ROLE: role}
     if has_restricted_pods(network):
         constraints = [
@@ -316,10 +325,11 @@ def _describe_node(network: Network, cluster: str, role: Role) -> dict[str, obje
     return {"labels": labels} if is_selected else None
 
 
-def _add_stated_values(step: ReleaseStep, role: str, values: Mapping[str, object]) -> ReleaseStep:
-    """Return the release with the `values` of its role. Raises BevelError(PRESET_INVALID) if they override planned ones.
+def _add_preset_values(step: ReleaseStep, role: str, values: Mapping[str, object]) -> ReleaseStep:
+    """Merge the `values` that the preset sets for a role into the release.
 
-    bevel-tui relies on every value that it plans. `network.rules.pods` refuses the values whose defaults it relies on.
+    Raise BevelError(PRESET_INVALID) if they override planned values, since bevel-tui relies on every value that it
+    plans. `network.rules.pods` refuses overrides of the chart defaults that it relies on.
     """
     if not values:
         return step
@@ -336,7 +346,7 @@ def _add_stated_values(step: ReleaseStep, role: str, values: Mapping[str, object
 
 def _find_conflicts(planned: Mapping[str, object], stated: Mapping[str, object]) -> Iterator[str]:
     for key, value in stated.items():
-        if key not in planned or key in _FREE_VALUES:
+        if key not in planned or key in _OVERRIDABLE_VALUES:
             continue
         if isinstance(value, Mapping) and isinstance(inner := planned[key], Mapping):
             yield from (f"{key}.{path}" for path in _find_conflicts(inner, value))

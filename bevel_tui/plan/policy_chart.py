@@ -1,8 +1,8 @@
-"""A chart of bevel-tui with the NetworkPolicy and the PodDisruptionBudgets of an organization.
+"""Generate the chart that contains an organization's NetworkPolicy and PodDisruptionBudgets.
 
-All select pods by the label that the pod policy gives to nodes, so they leave other pods of the namespace alone. They
-have their own release, so that a new member or client restarts no node. The budgets do not overlap, because Kubernetes
-refuses to evict a pod that two of them select.
+These objects select pods by the label that the pod policy adds to nodes, so other pods in the namespace are not
+affected. They have their own release, so adding a member or client does not restart any node. The budgets do not
+overlap, because Kubernetes cannot evict a pod that matches more than one budget.
 """
 
 from __future__ import annotations
@@ -35,23 +35,23 @@ _MORE_BUDGETS = Correction(
     "more-budgets", "A drain can stop all peers, members or chaincode servers of an organization at once."
 )
 
-#: on the pods that bevel-tui starts itself
+#: set on the pods that bevel-tui starts itself
 _NETWORK_LABEL = "bevel-tui.dev/network"
-#: the port to which a mesh sends all traffic between its pods
+#: the port through which each service mesh tunnels all pod-to-pod traffic
 _TUNNEL_PORTS: Mapping[ServiceMesh, int] = {"linkerd": 4143, "istio-ambient": 15008}
-#: the source addresses that Istio's ambient mode gives the kubelet's probes [istio.io: Ambient and Kubernetes NetworkPolicy]
+#: the source addresses of kubelet probes in Istio's ambient mode [istio.io: Ambient and Kubernetes NetworkPolicy]
 _AMBIENT_PROBE_SOURCES = ("169.254.7.127/32", "fd16:9254:7127:1337:ffff:ffff:ffff:ffff/128")
 
 
 def plan_policies(network: Network, steps: Sequence[Step]) -> Iterator[ReleaseStep]:
-    """Yield the release of each organization that gets a policy or a budget. `steps` include those of the gateways."""
+    """Yield a release for each organization that needs a policy or a budget. `steps` must include the gateway steps."""
     defaults = platform(network.platform.type).pod_defaults
     if defaults is None:
         return
     roles = find_roles(network)
     gateways = {step.cluster: str(step.service.namespace) for step in steps if isinstance(step, AddressStep)}
     if platform(network.platform.type).has_own_routes(network.gateway.type):
-        gateways = {}  # its rule comes and goes with its routes
+        gateways = {}  # the gateway's rule is installed and removed with its routes
     for organization in network.organizations:
         cluster = organization.cluster
         releases = select_releases(steps, organization.name)
@@ -71,7 +71,11 @@ def plan_policies(network: Network, steps: Sequence[Step]) -> Iterator[ReleaseSt
 def _plan_voter_budget(
     releases: Sequence[ReleaseStep], roles: Mapping[str, str], voter_role: str, fewest_voters: int
 ) -> dict[str, object]:
-    """Each node is its own StatefulSet, so `maxUnavailable` would not count a node whose pod does not exist."""
+    """Return the values for the voters' disruption budget.
+
+    It uses `minAvailable` because each node is its own StatefulSet, so `maxUnavailable` would not count a node whose
+    pod is missing.
+    """
     own_count = sum(roles.get(step.id) == voter_role for step in releases)
     if not own_count or list(roles.values()).count(voter_role) < fewest_voters:
         return {}
@@ -79,7 +83,7 @@ def _plan_voter_budget(
 
 
 def _list_budgets(releases: Sequence[ReleaseStep], roles: Mapping[str, str]) -> dict[str, Object]:
-    """The budgets besides that of the voters, by name. An organization's only peer or member has none."""
+    """Return the disruption budgets for non-voters, by name. An organization's only peer or member gets none."""
     budgets: dict[str, Object] = {}
     for role in ("peer", "member"):
         count = sum(roles.get(step.id) == role for step in releases)
@@ -92,14 +96,15 @@ def _list_budgets(releases: Sequence[ReleaseStep], roles: Mapping[str, str]) -> 
 
 
 def has_budget(step: ReleaseStep) -> bool:
-    """Whether a release has a budget that can block a drain."""
+    """Return whether a release has a disruption budget that can block a drain."""
     return step.chart == NAME and ("budget" in step.values or "budgets" in step.values)
 
 
 def lift_budgets(step: ReleaseStep) -> ReleaseStep:
-    """Return the release with only the voters' budget, which then permits every eviction.
+    """Remove all of the release's budgets except the voters', and relax that one to permit every eviction.
 
-    It keeps its corrections, because `status` compares the stored ones with a plan that knows no nodes.
+    The release keeps its corrections, because `status` compares the stored ones with a plan that is built without
+    looking at the Kubernetes nodes.
     """
     values = {key: value for key, value in step.values.items() if key != "budgets"}
     if "budget" in values:
@@ -117,7 +122,7 @@ def _build_step(network: Network, organization: Organization, values: dict[str, 
         origin="own",
         values=values,
         estimate=0.1,
-        about="who can connect to the nodes, and how many a drain may stop",
+        about="the nodes' network policy and disruption budgets",
     )
     return replace(step, expects=release_steps.expected_objects(manifests(step)))
 
@@ -125,7 +130,11 @@ def _build_step(network: Network, organization: Organization, values: dict[str, 
 def _list_ingress_rules(
     network: Network, organization: Organization, releases: Sequence[ReleaseStep], gateway_namespace: str | None
 ) -> Iterator[Object]:
-    """Admit the own namespace and the probe pod to all ports, clients to the endpoints, and everybody to the metrics."""
+    """Yield the ingress rules for an organization's nodes.
+
+    Pods in the same namespace and the probe pod may reach all ports, clients may reach the endpoints, and any namespace
+    may reach the metrics.
+    """
     neighbours = [other for other in network.organizations if other.cluster == organization.cluster]
     yield {"from": [{"podSelector": {}}]}
     probe_host = next(other for other in neighbours if other.managed == organization.managed)
@@ -137,7 +146,7 @@ def _list_ingress_rules(
     if endpoints:
         yield _build_client_rule(network, neighbours, endpoints, gateway_namespace)
     for step in releases:
-        if step.release == monitoring_chart.RELEASE:  # the preset does not say where Prometheus runs
+        if step.release == monitoring_chart.RELEASE:  # the preset does not specify where Prometheus runs
             metrics_ports = {target["port"] for target in step.values["targets"]}
             yield {"from": [{"namespaceSelector": {}}], "ports": _list_ports(metrics_ports)}
     if _find_mesh(network, organization.cluster) == "istio-ambient":
@@ -147,9 +156,9 @@ def _list_ingress_rules(
 def _build_client_rule(
     network: Network, neighbours: Sequence[Organization], endpoints: Sequence[Endpoint], gateway_namespace: str | None
 ) -> Object:
-    """`neighbours` are all organizations of the cluster."""
+    """Return the ingress rule that admits clients. `neighbours` holds all organizations in the cluster."""
     ports = _list_client_ports(network, neighbours[0].cluster, endpoints)
-    # nodes discover each other at the same port
+    # node discovery uses the same port over UDP
     ports += _list_ports({_read_port(endpoint) for endpoint in endpoints if endpoint.id.endswith("/p2p")}, "UDP")
     clients = _find_clients(network, neighbours[0].cluster)
     if clients is None and not any(endpoint.exposed for endpoint in endpoints):
@@ -161,9 +170,10 @@ def _build_client_rule(
 
 
 def build_gateway_rule(network: Network, gateway: AddressStep, endpoints: Sequence[Endpoint]) -> Object:
-    """Admit a gateway to the ports that it publishes.
+    """Return the ingress rule that admits a gateway to the ports it publishes.
 
-    A Gateway does not tell where its proxies run. Unless the preset lists the clients, these ports accept every source.
+    A Gateway object does not reveal where its proxies run, so these ports accept any source unless the preset lists the
+    clients.
     """
     ports = _list_client_ports(network, gateway.cluster, endpoints)
     if gateway.service.kind == "Gateway" and _find_clients(network, gateway.cluster) is None:
@@ -172,7 +182,7 @@ def build_gateway_rule(network: Network, gateway: AddressStep, endpoints: Sequen
 
 
 def build_network_policy(metadata: Object, rules: Sequence[Object]) -> Object:
-    """Return a policy with these rules for the connections to nodes."""
+    """Return a NetworkPolicy that applies the given ingress rules to the nodes' pods."""
     spec = {
         "podSelector": {"matchExpressions": [{"key": NODE_ROLE, "operator": "Exists"}]},
         "policyTypes": ["Ingress"],
@@ -191,7 +201,7 @@ def _find_mesh(network: Network, cluster: str) -> ServiceMesh | None:
 
 
 def _list_client_ports(network: Network, cluster: str, endpoints: Sequence[Endpoint]) -> list[Object]:
-    """The TCP ports of the endpoints, and the tunnel of the mesh that the preset allows."""
+    """Return the endpoints' TCP ports, plus the tunnel port of the service mesh that the preset allows."""
     numbers = set(map(_read_port, endpoints))
     mesh = _find_mesh(network, cluster)
     if mesh:
@@ -200,7 +210,7 @@ def _list_client_ports(network: Network, cluster: str, endpoints: Sequence[Endpo
 
 
 def _read_port(endpoint: Endpoint) -> int:
-    """The port of an endpoint's pods, which is that of its Service in all charts."""
+    """Return an endpoint's container port, which equals its Service port in all charts."""
     return int(endpoint.service.rpartition(":")[2])
 
 
@@ -213,7 +223,7 @@ def _select_namespaces(names: Sequence[str]) -> Object:
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """Return all objects of the chart."""
+    """Return all objects in the chart."""
     metadata = manifest_builders.meta(NAME, str(step.namespace), {"app.kubernetes.io/name": NAME})
     objects: list[Object] = []
     if "ingress" in step.values:
@@ -229,7 +239,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
                 "apiVersion": "policy/v1",
                 "kind": "PodDisruptionBudget",
                 "metadata": {**metadata, "name": name},
-                # a node that is not ready is no part of the quorum, and must not block a drain
+                # an unready node does not contribute to the quorum, so it must not block a drain
                 "spec": {**budget, "unhealthyPodEvictionPolicy": "AlwaysAllow"},
             }
         )

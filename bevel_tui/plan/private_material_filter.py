@@ -1,7 +1,7 @@
-"""Filter for material that one organization hands to another: an allow-list, and a search for private data.
+"""Filter the material that one organization hands to another, using an allowlist and a scan for private keys.
 
-Bevel's README hands over whole Secrets, including private keys of administrators. Here, a handoff lists the data keys
-that may be transferred. Their values are also searched for private keys, and refused if one is found.
+Bevel's README hands over entire Secrets, including the administrators' private keys. Here, each handoff lists the data
+keys that may be transferred. Their values are also scanned, and the transfer is refused if one contains a private key.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ _JSON_KEYS = (
     re.compile(rb'"kty"\s*:.*"d"\s*:', re.DOTALL),
     re.compile(rb'"(seed|bls_sk)"\s*:'),
     re.compile(rb'secret-key\s*=\s*\\?"'),
-    # key files of Substrate and of its nodes
+    # Substrate account and node key files
     re.compile(rb'"secret(Phrase|Seed)"\s*:'),
     re.compile(rb'"(node_key|(aura|grandpa|account)_(seed|file_b64))"\s*:'),
 )
@@ -40,7 +40,7 @@ _DEPTH = 3
 
 @dataclass(frozen=True, slots=True)
 class Material:
-    """Material of a handoff: the bytes for a chart file, the data for an object, and the data keys that were removed."""
+    """The filtered content of a handoff: bytes for a chart file, data for an object, and the keys that were removed."""
 
     content: bytes
     data: Mapping[str, str]
@@ -48,7 +48,7 @@ class Material:
 
 
 def looks_private(content: bytes, depth: int = _DEPTH) -> str | None:
-    """Return why `content` looks like a private key, or None. Base64 is decoded, also if it is nested."""
+    """Return the kind of private key that `content` appears to be, or None. Base64 is decoded, even if nested."""
     if _PEM.search(content):
         return "a PEM private key"
     if _NODE_KEY.fullmatch(content):
@@ -69,8 +69,8 @@ def looks_private(content: bytes, depth: int = _DEPTH) -> str | None:
 def extract(step: HandoffStep, source: Object, private: Iterable[str] = ()) -> Material:
     """Return the part of the source object that `step` may transfer.
 
-    `private` are data keys that are declared private. Raises BevelError(STEP_FAILED) if a key is missing, if a private
-    key is requested, or if a value looks like a private key.
+    `private` holds the data keys that are declared private. Raise BevelError(STEP_FAILED) if a key is missing, a
+    private key is requested, or a value looks like a private key.
     """
     source = KubeObject(source)
     removed_fields: tuple[str, ...] = ()
@@ -81,7 +81,7 @@ def extract(step: HandoffStep, source: Object, private: Iterable[str] = ()) -> M
     data = {**source.data, **source.mapping("binaryData")}
     kept_data = _select_data(step, source, data, set(private))
     if step.key is None:
-        # Only the data: annotations may contain the whole object (kubectl's last-applied-configuration).
+        # Copy only the data, because annotations may contain the whole object (kubectl's last-applied-configuration).
         reduced = {
             "apiVersion": source.get("apiVersion", "v1"),
             "kind": source.get("kind"),
@@ -97,7 +97,10 @@ def extract(step: HandoffStep, source: Object, private: Iterable[str] = ()) -> M
 def _select_data(
     step: HandoffStep, source: KubeObject, data: Mapping[str, str], private: Container[str]
 ) -> dict[str, str]:
-    """Return the entries that the step names, if all are public. Of a Secret, it must name each."""
+    """Return the data entries that the step asks for, and raise BevelError if any of them is private.
+
+    A Secret's entries are only transferred if they are listed explicitly.
+    """
     wanted_keys = step.keep if step.key is None else (step.key,)
     if not wanted_keys and source.kind != "Secret":
         wanted_keys = tuple(sorted(data))
@@ -106,7 +109,7 @@ def _select_data(
             raise _transfer_error(step, key, "the plan declares it private")
     if step.key is not None and step.key not in data:
         command = f"describe {step.source.kind.lower()} {step.source.name}"
-        raise _lack_error(step, f"{_name_source(step)} has no key {step.key}", command)
+        raise _missing_data_error(step, f"{_describe_source(step)} has no key {step.key}", command)
     kept_data = {key: data[key] for key in wanted_keys if key in data}
     for key, value in kept_data.items():
         _refuse_private(step, key, _decode_value(source, key, value))
@@ -125,7 +128,7 @@ def _decode_value(source: KubeObject, key: str, value: str) -> bytes:
 
 
 def recode_data(data: Mapping[str, str], source: str, target: str) -> dict[str, str]:
-    """Convert the data of an object to another kind. Secrets hold base64, other kinds text."""
+    """Convert an object's data from the `source` kind to the `target` kind. Secrets hold base64, other kinds text."""
     if source == target:
         return dict(data)
     if source == "Secret":
@@ -136,9 +139,9 @@ def recode_data(data: Mapping[str, str], source: str, target: str) -> dict[str, 
 
 
 def _reduce_source(step: HandoffStep, source: KubeObject) -> tuple[KubeObject, tuple[str, ...]]:
-    """Return the source with only `keep_fields` in the JSON of its key, and the names of the removed fields.
+    """Return the source with its JSON value reduced to `keep_fields`, and the names of the removed fields.
 
-    Raises BevelError(STEP_FAILED) if the value is not a JSON object or lacks one of the fields.
+    Raise BevelError(STEP_FAILED) if the value is not a JSON object or is missing one of the fields.
     """
     key = str(step.key)
     encoded = source.kind == "Secret"
@@ -149,9 +152,9 @@ def _reduce_source(step: HandoffStep, source: KubeObject) -> tuple[KubeObject, t
         leaves = dict(_list_leaves(json.loads(base64.b64decode(value) if encoded else value)))
     except ValueError:
         leaves = {}
-    lacking = [field for field in step.keep_fields if field not in leaves]
-    if lacking:
-        raise _lack_error(step, f"Key {key} of {_name_source(step)} is missing {' and '.join(lacking)}")
+    missing = [field for field in step.keep_fields if field not in leaves]
+    if missing:
+        raise _missing_data_error(step, f"Key {key} of {_describe_source(step)} is missing {' and '.join(missing)}")
     reduced: dict[str, Any] = {}
     for field in step.keep_fields:
         _refuse_private(step, f"{key} ({field})", str(leaves[field]).encode())
@@ -175,13 +178,13 @@ def _list_leaves(document: object, path: str = "") -> Iterator[tuple[str, object
 
 
 def _extract_member(step: HandoffStep, content: bytes) -> bytes:
-    """Return the member `step.member` of a JSON object as JSON, after a search for private keys."""
+    """Return the `step.member` field of a JSON object as JSON, after scanning it for private keys."""
     try:
         member = JsonView(json.loads(content)).value(str(step.member))
     except ValueError:
         member = None
     if member is None:
-        raise _lack_error(step, f"Key {step.key} of {_name_source(step)} has no member {step.member}")
+        raise _missing_data_error(step, f"Key {step.key} of {_describe_source(step)} has no field {step.member}")
     _refuse_private(step, str(step.member), str(member).encode())
     return json.dumps(member).encode()
 
@@ -192,18 +195,18 @@ def _refuse_private(step: HandoffStep, key: str, content: bytes) -> None:
         raise _transfer_error(step, key, f"it looks like {private_kind}")
 
 
-def _name_source(step: HandoffStep) -> str:
+def _describe_source(step: HandoffStep) -> str:
     return f"{step.source.kind} {step.source.namespace}/{step.source.name}"
 
 
-def _lack_error(step: HandoffStep, lack: str, command: str = "get jobs,pods") -> BevelError:
+def _missing_data_error(step: HandoffStep, problem: str, command: str = "get jobs,pods") -> BevelError:
     remedy = f"Check the Job that created the object: kubectl --context CONTEXT -n {step.source.namespace} {command}"
-    return BevelError(Code.STEP_FAILED, f"{lack}, which {step.id} must copy.", remedy=remedy)
+    return BevelError(Code.STEP_FAILED, f"{problem}, which {step.id} must copy.", remedy=remedy)
 
 
 def _transfer_error(step: HandoffStep, key: str, reason: str) -> BevelError:
     return BevelError(
         Code.STEP_FAILED,
-        f"{step.id} would transfer key {key} of {_name_source(step)} to {step.target_cluster}, but {reason}. Nothing was sent.",
+        f"{step.id} would transfer key {key} of {_describe_source(step)} to {step.target_cluster}, but {reason}. Nothing was sent.",
         remedy="Private keys never leave their cluster. Check the content of the object. If the content is public, please report this as a bug.",
     )

@@ -1,4 +1,4 @@
-"""Order in which steps are removed. `destroy` and `obsolete_releases` use it. The module performs no I/O."""
+"""Determine the order in which `destroy` and `obsolete_releases` remove steps. This module performs no I/O."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ from bevel_tui.records.steps import (
 
 
 def is_kept_with_data(step: Step) -> bool:
-    """Whether a step's Secret has keys, or a password without which the keys cannot be read."""
+    """Return whether a step's Secret holds keys, or a password that is needed to read the keys."""
     return isinstance(step, KeysStep) or (isinstance(step, SecretStep) and bool(step.fixed_reason))
 
 
 def removal_order(steps: Iterable[Step]) -> tuple[Step, ...]:
-    """Return the steps that can be removed, each before the steps that it needed."""
+    """Return the removable steps in reverse dependency order."""
     return tuple(
         step
         for step in reversed(tuple(steps))
@@ -39,14 +39,16 @@ def removal_order(steps: Iterable[Step]) -> tuple[Step, ...]:
 
 
 def removal_needs(steps: Iterable[Step]) -> dict[str, tuple[str, ...]]:
-    """Return for every step to remove the steps that must be removed before it:
+    """Map each removable step to the steps that must be removed before it.
 
-    - all steps of its cluster that depended on it, directly or through steps that are not removed
-    - for the first ledger release of a namespace: all other ledger releases of the namespace
-    - for the release of a gateway: all ledger releases of the cluster
+    These are:
 
-    Clusters do not wait for each other, because a handoff is a copy. A cluster whose removal fails thus does not block
-    the others.
+    - all steps in its cluster that depended on it, directly or through steps that are not removed
+    - for the first ledger release in a namespace, all other ledger releases in that namespace
+    - for a gateway release, all ledger releases in the cluster
+
+    Clusters do not wait for each other, because a handoff is only a copy. A failed removal in one cluster therefore
+    does not block the others.
     """
     steps = tuple(steps)
     order = removal_order(steps)
@@ -58,28 +60,28 @@ def removal_needs(steps: Iterable[Step]) -> dict[str, tuple[str, ...]]:
     for gateway, release in product(gateways, releases):
         if (release.origin, release.cluster) != ("ledger", gateway.cluster):
             continue
-        # Except for a release that is removed after this gateway, because the gateway was installed later.
+        # Skip a release that has to be removed after this gateway, because the gateway was installed later.
         if gateway.id not in add_needed_ids(removed_before, [release.id]):
             removed_before[gateway.id].add(release.id)
     return {name: tuple(sorted(earlier_ids)) for name, earlier_ids in removed_before.items()}
 
 
 def _find_removed_dependants(steps: Sequence[Step], order: Sequence[Step]) -> dict[str, set[str]]:
-    """Return for each step in `order` the others of its cluster that depended on it."""
+    """Map each step in `order` to the removable steps in its cluster that depended on it."""
     dependants: defaultdict[str, set[str]] = defaultdict(set)
     for step in reversed(steps):
         for need in step.needs:
             dependants[need] |= {step.id} | dependants[step.id]
     ids_by_cluster: defaultdict[str, set[str]] = defaultdict(set)
     for step in order:
-        # a Secret outlasts the releases of its namespace, even if it was created after them
+        # a Secret outlives the releases in its namespace, even if it was created after them
         if not (isinstance(step, SecretStep) and step.too_late_at):
             ids_by_cluster[cluster_of(step)].add(step.id)
     return {step.id: dependants[step.id] & ids_by_cluster[cluster_of(step)] for step in order}
 
 
 def _select_outlasted(step: Step, releases: Sequence[ReleaseStep]) -> list[ReleaseStep]:
-    """Return the releases of a step's namespace that it outlasts. `releases` are in the order of their removal."""
+    """Return the releases in a step's namespace that must be removed before it. `releases` is in removal order."""
     neighbours = [other for other in releases if (other.cluster, other.namespace) == (step.cluster, step.namespace)]
     if isinstance(step, NamespaceStep | SecretStep | KeysStep):
         return neighbours
@@ -88,12 +90,12 @@ def _select_outlasted(step: Step, releases: Sequence[ReleaseStep]) -> list[Relea
 
 
 def cluster_of(step: Step) -> str:
-    """Return the cluster that contains the objects of a step."""
+    """Return the cluster that contains a step's objects."""
     return step.target_cluster if isinstance(step, HandoffStep) else step.cluster
 
 
 def step_object(step: Step) -> ObjectRef | None:
-    """Return the object that a step creates itself, or None."""
+    """Return the object that a step creates directly, without Helm, or None."""
     if isinstance(step, SecretStep | KeysStep):
         return ObjectRef("v1", "Secret", step.name, step.namespace)
     return step.target_object if isinstance(step, HandoffStep) else None

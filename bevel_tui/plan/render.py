@@ -1,7 +1,7 @@
-"""Output formats of a plan: text for a terminal with 80 columns, JSON, and a Mermaid diagram.
+"""Render a plan as 80-column text, as JSON, or as a Mermaid diagram.
 
-Equal plans give equal bytes. No format contains secrets: JSON has masked values (`plan.masked_json`), text and diagram have
-no values.
+The output is deterministic and never contains secrets. The JSON has masked values (see `plan.masked_json`), and the
+text and diagram have no values at all.
 """
 
 from __future__ import annotations
@@ -32,12 +32,12 @@ from bevel_tui.records.text import address_names
 WIDTH = 80
 CRITICAL = "*"
 
-#: what creates the DNS records, by mode
+#: how the DNS records are created in each mode
 DNS_WORDS = {
     "manual": "you create the records shown during the run",
     "external-dns": "external-dns creates the records from the Service's annotation",
     "rfc2136": "bevel-tui sends the records to your DNS server",
-    "skip": "not waited for",
+    "skip": "the run does not wait for the records",
 }
 
 
@@ -64,7 +64,7 @@ def to_json(plan: Plan) -> str:
 
 
 def text(plan: Plan) -> str:
-    """Return the plan as plain text with a final newline. Lines have at most 80 columns, except for longer names."""
+    """Return the plan as plain text with a final newline. Lines wrap at 80 columns, but long names are not split."""
     return "\n".join(line.rstrip() for line in _render_lines(plan)) + "\n"
 
 
@@ -75,10 +75,10 @@ def _render_lines(plan: Plan) -> Iterator[str]:
     yield f"gateway: {plan.gateway}"
     for note in plan.notes:
         yield from _wrap_text(note, "  note: ", "        ")
-    handed = _list_handed_files(plan)
+    handoff_files = _list_handoff_files(plan)
     for cluster in plan.clusters:
         yield ""
-        yield from _render_cluster(plan, cluster, handed)
+        yield from _render_cluster(plan, cluster, handoff_files)
     yield ""
     yield from _critical_path(plan)
     if any(isinstance(step, DnsStep) and address_names.is_placeholder(step.domain) for step in plan.steps):
@@ -87,7 +87,7 @@ def _render_lines(plan: Plan) -> Iterator[str]:
         )
 
 
-def _list_handed_files(plan: Plan) -> dict[str, list[str]]:
+def _list_handoff_files(plan: Plan) -> dict[str, list[str]]:
     files: dict[str, list[str]] = {}
     for step in plan.steps:
         if isinstance(step, HandoffStep) and step.target_step and step.target_file:
@@ -95,7 +95,7 @@ def _list_handed_files(plan: Plan) -> dict[str, list[str]]:
     return files
 
 
-def _render_cluster(plan: Plan, cluster: str, handed: Mapping[str, Sequence[str]]) -> Iterator[str]:
+def _render_cluster(plan: Plan, cluster: str, handoff_files: Mapping[str, Sequence[str]]) -> Iterator[str]:
     critical = frozenset(plan.critical_path())
     cluster_steps = [step for step in plan.steps if step.cluster == cluster]
     domain = next((step.domain for step in cluster_steps if isinstance(step, DnsStep)), None)
@@ -104,8 +104,8 @@ def _render_cluster(plan: Plan, cluster: str, handed: Mapping[str, Sequence[str]
         yield f"  {stage}"
         for step in steps:
             yield from _render_step(plan, step, CRITICAL if step.id in critical else " ")
-            if step.id in handed:
-                yield from _wrap_text(", ".join(handed[step.id]), f"{' ' * 8}handed in: ", " " * 10)
+            if step.id in handoff_files:
+                yield from _wrap_text(", ".join(handoff_files[step.id]), f"{' ' * 8}receives: ", " " * 10)
     yield from _render_endpoints(plan, cluster)
 
 
@@ -122,14 +122,16 @@ def _name_stage(step: Step) -> str:
         return "Check"
     if isinstance(step, HandoffStep):
         return "Handoffs from this cluster"
-    owned = "" if step.managed else f" (by {step.organization}'s owner)" if step.organization else " (by its owner)"
-    return f"Gateway{owned}" if step.organization is None else f"Organization {step.organization}{owned}"
+    stage = "Gateway" if step.organization is None else f"Organization {step.organization}"
+    if step.managed:
+        return stage
+    return f"{stage} (by {step.organization}'s owner)" if step.organization else f"{stage} (by its owner)"
 
 
 def _stage_rank(step: Step) -> tuple[int, str]:
-    """Return the sort key of a stage: gateway, organizations, handoffs, check.
+    """Return the key that sorts steps by stage: gateway, organizations, handoffs, check.
 
-    Steps of a stage keep the order of the plan.
+    Within a stage, steps keep their plan order.
     """
     stage = _name_stage(step)
     order = {"Gateway": 0, "Organization": 1, "Handoffs": 2, "Check": 3}
@@ -146,7 +148,7 @@ def _render_step(plan: Plan, step: Step, mark: str) -> Iterator[str]:
             yield from (f"{indent}  {run}" for run in format_forwarding(step.node_ports).split(", "))
         elif step.public_address:
             yield f"{indent}forward these ports to the address of the Service"
-    # every step needs its namespace, so the text does not repeat it
+    # every step depends on its namespace, so that dependency is not shown
     needs = [
         _shorten_id(plan, need, step.cluster) for need in step.needs if not isinstance(plan.step(need), NamespaceStep)
     ]
@@ -162,7 +164,7 @@ def _describe_step(step: Step) -> str:
     if isinstance(step, ReleaseStep):
         return f"{step.release}  ({step.chart} {step.chart_version} in {step.namespace})"
     if isinstance(step, HandoffStep):
-        return _describe_handoff(step) + _describe_border(step)
+        return _describe_handoff(step) + _describe_crossing(step)
     if isinstance(step, AddressStep):
         return f"address of {step.title}" + (f": {step.public_address}" if step.public_address else "")
     if isinstance(step, DnsStep):
@@ -175,7 +177,7 @@ def _describe_step(step: Step) -> str:
 def _describe_dns(step: DnsStep) -> str:
     name = f"*.{step.domain}" if step.domain else _count_noun(len(step.hosts), "name")
     server_note = f" ({step.update.server})" if step.update is not None else ""
-    way = "the host names contain its address" if _has_address_name(step) else DNS_WORDS[step.mode] + server_note
+    way = "the hostnames contain its address" if _has_address_name(step) else DNS_WORDS[step.mode] + server_note
     return f"DNS {name} -> this gateway: {way}"
 
 
@@ -186,14 +188,14 @@ def _describe_check(step: CheckStep) -> str:
 
 
 def _has_address_name(step: DnsStep) -> bool:
-    """Whether the names need no records, because they contain the address of the gateway."""
+    """Return whether the hostnames contain the gateway's address, and therefore need no DNS records."""
     return address_names.is_placeholder(step.domain) or (
         step.mode == "skip" and address_names.read_address(step.domain) is not None
     )
 
 
-def _describe_border(step: HandoffStep) -> str:
-    """Return the command that transfers a handoff between operators."""
+def _describe_crossing(step: HandoffStep) -> str:
+    """Return a note with the command that transfers a handoff between operators, or "" if none is needed."""
     if step.crossing == "import":
         return " (from a bundle: handoff import)"
     return f" (handoff export --for {', '.join(step.receivers)})" if step.crossing == "export" else ""
@@ -206,8 +208,10 @@ def _describe_handoff(step: HandoffStep) -> str:
         key = f" (log of {step.log.container}: {step.key})"
     elif step.member is not None:
         key = f" ({step.key}: {step.member})"
+    elif step.key:
+        key = f" ({step.key})"
     else:
-        key = f" ({step.key})" if step.key else f" (only {', '.join(step.keep)})" if step.keep else ""
+        key = f" (only {', '.join(step.keep)})" if step.keep else ""
     source = f"{step.source.kind} {step.source.namespace}/{step.source.name}{key}"
     if step.target_object is not None:
         target = f"{step.target_object.kind} {step.target_object.namespace}/{step.target_object.name}"
@@ -216,7 +220,7 @@ def _describe_handoff(step: HandoffStep) -> str:
 
 
 def _shorten_id(plan: Plan, name: str, cluster: str) -> str:
-    """Return a short name for a need in the section of a cluster: the name of the release or Secret, else the id."""
+    """Return a short name for a dependency, omitting the cluster if it is the one being rendered."""
     step = plan.step(name)
     if step.cluster != cluster:
         return name
@@ -231,7 +235,7 @@ def _critical_path(plan: Plan) -> Iterator[str]:
 
 
 def _group_ports(ports: Sequence[int]) -> list[str]:
-    """Return ascending ports, with three or more consecutive ones as a range: ``80``, ``15010-15014``."""
+    """Format ascending ports, collapsing three or more consecutive ones into a range: ``80``, ``15010-15014``."""
     runs: list[list[int]] = []
     for port in ports:
         if runs and port == runs[-1][-1] + 1:

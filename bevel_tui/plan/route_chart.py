@@ -1,8 +1,8 @@
-"""A chart of bevel-tui with the routes for a gateway that Bevel's charts do not know.
+"""Generate the chart that contains the routes for gateways that Bevel's charts do not support.
 
-The nodes' releases keep the values for the gateway of their charts, and only lose its objects. So their pods are the same
-behind every gateway. Each node has its own release with routes, which a leaving node keeps until it is removed. The names
-contain the gateway's type, so that the routes of two gateways exist side by side while a network moves.
+The node releases keep the values for their charts' own gateway, and only that gateway's objects are dropped. The pods
+are therefore identical behind every gateway. Each node has its own routes release, which a departing node keeps until
+it is removed. Release names include the gateway type, so the routes for two gateways can coexist while a network moves.
 """
 
 from __future__ import annotations
@@ -36,9 +36,9 @@ _LISTENER_NAMES = Correction(
 
 
 def replace_chart_routes(network: Network, steps: list[Step], *, is_moved: bool) -> list[Step]:
-    """Return the steps with our routes in place of the charts', if the gateway needs that.
+    """Replace the charts' routes with bevel-tui's own, if the gateway requires it.
 
-    `is_moved`: the network was founded behind another gateway, which may still serve it.
+    `is_moved` means that the network was founded behind a different gateway, which may still be serving it.
     """
     record = platform(network.platform.type)
     if not record.has_own_routes(network.gateway.type):
@@ -52,7 +52,7 @@ def replace_chart_routes(network: Network, steps: list[Step], *, is_moved: bool)
             planned.append(_await_routes(step, added))
         else:
             planned.append(_drop_routes(nodes[step.id]) if step.id in nodes else step)
-    return _keep_former_gateway(planned) if is_moved else planned
+    return _keep_previous_gateway(planned) if is_moved else planned
 
 
 def _await_routes(step: DnsStep, routes: Sequence[ReleaseStep]) -> DnsStep:
@@ -65,8 +65,8 @@ def _drop_routes(node: ReleaseStep) -> ReleaseStep:
     return replace(node, patches=(*node.patches, NO_CHART_ROUTES), expects=kept, earlier=())
 
 
-def _keep_former_gateway(steps: Sequence[Step]) -> list[Step]:
-    """Let only the DNS steps move the names, and take nothing from the former gateway before they have ended."""
+def _keep_previous_gateway(steps: Sequence[Step]) -> list[Step]:
+    """Make sure that only the DNS steps move the hostnames, and keep the previous gateway's routes until then."""
     dns_ids = [step.id for step in steps if isinstance(step, DnsStep) and step.managed]
 
     def adapt(step: Step) -> Step:
@@ -94,7 +94,7 @@ def _plan_routes(network: Network, node: ReleaseStep) -> ReleaseStep:
 
 
 def _plan_access(network: Network, nodes: Sequence[ReleaseStep], steps: Sequence[Step]) -> Iterator[ReleaseStep]:
-    """Yield for each organization the release with what its routes share."""
+    """Yield a release for each organization with the objects that its routes share."""
     gateways = {step.cluster: step for step in steps if isinstance(step, AddressStep)}
     for any_node in {node.organization: node for node in nodes}.values():
         gateway = gateways[any_node.cluster]
@@ -128,12 +128,12 @@ def _build_step(node: ReleaseStep, release: str, values: Mapping[str, object], a
 
 
 def list_needs(step: ReleaseStep) -> list[RouteNeed]:
-    """Return the routes of a release of this chart. Empty for other releases."""
+    """Return the routes in a release of this chart, or an empty list for any other release."""
     return [RouteNeed(**route) for route in step.values.get("routes", ())] if step.chart == NAME else []
 
 
 def name_listeners(step: ReleaseStep, find_name: Callable[[RouteNeed], str | None]) -> ReleaseStep:
-    """Return a release whose routes on a Gateway name their listeners. Other releases stay as they are."""
+    """Add listener names to a release's Gateway API routes. Any other release is returned unchanged."""
     if not list_needs(step) or step.values["type"] != "gateway-api":
         return step
     names = {need.name: name for need in list_needs(step) if (name := find_name(need))}
@@ -143,7 +143,7 @@ def name_listeners(step: ReleaseStep, find_name: Callable[[RouteNeed], str | Non
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """Return all objects of the chart."""
+    """Return all objects in the chart."""
     objects: list[Object] = []
     for need in list_needs(step):
         route, *others = load_route_writer(step.values["type"]).build_route(need, step.values["gateway"])

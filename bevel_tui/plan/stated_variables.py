@@ -1,7 +1,7 @@
-"""The preset's `env` for the main container of a role or a chaincode, as variables of the pod policy.
+"""Add the preset's `env` variables to the main container of a role or chaincode, through the pod policy.
 
-A secret goes into a Secret of the release, so Helm's values and the pod's spec hold only its name. The placeholder chart
-tells which container is the main one, and which of its variables bevel-tui relies on.
+Secret values go into a Secret for the release, so the Helm values and the pod spec only contain its name. The
+placeholder chart is used to find the main container and the variables that bevel-tui relies on.
 """
 
 from __future__ import annotations
@@ -26,7 +26,10 @@ Stated = Mapping[str, str | SecretRef]
 
 
 def add_stated_variables(network: Network, steps: Iterable[Step]) -> list[Step]:
-    """Return the steps with their variables and Secrets. Raises BevelError(PRESET_INVALID) if one overrides a planned one."""
+    """Return the steps with the preset's environment variables and their Secrets added.
+
+    Raise BevelError(PRESET_INVALID) if a variable overrides one that bevel-tui sets.
+    """
     roles = find_roles(network)
     for cluster in network.clusters:
         roles[gateway_ready_id(cluster.name)] = "gateway"
@@ -41,13 +44,13 @@ def add_stated_variables(network: Network, steps: Iterable[Step]) -> list[Step]:
 
 
 def read_stated_variables(network: Network, cluster: str, role: Role) -> Stated:
-    """The variables that the preset gives a role in a cluster."""
+    """Return the environment variables that the preset sets for a role in a cluster."""
     places = (network.pods.roles.get(role), network.cluster(cluster).pods.roles.get(role))
     return {name: value for place in places if place is not None for name, value in place.env.items()}
 
 
 def _add_variables(network: Network, step: ReleaseStep, role: Role) -> list[Step]:
-    """Return the release, after its Secret if it needs one."""
+    """Return the release with its variables added, preceded by a Secret step if it needs one."""
     for_node = {**read_stated_variables(network, step.cluster, role), **step.env}
     for_manager = read_stated_variables(network, step.cluster, "transaction-manager") if role == "member" else {}
     if not for_node and not for_manager:
@@ -82,7 +85,7 @@ def _add_variables(network: Network, step: ReleaseStep, role: Role) -> list[Step
 
 
 def _list_main_containers(objects: Sequence[Workload]) -> Iterator[tuple[str, ContainerSpec]]:
-    """Yield the name of each workload that keeps running, with its main container."""
+    """Yield the name and main container of each long-running workload."""
     for workload in objects:
         for container in workload.pod_spec.containers:
             if workload.kind in LONG_RUNNING and find_purpose(workload.pod_spec, container.name) == "main":

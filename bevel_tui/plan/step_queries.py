@@ -1,4 +1,4 @@
-"""Questions about steps that many rules ask, so that each has one answer."""
+"""Shared helpers for looking up steps and their dependencies, so that all rules get the same results."""
 
 from __future__ import annotations
 
@@ -10,43 +10,43 @@ from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.records.steps import AddressStep, DnsStep, ObjectRef, ReleaseStep, Step
 
-#: by the id of a step, the steps that it waits for
+#: maps a step ID to the IDs of the steps that it waits for
 Needs = Mapping[str, tuple[str, ...]]
 
 
 def select_releases(steps: Iterable[Step], organization: str | None = None) -> list[ReleaseStep]:
-    """Return all releases among the steps, or only those of one organization."""
+    """Return the release steps, optionally limited to one organization."""
     return [step for step in steps if isinstance(step, ReleaseStep) and organization in (None, step.organization)]
 
 
 def locate_release(step: ReleaseStep) -> tuple[str, str, str]:
-    """Return the cluster, the namespace and the name. They identify a release across plans, and its id does not."""
+    """Return a release's cluster, namespace and name. Unlike the step ID, these identify it across plans."""
     return step.cluster, str(step.namespace), step.release
 
 
 def list_rendered(step: ReleaseStep, *kinds: str, with_hooks: bool = True) -> list[ObjectRef]:
-    """Return the objects that a release's chart renders: all, or those of these kinds."""
+    """Return the objects that a release's chart renders, optionally limited to the given kinds."""
     items = step.expects if with_hooks else [item for item in step.expects if not item.hook]
     return [item.ref for item in items if not kinds or item.ref.kind in kinds]
 
 
 def find_gateway(steps: Iterable[Step], cluster: str) -> AddressStep | None:
-    """Return the first step that has the address of a cluster's gateway. None if the cluster has no gateway."""
+    """Return the first address step of a cluster's gateway, or None if the cluster has no gateway."""
     return next((step for step in steps if isinstance(step, AddressStep) and step.cluster == cluster), None)
 
 
 def get_gateway_of(steps: Iterable[Step], step: DnsStep) -> AddressStep:
-    """Return the step with the address to which a domain must resolve."""
+    """Return the address step of the gateway that a DNS step's domain must resolve to."""
     return next(other for other in steps if isinstance(other, AddressStep) and other.id == step.address_step)
 
 
 def map_needs(steps: Iterable[Step]) -> Needs:
-    """Return the needs of the steps, in their order."""
+    """Map each step's ID to its dependencies, preserving the order of the steps."""
     return {step.id: step.needs for step in steps}
 
 
 def add_needed_ids(needs: Mapping[str, Iterable[str]], ids: Iterable[str]) -> set[str]:
-    """Return the ids with those of all steps that they need, also indirectly."""
+    """Return `ids` plus the IDs of all their direct and indirect dependencies."""
     needed_ids = set()
     open_ids = list(ids)
     while open_ids:
@@ -58,7 +58,10 @@ def add_needed_ids(needs: Mapping[str, Iterable[str]], ids: Iterable[str]) -> se
 
 
 def add_dependent_ids(needs: Needs, ids: Iterable[str]) -> set[str]:
-    """Return the ids with those of all steps that need them, also indirectly. `needs` must have needs first."""
+    """Return `ids` plus the IDs of all steps that depend on them, directly or indirectly.
+
+    `needs` must be in dependency order.
+    """
     dependent_ids = set(ids)
     for step_id, own_needs in needs.items():
         if not dependent_ids.isdisjoint(own_needs):
@@ -67,7 +70,7 @@ def add_dependent_ids(needs: Needs, ids: Iterable[str]) -> set[str]:
 
 
 def put_needs_first(needs: Needs) -> Needs:
-    """Move each step before the first one that needs it. The others keep their order, which is their priority."""
+    """Move each step ahead of the first step that depends on it, and otherwise preserve the priority order."""
     ordered_needs: dict[str, tuple[str, ...]] = {}
 
     def add_step(step_id: str) -> None:
@@ -82,14 +85,14 @@ def put_needs_first(needs: Needs) -> Needs:
 
 
 def list_founder_ids(network: Network, role: str) -> set[str]:
-    """Return the ids of the founder's releases with a role."""
+    """Return the step IDs of the founder's releases that have the given role."""
     first = founder(network)
     names = (release.name for release in releases(network, first) if release.role == role)
     return {release_id(first.cluster, namespace_of(network, first), name) for name in names}
 
 
 def find_producer(steps: Iterable[Step], source: ObjectRef, cluster: str) -> ReleaseStep | None:
-    """Return the release that creates an object."""
+    """Return the release that creates the `source` object in a cluster, or None."""
     for step in select_releases(steps):
         if step.cluster == cluster and source in (*list_rendered(step), *(product.ref for product in step.produces)):
             return step

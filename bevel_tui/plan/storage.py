@@ -1,7 +1,7 @@
-"""Give the releases of all platforms the StorageClass and the volume sizes of the preset.
+"""Apply the preset's StorageClass and volume sizes to the releases of all platforms.
 
-Planners state the sizes of Bevel's charts, which are also the small ones. A release that needs nothing else is left
-as it is, so that it keeps its digest.
+Planners use the sizes from Bevel's charts, which are also the small sizes. A release that needs no other settings is
+left untouched, so that its digest does not change.
 """
 
 from __future__ import annotations
@@ -23,12 +23,12 @@ from bevel_tui.records.pods import Role, merge_trees
 from bevel_tui.records.steps import ReleaseStep, Step
 
 PRODUCTION_SIZES = {"ledger": "50Gi", "database": "20Gi"}
-#: the values of bevel-storageclass
+#: the Helm values of the bevel-storageclass chart
 _CLASS_SETTINGS = ("provisioner", "parameters", "volumeBindingMode", "allowedTopologies")
 
 
 def assign_storage(network: Network, steps: Iterable[Step]) -> list[Step]:
-    """Return the steps of a resolved network with the class and the sizes of their claims."""
+    """Return the steps of a resolved network with the StorageClass and size of each claim set."""
     roles = {
         release_id(organization.cluster, namespace_of(network, organization), release.name): release.role
         for organization in network.organizations
@@ -71,7 +71,7 @@ def _set_sizes(network: Network, step: ReleaseStep, role: Role) -> ReleaseStep:
 
 
 def _choose_size(network: Network, step: ReleaseStep, role: Role, volume: VolumeSize) -> str | None:
-    """Return the size of a volume, or None if it keeps that of its planner or of its adopted release."""
+    """Return the size for a volume, or None to keep the size from the planner or the adopted release."""
     if volume.kind == "fixed":
         places = (network.cluster(step.cluster).pods.roles.get(role), network.pods.roles.get(role))
         return next((place.volume for place in places if place is not None and place.volume), None)

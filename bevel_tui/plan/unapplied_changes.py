@@ -1,11 +1,12 @@
-"""Changes of a preset that would not reach what runs, so that `deploy` would succeed without an effect. Pure.
+"""Detect preset changes that would never reach the running network, even though `deploy` would succeed.
 
-The plan tells where a field goes: it is built with the new value and with the former one. A change is lost if it only
-reaches releases that are not applied again, which are those of a genesis and of adopted organizations. `READ_ONCE` adds
-what a plan cannot show: values that the scripts in Bevel's charts read only while their result is missing.
+To find out which releases a field affects, the plan is built with both the new and the previous value. A change is lost
+if it only affects releases that are never reapplied: genesis releases and those of adopted organizations. `READ_ONCE`
+covers what a plan cannot show, namely values that the scripts in Bevel's charts only read until their output exists.
 
-Only changes since the last complete deployment count, so a preset that already holds such a value stays usable. The
-user can consent to each change, because it is right for nodes that are created later, or after work by hand.
+Only changes since the last complete deployment count, so a preset that already contains such a value remains usable.
+The user can allow each change, because it may be intended for nodes that are created later, or may reflect a manual
+change. This module performs no I/O.
 """
 
 from __future__ import annotations
@@ -31,24 +32,25 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import format_path
 from bevel_tui.records.steps import ReleaseStep, SecretStep, Step
 
-#: `Effect.code` of all effects in this module
+#: the `Effect.code` of all effects in this module
 UNAPPLIED = "change-not-applied"
 
 _CA_ADMIN = f"organizations.{NODES}.ca_admin"
 _USERS = f"organizations.{NODES}.users"
-#: `ChangedField.key` -> what stays. [fabric-ca-server, fabric-catools, bevel-vault-mgmt, the hooks of besu-node]
+#: maps `ChangedField.key` to a description of what remains unchanged. [fabric-ca-server, fabric-catools,
+#: bevel-vault-mgmt, the hooks of besu-node]
 READ_ONCE = {
     "organizations.subject": "the certificates of {organizations} keep their subject",
-    _USERS: "{organizations} is adopted, so the certificate of {before} stays valid until you revoke it yourself",
+    _USERS: "{organizations} is adopted, so {before}'s certificate remains valid until you revoke it yourself",
     f"{_USERS}.attributes": "{organizations} is adopted, so the user's certificate keeps its attributes",
-    _CA_ADMIN: "the CA of {organizations} keeps its first password until you run `bevel-tui close`",
-    "clusters.storage.provisioner": "the volumes of {organizations} stay as they are, and their StorageClasses cannot change",
-    "clusters.storage.parameters": "the volumes of {organizations} stay as they are, and their StorageClasses cannot change",
-    "platform.account_password": "the keys of the running nodes stay encrypted with their former password",
+    _CA_ADMIN: "the CA of {organizations} keeps its initial password until you run `bevel-tui close`",
+    "clusters.storage.provisioner": "the existing volumes of {organizations} are not changed, and their StorageClasses are immutable",
+    "clusters.storage.parameters": "the existing volumes of {organizations} are not changed, and their StorageClasses are immutable",
+    "platform.account_password": "the keys of the running nodes remain encrypted with the previous password",
     "vault.secret_engine": "bevel-tui does not move the keys of {organizations} to another engine",
-    "vault.kubernetes_urls": "Vault keeps the URL with which the login of {organizations} was set up",
+    "vault.kubernetes_urls": "Vault keeps the URL that was originally configured for the login of {organizations}",
 }
-#: a lost change in these sections is refused; in the others it is announced, because they are for later nodes
+#: a lost change in these sections is refused; elsewhere it is only a warning, because it applies to future nodes
 _LEDGER_SECTIONS = ("platform", "organizations", "vault")
 
 Steps = Mapping[str, Step]
@@ -58,23 +60,23 @@ _Planner = Callable[[Network, PermanentFacts | None], Plan]
 def list_unapplied_changes(
     past: PermanentFacts, wanted: Network, effects: Sequence[Effect] = (), planner: _Planner = build
 ) -> Iterator[Effect]:
-    """Yield an effect for each change that would be lost. `effects` are those that other rules have found."""
+    """Yield an effect for each change that would not be applied. `effects` holds what other rules already found."""
     if any(effect.kind in ("found", "never") for effect in effects):
         return
     wanted = resolve_defaults(wanted, past.deployed, past.founding)
     changes = list_changed_fields(past.deployed, wanted)
     for change in changes:
-        if change.key in _OVERRULED and (reason := _OVERRULED[change.key](past, wanted, change)):
+        if change.key in _OVERRIDDEN and (reason := _OVERRIDDEN[change.key](past, wanted, change)):
             yield _make_effect(change, reason, "risk")
     moved = {effect.name for effect in effects if effect.kind == "move"}
-    judged_paths = {effect.path for effect in effects if effect.is_guarded}
+    guarded_paths = {effect.path for effect in effects if effect.is_guarded}
     for effect in _compare_plans(planner, past, wanted, _select_losable(changes, wanted), moved):
-        if effect.path not in judged_paths:
+        if effect.path not in guarded_paths:
             yield effect
 
 
 def _select_losable(changes: Sequence[ChangedField], wanted: Network) -> Sequence[ChangedField]:
-    """Return the changes that may be lost. An adopted organization can lose any."""
+    """Return the changes that might not be applied. With an adopted organization, that can be any change."""
     if any(organization.state != "new" for organization in wanted.organizations):
         return changes
     return [change for change in changes if change.key in READ_ONCE or change.path[0] in _LEDGER_SECTIONS]
@@ -90,26 +92,26 @@ def _compare_plans(
     if former_steps is None or steps is None:
         return
     running = _select_running(steps, former_steps, moved)
-    may_lose = any(_ignores(former_steps[step.id], step) for step in _select_reached(running, former_steps))
+    may_lose = any(_ignores(former_steps[step.id], step) for step in _select_affected(running, former_steps))
     for change in changes:
-        if not (may_lose or _is_read_once(change)) or _is_first_value(past, wanted, change):
+        if not (may_lose or _is_read_once(change)) or _is_initial_value(past, wanted, change):
             continue
         undone = _plan_steps(planner, past, undo_change(wanted, change))
         if undone is None:
             continue
         if _is_read_once(change):
-            yield from _judge_read_once(change, _select_reached(running, undone))
+            yield from _report_read_once(change, _select_affected(running, undone))
         elif undone.keys() == steps.keys():
-            yield from _judge_ignored(change, _select_reached(running, undone), undone)
+            yield from _report_ignored(change, _select_affected(running, undone), undone)
 
 
 def _select_running(steps: Steps, former_steps: Steps, moved: set[str]) -> list[Step]:
-    """Return the steps of this operator's organizations that exist already, and stay in their place."""
+    """Return the steps of this operator's organizations that already exist and are not being moved."""
     existing = [step for step in steps.values() if step.id in former_steps and step.managed]
     return [step for step in existing if step.organization not in {None, *moved}]
 
 
-def _select_reached(steps: Iterable[Step], without_change: Steps) -> list[Step]:
+def _select_affected(steps: Iterable[Step], without_change: Steps) -> list[Step]:
     return [step for step in steps if step.id in without_change and _differs(without_change[step.id], step)]
 
 
@@ -117,23 +119,23 @@ def _is_read_once(change: ChangedField) -> bool:
     return change.key in READ_ONCE and not (change.is_entry and change.before is None)
 
 
-def _judge_read_once(change: ChangedField, reached: Iterable[Step]) -> Iterator[Effect]:
-    keeping = _list_organizations(step for step in reached if _reads_once(step, change))
+def _report_read_once(change: ChangedField, affected: Iterable[Step]) -> Iterator[Effect]:
+    keeping = _list_organizations(step for step in affected if _reads_once(step, change))
     if keeping:
         reason = READ_ONCE[change.key].format(organizations=keeping, before=_describe(change.before))
         yield _make_effect(change, reason, "risk")
 
 
-def _judge_ignored(change: ChangedField, reached: Sequence[Step], undone: Steps) -> Iterator[Effect]:
-    applying = {step.organization for step in reached if not _ignores(undone[step.id], step)}
-    keeping = _list_organizations(step for step in reached if step.organization not in applying)
+def _report_ignored(change: ChangedField, affected: Sequence[Step], undone: Steps) -> Iterator[Effect]:
+    applying = {step.organization for step in affected if not _ignores(undone[step.id], step)}
+    keeping = _list_organizations(step for step in affected if step.organization not in applying)
     if keeping:
         reason = f"the running releases of {keeping} keep their values; only new releases get the new value"
         yield _make_effect(change, reason, "risk" if change.path[0] in _LEDGER_SECTIONS else "warning")
 
 
 def _plan_steps(planner: _Planner, past: PermanentFacts, network: Network | None) -> Steps | None:
-    """The steps by id, or None for a network that cannot be planned."""
+    """Return the planned steps by ID, or None if the network cannot be planned."""
     if network is None or any(map(rules.is_refusal, rules.problems(network))):
         return None
     try:
@@ -142,24 +144,28 @@ def _plan_steps(planner: _Planner, past: PermanentFacts, network: Network | None
         return None
 
 
-def _differs(former: Step, step: Step) -> bool:
-    if isinstance(former, ReleaseStep) and isinstance(step, ReleaseStep):
-        return (former.values, former.patches) != (step.values, step.patches)
-    return replace(former, needs=step.needs, waits=step.waits) != step
+def _differs(previous: Step, step: Step) -> bool:
+    if isinstance(previous, ReleaseStep) and isinstance(step, ReleaseStep):
+        return (previous.values, previous.patches) != (step.values, step.patches)
+    return replace(previous, needs=step.needs, waits=step.waits) != step
 
 
-def _ignores(former: Step, step: Step) -> bool:
-    """Whether a release that is installed as `former` stays as it is."""
-    if not isinstance(former, ReleaseStep) or not isinstance(step, ReleaseStep):
+def _ignores(previous: Step, step: Step) -> bool:
+    """Return whether a release that was installed as `previous` would not be upgraded to `step`."""
+    if not isinstance(previous, ReleaseStep) or not isinstance(step, ReleaseStep):
         return False
     if step.once or step.decided is None:
         return step.once
     paths = (*step.decided, "global.placement")
-    return all(value(step.values, path) in (None, value(former.values, path)) for path in paths)
+    return all(value(step.values, path) in (None, value(previous.values, path)) for path in paths)
 
 
 def _reads_once(step: Step, change: ChangedField) -> bool:
-    """A closed organization's CA sets its passwords whenever it starts. `deploy` revokes users unless they are adopted."""
+    """Return whether a step only reads the changed value when it is first installed.
+
+    There are two exceptions: a closed organization's CA sets its passwords on every start, and `deploy` revokes users
+    unless their organization is adopted.
+    """
     if change.key.startswith(_USERS):
         return isinstance(step, ReleaseStep) and step.decided is not None
     if isinstance(step, SecretStep):
@@ -167,24 +173,24 @@ def _reads_once(step: Step, change: ChangedField) -> bool:
     return isinstance(step, ReleaseStep) and not (change.key == _CA_ADMIN and step.is_closed)
 
 
-def _is_first_value(past: PermanentFacts, wanted: Network, change: ChangedField) -> bool:
-    """Whether a field returns to the value with which its nodes were created, which is the one that they have."""
+def _is_initial_value(past: PermanentFacts, wanted: Network, change: ChangedField) -> bool:
+    """Return whether a change restores the value that the nodes were created with, and therefore still have."""
     if change.is_entry or change.path[0] not in _LEDGER_SECTIONS:
         return False
     first = past.founding.model_copy(update={"organizations": tuple(past.joined.values())})
-    # a field that was absent at first differs from neither network
-    return change.name in {each.name for each in list_changed_fields(first, past.deployed)} - {
-        each.name for each in list_changed_fields(first, wanted)
-    }
+    # a field that was initially absent shows up in neither comparison
+    changed_before = {each.name for each in list_changed_fields(first, past.deployed)}
+    changed_now = {each.name for each in list_changed_fields(first, wanted)}
+    return change.name in changed_before - changed_now
 
 
-# ---------------------------------------------------------------- fields that the network's past overrules
+# ---------------------------------------------------------------- fields that the recorded state overrides
 
 
 def _keep_closed(past: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
     organization = wanted.organizations[int(change.path[1])]
     if change.after == "open" and past.is_closed(organization):
-        return f"{organization.name} is closed, and cannot be opened"
+        return f"{organization.name} is closed and cannot be reopened"
     return None
 
 
@@ -193,8 +199,8 @@ def _keep_ports(past: PermanentFacts, wanted: Network, change: ChangedField) -> 
         return None
     ports = {node: port for node, port in grown_ports(wanted, past.ports).items() if node in past.ports}
     if change.path[0] == "gateway":
-        given_up = set(p2p_range(past.deployed)) - set(p2p_range(wanted))
-        kept = [port for port in ports.values() if port in given_up]
+        dropped = set(p2p_range(past.deployed)) - set(p2p_range(wanted))
+        kept = [port for port in ports.values() if port in dropped]
     else:
         given = given_ports(wanted)
         given_before = given_ports(past.deployed)
@@ -205,11 +211,11 @@ def _keep_ports(past: PermanentFacts, wanted: Network, change: ChangedField) -> 
 
 def _keep_token(past: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
     if change.after is None and wanted.exposure.rpc == "token":
-        return "the previous token stays valid until you delete its Secret and deploy again (docs/besu.md)"
+        return "the previous token remains valid until you delete its Secret and deploy again (docs/besu.md)"
     return None
 
 
-_OVERRULED: dict[str, Callable[[PermanentFacts, Network, ChangedField], str | None]] = {
+_OVERRIDDEN: dict[str, Callable[[PermanentFacts, Network, ChangedField], str | None]] = {
     "organizations.exposure": _keep_closed,
     "organizations.release_ports": _keep_ports,
     "gateway.p2p_ports": _keep_ports,
@@ -217,7 +223,7 @@ _OVERRULED: dict[str, Callable[[PermanentFacts, Network, ChangedField], str | No
 }
 
 
-# ---------------------------------------------------------------- words
+# ---------------------------------------------------------------- messages
 
 
 def _make_effect(change: ChangedField, reason: str, kind: Kind) -> Effect:

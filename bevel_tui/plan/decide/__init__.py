@@ -1,1 +1,1 @@
-"""The rules that turn a preset, what runs and a command into a proposal. Pure and synchronous."""
+"""Pure, synchronous rules that turn a preset, the observed state and a command into a proposal."""

@@ -1,7 +1,8 @@
-"""Domains that contain the address of their gateway (`clusters[].domain: auto`).
+"""Derive a cluster's domain from its gateway's address (`clusters[].domain: auto`).
 
-The ledger keeps its host names for ever, so they are decided once: a domain that the network's record has stays. For a
-new cluster, the present address of the gateway gives the domain. A deployment installs a missing gateway before all else.
+The ledger stores hostnames permanently, so a domain is chosen only once and is then taken from the network's records.
+For a new cluster, it is derived from the gateway's current address. If the gateway does not exist yet, a deployment
+installs it first.
 """
 
 from __future__ import annotations
@@ -34,7 +35,7 @@ _OWN_DOMAIN = "Alternatively, set your own domain for the cluster in the preset:
 
 
 def find_undecided(plan: Plan) -> tuple[str, ...]:
-    """Return the clusters of a plan whose host names wait for the address of the gateway."""
+    """Return the clusters whose hostnames are not known yet, because they depend on the gateway's address."""
     return tuple(
         step.cluster for step in plan.steps if isinstance(step, DnsStep) and address_names.is_placeholder(step.domain)
     )
@@ -43,10 +44,10 @@ def find_undecided(plan: Plan) -> tuple[str, ...]:
 def decide_domains(
     network: Network, plan: Plan, running: Running, past: PermanentFacts | None, allowed: Container[str] = ()
 ) -> Network:
-    """Return the Network with every domain that can be decided now; the same object if none can.
+    """Return the network with every domain filled in that can be determined now, or the same object if none can.
 
-    `allowed` are the names of ``--allow-destructive``. Raises BevelError(GATEWAY_ADDRESS) for a gateway whose address no name
-    can contain.
+    `allowed` holds the ``--allow-destructive`` values. Raise BevelError(GATEWAY_ADDRESS) if a gateway's address cannot
+    be embedded in a hostname.
     """
     if past is not None:
         network = use_recorded_domains(network, (past.founding, past.applied), allowed)
@@ -64,7 +65,7 @@ def decide_domains(
 
 
 def choose_address(cluster: str, addresses: Iterable[str], *, simulated: bool = False) -> str:
-    """Return the address of a gateway that its names will contain. Raises BevelError(GATEWAY_ADDRESS)."""
+    """Return the gateway address to embed in hostnames. Raise BevelError(GATEWAY_ADDRESS) if none is suitable."""
     addresses = tuple(addresses)
     ipv4_addresses = choose_addresses([address for address in addresses if is_ip(address) and ":" not in address])
     for address in ipv4_addresses:
@@ -86,26 +87,28 @@ def _refuse_addresses(cluster: str, addresses: Sequence[str], ipv4_addresses: Se
     reason = describe_unpublishable(addresses)
     if reason:
         raise BevelError(
-            Code.GATEWAY_ADDRESS, f"Cluster {cluster} gets no names: {reason}.", remedy=UNPUBLISHABLE_REMEDY
+            Code.GATEWAY_ADDRESS,
+            f"Cannot derive hostnames for cluster {cluster}: {reason}.",
+            remedy=UNPUBLISHABLE_REMEDY,
         )
     names = [address for address in addresses if not is_ip(address)]
     if names:
         raise BevelError(
             Code.GATEWAY_ADDRESS,
-            f"{place} has only a host name, {names[0]}. The addresses behind it can change, but the host names in the "
+            f"{place} has only a hostname, {names[0]}. The addresses behind it can change, but the hostnames in the "
             "ledger cannot.",
             remedy="If the load balancer has a static address (AWS: a network load balancer with Elastic IPs), set it in "
             "the preset: clusters[].domain: 203-0-113-10.sslip.io (substitute your address). " + _OWN_DOMAIN,
         )
     raise BevelError(
         Code.GATEWAY_ADDRESS,
-        f"{place} has no IPv4 address, only {addresses[0]}. When the domain is `auto`, host names must contain an IPv4 address.",
+        f"{place} has no IPv4 address, only {addresses[0]}. When the domain is `auto`, hostnames must contain an IPv4 address.",
         remedy="Assign an IPv4 address to the load balancer as well (ipFamilyPolicy: PreferDualStack). " + _OWN_DOMAIN,
     )
 
 
 def _refuse_equal_domains(network: Network) -> None:
-    """Raises BevelError(GATEWAY_ADDRESS) if the gateways of two clusters have the same address."""
+    """Raise BevelError(GATEWAY_ADDRESS) if the gateways of two clusters have the same address."""
     clusters_by_domain: dict[str, str] = {}
     for cluster in network.clusters:
         if address_names.read_address(cluster.domain, network.dns.service) is None:
@@ -122,24 +125,24 @@ def _refuse_equal_domains(network: Network) -> None:
 
 
 def require_domains(network: Network, plan: Plan) -> None:
-    """Raises BevelError(GATEWAY_ADDRESS) if host names of the plan are not decided yet."""
+    """Raise BevelError(GATEWAY_ADDRESS) if some of the plan's hostnames are not known yet."""
     undecided = find_undecided(plan)
     if undecided:
         raise BevelError(
             Code.GATEWAY_ADDRESS,
-            f"Network {network.name} has no host names yet: the gateway in cluster {', '.join(undecided)} has no address.",
+            f"Network {network.name} has no hostnames yet: the gateway in cluster {', '.join(undecided)} has no address.",
             remedy="Deploy the network: bevel-tui deploy --preset FILE. The names are then derived from the gateways' addresses.",
         )
 
 
 def select_gateway_steps(steps: tuple[Step, ...], clusters: tuple[str, ...]) -> tuple[Step, ...]:
-    """Return the steps that give the gateways of these clusters an address."""
+    """Return the steps that must run before the gateways in the given clusters have an address."""
     needed_ids = add_needed_ids(map_needs(steps), (step.id for step in _list_gateways(steps, clusters)))
     return tuple(step for step in steps if step.id in needed_ids)
 
 
 def judge_missing_addresses(proposal: Proposal) -> Proposal:
-    """Reject the proposal unless this operator installs every gateway whose address is missing."""
+    """Reject the proposal if it needs the address of a gateway that another operator installs."""
     gateways = _list_gateways(proposal.plan.steps, find_undecided(proposal.plan))
     foreign = [step.cluster for step in gateways if not step.managed]
     if not foreign:

@@ -1,4 +1,7 @@
-"""Networks whose names end in ``cluster.local``, in a cluster that has another domain. Their nodes would not find each other."""
+"""Detect networks that use ``cluster.local`` names in a cluster with a different domain.
+
+The nodes of such a network would not be able to find each other.
+"""
 
 from __future__ import annotations
 
@@ -16,21 +19,25 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
-#: RKE2 has its own name. k3s and AKS import further rules from coredns-custom, and a node-local cache can rewrite names
+#: RKE2 uses its own ConfigMap name. k3s and AKS import extra rules from coredns-custom, and a node-local cache can
+#: rewrite names
 _DNS_CONFIG_MAPS = (COREDNS.name, "rke2-coredns-rke2-coredns", "coredns-custom", "node-local-dns")
-#: also matches the domain in a regular expression of the plugin `rewrite`
+#: also matches the domain inside a regular expression of the `rewrite` plugin
 _DEFAULT_DOMAIN = re.compile(r"cluster\W+local")
 
 _CODE = "POD-RESOLVE"
 _SERVE_BOTH = (
-    f"Make CoreDNS serve both domains: add `{DEFAULT_DOMAIN}` to the line `kubernetes` of its Corefile, "
-    "which is in a ConfigMap in the namespace kube-system."
+    f"Make CoreDNS serve both domains: add `{DEFAULT_DOMAIN}` to the `kubernetes` line of its Corefile, "
+    "which is in a ConfigMap in the kube-system namespace."
 )
 _USE_SHORT_NAMES = f"Set `platform.{SETTING}: short` in the preset."
 
 
 def find_other_domain(running: Running, cluster: str) -> str | None:
-    """Return a cluster's domain if its DNS does not serve ``cluster.local``. None if it does, or if that is unknown."""
+    """Return the cluster's domain if its DNS does not serve ``cluster.local``.
+
+    Return None if it does, or if this cannot be determined.
+    """
     refs = [ObjectRef("v1", "ConfigMap", name, COREDNS.namespace) for name in _DNS_CONFIG_MAPS]
     try:
         config_maps = apply_to_each(lambda ref: KubeObject(running.get(cluster, ref)), refs)
@@ -43,7 +50,7 @@ def find_other_domain(running: Running, cluster: str) -> str | None:
 
 
 def judge_cluster_domain(proposal: Proposal, cluster: str, changing: Iterable[ReleaseStep]) -> list[Obstacle]:
-    """Return the obstacle for the changing releases of a cluster, if their names would not resolve there."""
+    """Return an obstacle if the DNS names of the changing releases would not resolve in the cluster."""
     network = proposal.network
     releases = [step for step in changing if step.organization]
     stored_in = _find_stored_names(network, cluster)
@@ -56,14 +63,14 @@ def judge_cluster_domain(proposal: Proposal, cluster: str, changing: Iterable[Re
     was_stored = former is not None and bool(_find_stored_names(former.deployed, cluster))
     can_change = hasattr(network.platform, SETTING) and not was_stored
     cause = _describe_mismatch(domain, stored_in or "the endpoints of this network")
-    # nodes that already run with these names may resolve them in a way that the Corefile does not show
+    # nodes that already use these names may be resolving them in a way that the Corefile does not show
     is_certain = bool(stored_in) and not (was_stored and proposal.was_deployed)
     problem = make_problem(_CODE, cause, _USE_SHORT_NAMES if can_change else _SERVE_BOTH, is_certain=is_certain)
     return [Obstacle(cluster, releases[0].id, problem)]
 
 
 def refuse_restore_to_other_domain(network: Network, running: Running, cluster: str) -> None:
-    """Raise BevelError(NOT_ADMITTED) if the nodes of a deployed network could not work in the target cluster."""
+    """Raise BevelError(NOT_ADMITTED) if a network's stored DNS names would not resolve in the target cluster."""
     stored_in = _find_stored_names(network, cluster)
     if stored_in and (domain := find_other_domain(running, cluster)):
         raise BevelError(
@@ -75,7 +82,7 @@ def refuse_restore_to_other_domain(network: Network, running: Running, cluster: 
 
 
 def _find_stored_names(network: Network, cluster: str) -> str:
-    """Return where the organizations of a cluster store names that end in ``cluster.local``. Empty if they have none."""
+    """Describe where a cluster's organizations store ``cluster.local`` names. Return "" if they store none."""
     if has_short_names(network):
         return ""
     locate_names = platform(network.platform.type).locate_service_names

@@ -1,7 +1,7 @@
-"""Whether each context leads to the cluster that the records know under its name.
+"""Check that each context points to the cluster that is recorded under that cluster's name.
 
-A context is only a way to a cluster, and one preset can serve staging and production. So every command that changes
-clusters passes these rules first.
+A context can be repointed, and the same preset can be used for staging and production. Every command that changes
+clusters therefore runs these checks first.
 """
 
 from __future__ import annotations
@@ -25,14 +25,14 @@ from bevel_tui.records.steps import Step
 from bevel_tui.records.text.address_names import is_placeholder
 from bevel_tui.records.text.shell import quoted
 
-#: the settings of a platform that tell two ledgers apart
+#: platform settings that distinguish one ledger from another
 _LEDGER_SETTINGS = ("type", "consensus", "chain_id", "network_id", "chain")
 
 
 def list_wrong_clusters(proposal: Proposal) -> list[Effect]:
-    """Return the use of each cluster that is not the recorded one.
+    """Return an effect for each connected cluster that is not the recorded one.
 
-    A replacement for a lost cluster is not wrong: it is empty, or has the records of a backup or the recorded keys.
+    A replacement for a lost cluster is accepted if it is empty, or holds restored records or the recorded keys.
     """
     running = proposal.running
     recorded = running.placement.uids
@@ -42,17 +42,20 @@ def list_wrong_clusters(proposal: Proposal) -> list[Effect]:
         stored = running.records_in(name)
         if stored.is_restored or name in running.namesakes:
             continue
-        # whoever may not read the identity can still see under which name the cluster has stored the network
+        # a user who may not read the UID can still see the cluster name under which the records were stored
         uid = running.identities.get(name) or recorded.get(stored.name_cluster(""), "")
         subject = cluster_identities.describe_other_cluster(name, uid, recorded)
-        if subject and (subject != cluster_identities.UNKNOWN or _has_unproven_data(proposal, name)):
+        if subject and (subject != cluster_identities.UNKNOWN or _has_unverified_data(proposal, name)):
             words = {"network": running.network, "context": quoted(cluster.context)}
             effects.append(Effect(action="use-cluster", subject=subject, cluster=name, words=words))
     return [*list_misplacements(proposal), *effects]
 
 
 def list_other_ledger(proposal: Proposal) -> list[Effect]:
-    """Return the use of a ledger that the preset does not describe. In a single cluster, nothing else reveals a namesake."""
+    """Return an effect for each difference between the preset's ledger and the deployed one.
+
+    With a single cluster, this is the only way to detect a different network with the same name.
+    """
     if proposal.former_state is None:
         return []
     running = _identify_ledger(proposal.former_state.founding)
@@ -77,23 +80,27 @@ def _identify_ledger(network: Network) -> dict[str, object]:
     return {name: value for name, value in marks.items() if value is not None}
 
 
-def _has_unproven_data(proposal: Proposal, cluster: str) -> bool:
-    """Whether a cluster with another identity has organizations of which nothing shows that they are this network's."""
+def _has_unverified_data(proposal: Proposal, cluster: str) -> bool:
+    """Return whether a cluster with an unexpected UID holds keys that cannot be verified as this network's."""
     running = proposal.running
     past = proposal.former_state
-    if past is None or running.records_in(cluster).founding:  # such records agree with those of the other clusters
+    if (
+        past is None or running.records_in(cluster).founding
+    ):  # these records already agree with those in the other clusters
         return False
     return any(
-        _is_unproven(proposal, past.applied, org) for org in running.select_own(past.applied) if org.cluster == cluster
+        _is_unverified(proposal, past.applied, org)
+        for org in running.select_own(past.applied)
+        if org.cluster == cluster
     )
 
 
-def _is_unproven(proposal: Proposal, applied: Network, organization: Organization) -> bool:
+def _is_unverified(proposal: Proposal, applied: Network, organization: Organization) -> bool:
     name = organization.name
     cluster = organization.cluster
     keys = stored_records.recall_fingerprints(proposal.running.records).get(name, {})
     if keys and any((user.name, user.cluster) == (name, cluster) for user in proposal.data_users):
-        return False  # `network_state` compares these keys, and offers a consent
+        return False  # `network_state` compares these keys and offers an override
     namespace = proposal.running.namespace(cluster, namespace_of(applied, organization))
     return has_keys(namespace, name, proposal.former_steps) and not fingerprints.matches(keys, namespace.secrets)
 
@@ -101,22 +108,29 @@ def _is_unproven(proposal: Proposal, applied: Network, organization: Organizatio
 def list_renamed_clusters(
     network: Network, steps: Sequence[Step], past: PermanentFacts, running: Running
 ) -> list[Effect]:
-    """Return the new clusters of the preset that have the identity, or the restored keys, of a dropped one."""
-    former_names = {cluster.name for cluster in past.applied.clusters}
-    dropped = former_names - {cluster.name for cluster in network.clusters}
-    added = running.clusters.keys() - former_names
+    """Return an effect for each cluster that the preset appears to rename.
+
+    A new cluster counts as renamed if it has the UID or the restored keys of a cluster that the preset has dropped.
+    """
+    previous_names = {cluster.name for cluster in past.applied.clusters}
+    dropped = previous_names - {cluster.name for cluster in network.clusters}
+    added = running.clusters.keys() - previous_names
     if not dropped or not added:
         return []
     renamed = _match_identities(running, added, dropped)
-    homeless = {org.name: org.cluster for org in past.applied.organizations if org.cluster in dropped}
+    dropped_cluster_by_org = {org.name: org.cluster for org in past.applied.organizations if org.cluster in dropped}
     for org in running.select_own(network):
-        if org.cluster in added and org.name in homeless and _has_restored_keys(network, org, steps, running):
-            renamed.setdefault(org.cluster, homeless[org.name])
+        if (
+            org.cluster in added
+            and org.name in dropped_cluster_by_org
+            and _has_restored_keys(network, org, steps, running)
+        ):
+            renamed.setdefault(org.cluster, dropped_cluster_by_org[org.name])
     return [Effect(action="rename-cluster", cluster=name, words={"former": renamed[name]}) for name in sorted(renamed)]
 
 
 def _match_identities(running: Running, added: Collection[str], dropped: Collection[str]) -> dict[str, str]:
-    """Return the former name of each added cluster that has the identity of a dropped one."""
+    """Map each added cluster that has the UID of a dropped cluster to that cluster's name."""
     recorded = {uid: name for name, uid in running.placement.uids.items() if name in dropped}
     return {name: recorded[uid] for name, uid in running.identities.items() if name in added and uid in recorded}
 
@@ -128,10 +142,7 @@ def _has_restored_keys(network: Network, org: Organization, steps: Sequence[Step
 
 
 def require_former_clusters(proposal: Proposal, past: PermanentFacts, removals: RemovalSteps) -> None:
-    """Check that the clusters are connected from which steps are removed, although the preset has dropped them.
-
-    Raises BevelError.
-    """
+    """Raise BevelError if a cluster that the preset has dropped is unreachable but still has steps to remove."""
     running = proposal.running
     names = {cluster_of(step) for step in removals.steps} - running.clusters.keys() - set(proposal.command.forgotten)
 
@@ -154,7 +165,7 @@ def require_former_clusters(proposal: Proposal, past: PermanentFacts, removals: 
 
 
 def list_forgotten_clusters(proposal: Proposal) -> dict[str, tuple[str, ...]]:
-    """Return the clusters that the network gives up, each with its organizations."""
+    """Map each cluster passed to ``--forget-cluster`` to the names of its organizations."""
     applied = proposal.former_state.applied if proposal.former_state is not None else proposal.network
     return {
         cluster.name: tuple(each.name for each in applied.organizations if each.cluster == cluster.name)
@@ -164,12 +175,12 @@ def list_forgotten_clusters(proposal: Proposal) -> dict[str, tuple[str, ...]]:
 
 
 def exclude_clusters(steps: Iterable[Step], clusters: Collection[str]) -> tuple[Step, ...]:
-    """Return the steps that act in other clusters than these."""
+    """Return the steps that are not in any of the given clusters."""
     return tuple(step for step in steps if cluster_of(step) not in clusters)
 
 
 def refuse_forgotten_clusters(network: Network, forgotten: Collection[str]) -> None:
-    """Check that the preset does not use a cluster that the user has given up. Raises BevelError."""
+    """Raise BevelError if the preset still uses a cluster that was passed to ``--forget-cluster``."""
     used = [cluster.name for cluster in network.clusters if cluster.name in forgotten]
     if used:
         raise BevelError(

@@ -1,7 +1,8 @@
-"""A yes is for what was shown. Between the question and the run, a colleague may have changed the network.
+"""Make sure that a run does only what the user confirmed.
 
-The effects tell what the ledger notices. The stored preset is compared too, because a run would silently undo a colleague's
-change that restarts the same nodes.
+A colleague may change the network between the confirmation prompt and the run. The effects reveal changes that matter
+to the ledger. The stored preset is compared as well, because otherwise a run could silently undo a colleague's change
+that restarts the same nodes.
 """
 
 from __future__ import annotations
@@ -11,40 +12,40 @@ from bevel_tui.plan.running import stored_records
 from bevel_tui.records.effects import Effect, ShownEffects
 from bevel_tui.records.errors import BevelError, Code
 
-#: effects that their code and objects describe completely. The sentence may change when an earlier step has run
+#: effects that are fully identified by their code and objects. Their text may change once an earlier step has run
 _PER_OBJECT_CODES = frozenset({"nodes-restart", "pods-restart", "gateway-changes", "data-deleted", "secret-replaced"})
 
 
 def read_stored_preset(proposal: Proposal) -> str:
-    """Return the text of the preset that the clusters store. Empty for a new network."""
+    """Return the text of the preset stored in the clusters, or "" for a new network."""
     return stored_records.select_inventory(proposal.running.records.values()).get(stored_records.NETWORK_KEY, "")
 
 
 def describe_shown(proposal: Proposal) -> ShownEffects:
-    """Return what a user confirms who has seen this proposal."""
+    """Return the effects and the stored preset that a user agrees to by confirming this proposal."""
     return ShownEffects(frozenset(proposal.effects), read_stored_preset(proposal))
 
 
 def require_consent(proposal: Proposal) -> None:
-    """Check that the proposal does no more than the user has confirmed. Raises BevelError(CONFIRMATION)."""
+    """Raise BevelError(CONFIRMATION) if the proposal does more than the user confirmed."""
     shown = proposal.command.shown
     if shown is None:
         return
-    news = []
+    differences = []
     if shown.stored_preset not in (None, read_stored_preset(proposal)):
-        news.append("another run has stored another preset")
-    news += [str(effect) for effect in proposal.effects if not _was_shown(effect, shown)]
-    if news:
+        differences.append("another run has stored a different preset")
+    differences += [str(effect) for effect in proposal.effects if not _was_shown(effect, shown)]
+    if differences:
         raise BevelError(
             Code.CONFIRMATION,
-            f"Network {proposal.network.name} has changed since you saw the effects, so this run has stopped.",
-            details=tuple(news),
-            remedy="Start it again, and confirm what it would do now.",
+            f"Network {proposal.network.name} has changed since you reviewed the effects, so this run was stopped.",
+            details=tuple(differences),
+            remedy="Run the command again and confirm the updated effects.",
         )
 
 
 def _was_shown(effect: Effect, shown: ShownEffects) -> bool:
-    """Whether the user has seen the effect, or the same effect on more objects."""
+    """Return whether the user was shown this effect, or the same effect on a superset of its objects."""
     if effect in shown.effects:
         return True
     alike = [other for other in shown.effects if (other.code, other.is_loss) == (effect.code, effect.is_loss)]

@@ -1,7 +1,8 @@
-"""The one decision of every command: from a preset and what runs, to a plan with its effects and refusals.
+"""Turn a preset and the observed state into a plan with its effects and refusals. Every command goes through here.
 
-The command's `Goal` gives the state that would result. Rules compare it with the state that runs, and never ask for the command.
-The rules that need charts and passwords come last, so that a refused deployment does not fetch them.
+The command's `Goal` describes the resulting state. The rules compare that state with the observed state, and never
+depend on which command is running. Rules that need charts and passwords run last, so that a refused deployment does not
+fetch them.
 """
 
 from __future__ import annotations
@@ -40,19 +41,19 @@ from bevel_tui.records.steps import ReleaseStep, Step
 
 
 def decide(network: Network, running: Running, command: Command) -> Proposal:
-    """Return what the command would do. `running` is the result of `observe` for the same command.
+    """Return a proposal that describes what the command would do.
 
-    Raises BevelError if no plan can be made: for an invalid preset, for unreadable records, and for a read that was
-    forbidden or got no answer.
+    `running` is the result of `observe` for the same command. Raise BevelError if no plan can be built because the
+    preset is invalid, the records are unreadable, or a read was forbidden or got no response.
     """
     if command.plan is None:
-        proposal = _share_clusters(plan_command(network, running, command))
+        proposal = _merge_shared_gateways(plan_command(network, running, command))
     else:
         proposal = Proposal(command=command, running=running, network=network, plan=command.plan)
     goal = command.goal
     if not goal.uses_clusters or proposal.conflict is not None:
         return proposal
-    proposal = _judge_clusters(proposal)
+    proposal = _check_clusters(proposal)
     if goal.runs_preset:
         from bevel_tui.plan.decide.decide_steps import decide_steps  # `status` needs none of these rules
 
@@ -64,8 +65,8 @@ def decide(network: Network, running: Running, command: Command) -> Proposal:
     return proposal
 
 
-def _share_clusters(proposal: Proposal) -> Proposal:
-    """Give the gateways what all networks of their cluster need, or state why the networks cannot share it."""
+def _merge_shared_gateways(proposal: Proposal) -> Proposal:
+    """Configure the gateways for all networks in their cluster, or record the conflict that prevents sharing."""
     steps = proposal.plan.steps
     command = proposal.command
     name = proposal.network.name
@@ -73,17 +74,17 @@ def _share_clusters(proposal: Proposal) -> Proposal:
     try:
         shared_gateways.refuse_shared_domains(proposal.installed_steps, shared)
         joined = shared_gateways.join_shared_releases(steps, shared, name)
-        proposal = _judge_shared_gateways(proposal, shared)
+        proposal = _check_shared_gateways(proposal, shared)
     except BevelError as conflict:
-        # other commands change nothing that the networks share, and a backup must stay possible
+        # other commands don't change anything that the networks share, and backups must remain possible
         return replace(proposal, conflict=conflict) if command.goal.changes_releases else proposal
     if command.goal.changes_releases:
         joined = cluster_rules.exclude_clusters(joined, command.forgotten)
     return proposal if joined == steps else replace(proposal, plan=replace(proposal.plan, steps=joined))
 
 
-def _judge_shared_gateways(proposal: Proposal, shared: shared_gateways.OtherNetworks) -> Proposal:
-    """Warn of settings that a shared gateway ignores. Raises BevelError if it cannot serve the network."""
+def _check_shared_gateways(proposal: Proposal, shared: shared_gateways.OtherNetworks) -> Proposal:
+    """Warn about settings that a shared gateway ignores. Raise BevelError if it cannot serve this network."""
     steps = proposal.installed_steps
     name = proposal.network.name
     shared_gateways.refuse_taken_ports(steps, shared)
@@ -97,8 +98,8 @@ def _list_releases(steps: Iterable[Step]) -> set[tuple[str, str, str]]:
     return set(map(locate_release, select_releases(steps)))
 
 
-def _judge_clusters(proposal: Proposal) -> Proposal:
-    """Refuse clusters that are not the recorded ones, among them those that only the last deployment used."""
+def _check_clusters(proposal: Proposal) -> Proposal:
+    """Refuse clusters that are not the recorded ones, including clusters that only the last deployment used."""
     past = proposal.former_state
     renamed = []
     if past is not None:
@@ -120,7 +121,7 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
         *remaining_organizations.list_partial_changes(proposal, present),
         *list_forgotten_nodes(proposal),
     ]
-    proposal = _pass_gate(proposal, effects)
+    proposal = _apply_loss_gate(proposal, effects)
     kept_ids = loss_gate.list_kept_steps(proposal.refusals)
     return replace(
         proposal,
@@ -131,7 +132,11 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
 
 
 def _is_existing(running: Running, step: Step) -> bool:
-    """Only screens use this, so nothing is read for it: other steps than the ledger's releases exist if the network runs."""
+    """Return whether a step's result already exists.
+
+    This is only used for display, so it triggers no extra reads: any step other than a ledger release is assumed to
+    exist if the network is running.
+    """
     if isinstance(step, ReleaseStep) and step.origin == "ledger" and step.managed and step.cluster in running.clusters:
         return any(record.status in ("deployed", "superseded") for record in running.revisions(step))
     return running.has_inventory
@@ -143,7 +148,9 @@ def _decide_destroy(proposal: Proposal) -> Proposal:
     if other_ledger:
         return proposal.judge(other_ledger)
     effects = (*removals.list_unnamed(proposal, present), *remaining_organizations.list_departure_effects(proposal))
-    proposal = _pass_gate(replace(proposal, effects=effects), [*effects, *removals.list_for_destroy(proposal, present)])
+    proposal = _apply_loss_gate(
+        replace(proposal, effects=effects), [*effects, *removals.list_for_destroy(proposal, present)]
+    )
     shared_ids = loss_gate.list_kept_steps(proposal.refusals, ["share"])
     proposal = replace(proposal, removed=tuple(step for step in present if step.id not in shared_ids))
     if proposal.command.scope == "plan" or proposal.error is not None:
@@ -154,7 +161,7 @@ def _decide_destroy(proposal: Proposal) -> Proposal:
     return add_removal_effects(replace(proposal, staying=(*staying, *loss_gate.describe_kept(proposal.refusals))))
 
 
-def _pass_gate(proposal: Proposal, effects: Sequence[Effect]) -> Proposal:
+def _apply_loss_gate(proposal: Proposal, effects: Sequence[Effect]) -> Proposal:
     proposal = proposal.judge(effects)
     if proposal.error is not None:
         return proposal
@@ -162,10 +169,10 @@ def _pass_gate(proposal: Proposal, effects: Sequence[Effect]) -> Proposal:
 
 
 def decide_operation(network: Network, running: Running, command: Command) -> Proposal:
-    """As `decide`, for commands that change no gateway, and whose users may have few rights.
+    """Run `decide` for a command that changes no gateway and whose user may have limited permissions.
 
-    A backup must be possible when no deployment is. So if the records cannot be read or planned, the command gets the
-    preset's plan, and the guards that the user's rights allow.
+    A backup must be possible even when a deployment is not. If the records cannot be read or planned, fall back to the
+    preset's own plan and to the checks that the user's permissions allow.
     """
     try:
         proposal = decide(network, running, command)

@@ -1,7 +1,7 @@
-"""What `cleanup` removes from a restore drill's cluster or from a retired one, and when it refuses.
+"""Decide what `cleanup` removes from a restore drill cluster or a retired cluster, and when to refuse.
 
-The live network may share its Vault, DNS zone and snapshots with that cluster. So the plan has only steps inside the cluster,
-and leaves whatever a controller would turn into a deletion outside it.
+The live network may share its Vault, DNS zone and snapshots with that cluster. The plan therefore only contains steps
+inside the cluster, and skips any object whose removal would make a controller delete something outside it.
 """
 
 from __future__ import annotations
@@ -31,9 +31,10 @@ _SNAPSHOT_API = "snapshot.storage.k8s.io/v1"
 
 
 def decide_cleanup(network: Network, others: Sequence[NetworkSite], command: Command, running: Running) -> Proposal:
-    """Return the removal from the only cluster of `running`. `others` are the network's records in all other contexts.
+    """Return a proposal to remove the network from the only cluster in `running`.
 
-    Raises BevelError if the cluster may be live, or if the removal would delete DNS records.
+    `others` holds the network's records in all other contexts. Raise BevelError if the cluster may be live, or if the
+    removal would delete DNS records.
     """
     (cluster,) = running.clusters
     site = running.placement.standings[cluster].site
@@ -49,7 +50,7 @@ def decide_cleanup(network: Network, others: Sequence[NetworkSite], command: Com
     proposal = Proposal(
         command=command, running=running, network=network, plan=replace(plan, steps=steps), shared=shared
     )
-    proposal = _spare_snapshots(_spare_dns_records(proposal, cluster), cluster)
+    proposal = _protect_snapshots(_protect_dns_records(proposal, cluster), cluster)
     order = removal_order(proposal.plan.steps)
     present = removals.select_present(proposal, order, purge=True)
     effects = removals.list_for_destroy(proposal, present)
@@ -58,7 +59,7 @@ def decide_cleanup(network: Network, others: Sequence[NetworkSite], command: Com
     return replace(proposal, staying=(*proposal.staying, *staying))
 
 
-def _has_consent(site: NetworkSite, command: Command) -> bool:
+def _is_overridden(site: NetworkSite, command: Command) -> bool:
     return f"cluster/{site.cluster}" in command.allowed
 
 
@@ -66,13 +67,13 @@ def _refuse_live_cluster(site: NetworkSite, others: Sequence[NetworkSite], comma
     verdict = find_standing(site, others)
     is_replaced = verdict.rival is not None and any(other.identity == verdict.rival.uid for other in others)
     is_spare = verdict.standing in (Standing.COPY, Standing.RETIRED, Standing.DROPPED)
-    if is_spare or (verdict.standing is Standing.DISPUTED and is_replaced) or _has_consent(site, command):
+    if is_spare or (verdict.standing is Standing.DISPUTED and is_replaced) or _is_overridden(site, command):
         return
     raise BevelError(
         Code.DESTRUCTIVE,
         f"Context {quoted(site.context)} may be the live cluster {site.cluster} of network {site.network}. "
         "Nothing was changed.",
-        details=("neither this cluster nor any other that responds has a record that it was replaced",),
+        details=("neither this cluster nor any other reachable one has a record of it being replaced",),
         remedy="Check the context, and use a kubeconfig that also reaches the live clusters. To remove a live network, use "
         f"`destroy`. Only if you are sure that this cluster is not live, add: --allow-destructive cluster/{site.cluster}",
     )
@@ -80,7 +81,7 @@ def _refuse_live_cluster(site: NetworkSite, others: Sequence[NetworkSite], comma
 
 def _refuse_running_nodes(network: Network, site: NetworkSite, running: Running, command: Command) -> None:
     namespaces = [namespace_of(network, org) for org in network.organizations if org.cluster == site.cluster]
-    nodes = {} if _has_consent(site, command) else list_running_nodes(running, site.cluster, namespaces)
+    nodes = {} if _is_overridden(site, command) else list_running_nodes(running, site.cluster, namespaces)
     if nodes:
         raise BevelError(
             Code.DESTRUCTIVE,
@@ -89,8 +90,11 @@ def _refuse_running_nodes(network: Network, site: NetworkSite, running: Running,
         )
 
 
-def _spare_dns_records(proposal: Proposal, cluster: str) -> Proposal:
-    """Keep the gateway unless the cluster's only external-dns is removed before it. Raises BevelError."""
+def _protect_dns_records(proposal: Proposal, cluster: str) -> Proposal:
+    """Keep the gateway unless the cluster's only external-dns instance is removed first.
+
+    Raise BevelError if a remaining instance would delete the DNS records of the removed routes.
+    """
     network = proposal.network
     running = proposal.running
     steps = proposal.plan.steps
@@ -107,17 +111,20 @@ def _spare_dns_records(proposal: Proposal, cluster: str) -> Proposal:
         return proposal
     releases = ", ".join(f"{step.namespace}/{step.release}" for step in gateway)
     note = (
-        f"The gateway stays, because external-dns would delete its DNS records. Once external-dns no longer runs in this "
+        f"The gateway is kept because external-dns would delete its DNS records. Once external-dns no longer runs in this "
         f"cluster, uninstall these Helm releases: {releases}."
     )
     namespaces = {step.namespace for step in gateway}
-    return _leave_out(
+    return _exclude_steps(
         proposal, [step for step in steps if not step.organization and step.namespace in namespaces], note
     )
 
 
 def _refuse_route_watchers(controllers: Sequence[ExternalDnsController], running: Running, cluster: str) -> None:
-    """The routes are part of the nodes' releases, so they cannot stay."""
+    """Raise BevelError if an external-dns instance would delete the DNS records of the removed routes.
+
+    The routes belong to the nodes' releases, so they cannot be kept.
+    """
     for controller in controllers:
         reads_routes = set(controller.option("source")) - {"service", "crd", "node", "pod"}
         if reads_routes and controller.first_option("policy", "sync") == "sync":
@@ -127,16 +134,16 @@ def _refuse_route_watchers(controllers: Sequence[ExternalDnsController], running
                 Code.DESTRUCTIVE,
                 f"external-dns {controller.full_name} would delete the DNS records of the routes that this command "
                 "removes. Nothing was changed.",
-                remedy=f"Uninstall it, or give it --policy=upsert-only: {command} edit deployment {controller.name}",
+                remedy=f"Uninstall it, or run it with --policy=upsert-only: {command} edit deployment {controller.name}",
             )
 
 
-def _spare_snapshots(proposal: Proposal, cluster: str) -> Proposal:
+def _protect_snapshots(proposal: Proposal, cluster: str) -> Proposal:
     """Keep each namespace whose deletion would delete a stored snapshot."""
     for step in proposal.plan.steps:
         if isinstance(step, NamespaceStep) and _has_deletable_snapshots(proposal.running, cluster, step.namespace):
-            note = f"Namespace {step.namespace} stays, because deleting it could delete its volume snapshots."
-            proposal = _leave_out(proposal, [step], note)
+            note = f"Namespace {step.namespace} is kept because deleting it could delete its volume snapshots."
+            proposal = _exclude_steps(proposal, [step], note)
     return proposal
 
 
@@ -152,6 +159,6 @@ def _has_deletable_snapshots(running: Running, cluster: str, namespace: str | No
         return True
 
 
-def _leave_out(proposal: Proposal, kept: Sequence[Step], note: str) -> Proposal:
+def _exclude_steps(proposal: Proposal, kept: Sequence[Step], note: str) -> Proposal:
     steps = tuple(step for step in proposal.plan.steps if step not in kept)
     return replace(proposal, plan=replace(proposal.plan, steps=steps), staying=(*proposal.staying, note))

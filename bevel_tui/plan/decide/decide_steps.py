@@ -1,4 +1,4 @@
-"""The rules of a deployment that follow its plan, in their order. Each takes a proposal and returns a completed one."""
+"""Run the deployment rules that apply once the plan is built. Each rule takes a proposal and returns an updated one."""
 
 from __future__ import annotations
 
@@ -26,20 +26,25 @@ Rule = Callable[[Proposal], Proposal]
 
 
 def decide_steps(proposal: Proposal) -> Proposal:
-    """Add what each step does, with the effects and refusals of that, as far as the command's scope goes. Raises BevelError."""
+    """Add each step's action, and the resulting effects and refusals, as far as the command's scope requires.
+
+    Raise BevelError if a step cannot be decided.
+    """
     command = proposal.command
-    if command.scope == "plan" or _has_ended(proposal):
+    if command.scope == "plan" or _should_stop(proposal):
         return proposal
-    if command.scope == "execution" and not command.has_waited and (terminating := list_terminating(proposal)):
-        return replace(proposal, terminating=tuple(terminating))
-    rules: list[Rule] = [add_decisions, _warn_of_skipped]
+    if command.scope == "execution" and not command.has_waited:
+        terminating = list_terminating(proposal)
+        if terminating:
+            return replace(proposal, terminating=tuple(terminating))
+    rules: list[Rule] = [add_decisions, _warn_about_skipped]
     if not any(refusal.is_about_state for refusal in proposal.refusals):
         rules += [plan_returns, judge_replacements]
-        if command.plan is None:  # a plan of the caller has no past to compare with
+        if command.plan is None:  # a plan supplied by the caller has no recorded state to compare with
             rules += [judge_step_effects, plan_revocations]
     reviews: list[Rule] = [judge_permissions, judge_missing_addresses] if command.scope == "execution" else []
     reviews += [judge_node_ports, judge_credentials, judge_obstacles, _add_repairs]
-    return _apply_rules(proposal, [*rules, *map(_unless_ended, reviews), _finish])
+    return _apply_rules(proposal, [*rules, *map(_skip_if_refused, reviews), _finish])
 
 
 def _apply_rules(proposal: Proposal, rules: Sequence[Rule]) -> Proposal:
@@ -53,19 +58,19 @@ def _apply_rules(proposal: Proposal, rules: Sequence[Rule]) -> Proposal:
     return _apply_rules(completed, rules[1:])
 
 
-def _has_ended(proposal: Proposal) -> bool:
+def _should_stop(proposal: Proposal) -> bool:
     return proposal.command.scope == "execution" and proposal.error is not None
 
 
-def _unless_ended(rule: Rule) -> Rule:
-    return lambda proposal: proposal if _has_ended(proposal) else rule(proposal)
+def _skip_if_refused(rule: Rule) -> Rule:
+    return lambda proposal: proposal if _should_stop(proposal) else rule(proposal)
 
 
-def _warn_of_skipped(proposal: Proposal) -> Proposal:
+def _warn_about_skipped(proposal: Proposal) -> Proposal:
     names = dict.fromkeys(str(step.organization) for step in proposal.plan.steps if step.id in proposal.skipped)
     if not names:
         return proposal
-    text = f"This run leaves {', '.join(names)} alone, although a deployment without --as would change something there."
+    text = f"This run skips {', '.join(names)}, where a deployment without --as would make changes."
     return proposal.add_notices([Notice(level="warning", text=text, code="others-differ")])
 
 

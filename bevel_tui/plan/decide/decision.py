@@ -1,4 +1,4 @@
-"""What a run decides for one step, and for nodes that return without the data of their volumes."""
+"""Types for the action that a run takes for each step, and for nodes that come back after losing their data."""
 
 from __future__ import annotations
 
@@ -18,10 +18,10 @@ Action = Literal["none", "create", "update", "install", "upgrade", "adopt", "rep
 
 @dataclass(frozen=True, slots=True)
 class Decision:
-    """Decision for one step. `repair`, `records`, `located` and `digest` are for releases.
+    """The action chosen for one step.
 
-    `ready` means that the step need not wait either. `digest` is that of the installed release if its pods stay as
-    they are.
+    `ready` means that the step has nothing to wait for. `repair`, `records`, `located` and `digest` only apply to
+    releases. `digest` equals the installed release's digest if its pods remain unchanged.
     """
 
     action: Action
@@ -31,12 +31,13 @@ class Decision:
     records: tuple[Record, ...] = ()
     located: LocatedChart | None = None
     digest: str | None = None
-    #: the release to install, if it keeps values that the plan does not know; these may contain passwords
+    #: the release to install, if it retains values that are not in the plan; these may contain passwords
     form: ReleaseStep | None = field(default=None, repr=False)
-    #: those that the installed release lacks. It gets them if it changes, unless `uncorrected` is installed instead
+    #: corrections that the installed release is missing. Any change applies them, unless `uncorrected` is installed
+    #: instead
     corrections: tuple[Correction, ...] = ()
     uncorrected: ReleaseStep | None = field(default=None, repr=False)
-    #: the followed files with which the installed release was compared
+    #: the handoff files with policy ``follow`` that the installed release was compared against
     files: Mapping[str, bytes] | None = field(default=None, repr=False)
 
     @property
@@ -49,12 +50,12 @@ NOTHING = Decision("none", "it matches the plan")
 
 
 def pair_releases(steps: Iterable[Step], decisions: Mapping[str, Decision]) -> list[tuple[ReleaseStep, Decision]]:
-    """Return the decided releases among the steps, each with its decision."""
+    """Return a (release, decision) pair for each release among `steps` that has a decision."""
     return [(step, decisions[step.id]) for step in select_releases(steps) if step.id in decisions]
 
 
 def list_available_corrections(decisions: Mapping[str, Decision]) -> tuple[AvailableCorrection, ...]:
-    """Return the corrections that releases still lack after a run with these decisions, those for security first."""
+    """Return the corrections that will still be missing after these decisions are applied, security ones first."""
     return group_corrections(
         {
             step_id: decision.corrections
@@ -65,23 +66,27 @@ def list_available_corrections(decisions: Mapping[str, Decision]) -> tuple[Avail
 
 
 def may_change(decision: Decision) -> bool:
-    """Whether a decision changes something, or may do so when the handed-off files are known."""
+    """Return whether a decision changes something, or might once the handoff files are known."""
     return decision.changes or (decision.located is not None and not decision.ready and decision.digest is None)
 
 
 def list_unsettled(decisions: Mapping[str, Decision]) -> set[str]:
-    """Return the ids of the steps that change something, or are not ready."""
+    """Return the IDs of the steps that change something or are not ready."""
     return {step_id for step_id, decision in decisions.items() if decision.changes or not decision.ready}
 
 
 def will_change(step: Step | None, decisions: Mapping[str, Decision]) -> bool:
-    """Whether there is such a step, and it is decided that it changes something."""
+    """Return whether `step` is not None and its decision changes something."""
     return step is not None and decisions.get(step.id, NOTHING).changes
 
 
 @dataclass(frozen=True, slots=True)
 class LostResults:
-    """The Jobs to repeat, by step, and the StatefulSets with new volumes, each with its cluster."""
+    """Job results that were lost together with a volume.
+
+    `jobs` lists the Jobs to rerun, by step ID. `emptied` lists the StatefulSets that have new volumes, each with its
+    cluster.
+    """
 
     jobs: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     emptied: frozenset[tuple[str, ObjectRef]] = frozenset()
@@ -89,7 +94,11 @@ class LostResults:
 
 @dataclass(frozen=True, slots=True)
 class ForgetfulNodes:
-    """The `returning` nodes have lost blocks, and the `crashed` ones among them have ended for it. The `others` have a leader."""
+    """Ordering nodes that have lost blocks, and the nodes that have not.
+
+    The `returning` nodes have lost blocks, and the `crashed` ones among them have exited because of it. The `others`
+    still have a leader.
+    """
 
     returning: tuple[ReleaseStep, ...]
     others: tuple[ReleaseStep, ...]
@@ -98,11 +107,11 @@ class ForgetfulNodes:
 
 @dataclass(frozen=True, slots=True)
 class ReturningNodes:
-    """What must happen before such nodes start. The default value is for a deployment without any."""
+    """What must happen before nodes that have lost their data can start. The defaults mean that there are none."""
 
-    #: by the step of a validator, those that need the ledger before it may start
+    #: by a validator's step ID, the validators that must have synced the ledger before it may start
     after: Mapping[str, tuple[ReleaseStep, ...]] = field(default_factory=dict)
-    #: the nodes that have the ledger, and their newest block
+    #: the nodes that have the ledger, and their latest block
     holders: tuple[ReleaseStep, ...] = ()
     height: int = 0
     forgetful: ForgetfulNodes | None = None

@@ -1,4 +1,4 @@
-"""The deletions that follow from a changed preset alone, and the names that consent to them."""
+"""Describe the deletions caused by a preset change, and the ``--allow-destructive`` values that permit them."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from bevel_tui.records.steps import ReleaseStep, Step
 
 
 def names_of(step: Step) -> frozenset[str]:
-    """Return the names that allow the removal of a step."""
+    """Return the ``--allow-destructive`` values that permit removing a step."""
     names = {step.id.removeprefix(PREFIX)}
     if isinstance(step, ReleaseStep):
         names |= {step.release, f"{step.namespace}/{step.release}", f"{step.cluster}/{step.namespace}/{step.release}"}
@@ -21,26 +21,33 @@ def names_of(step: Step) -> frozenset[str]:
 
 
 def is_harmless(step: Step) -> bool:
-    """Whether the removal of a step destroys no ledger data. Gateways hold none, and votes on the ledger stay valid."""
+    """Return whether a step can be removed without destroying ledger data.
+
+    Gateways hold no such data, and votes on the ledger remain valid.
+    """
     if not isinstance(step, ReleaseStep) or step.origin != "ledger":
         return True
     return not list_rendered(step, "StatefulSet", "PersistentVolumeClaim") and not step.produces
 
 
 def begins_new_ledger(effects: Iterable[Effect]) -> bool:
-    """Whether the deployment removes all organizations. The consent to the new genesis then covers their data."""
+    """Return whether the deployment replaces the ledger, which removes all organizations.
+
+    In that case, allowing the new genesis also allows their data to be deleted.
+    """
     return any(effect.kind == "found" for effect in effects)
 
 
 def list_moved(effects: Iterable[Effect]) -> set[str]:
-    """Return the organizations that the deployment creates again in another place."""
+    """Return the organizations that the deployment recreates in a different location."""
     return {effect.name for effect in effects if effect.kind == "move"}
 
 
 def describe_deletions(steps: Sequence[Step], staying: Collection[str] = ()) -> list[Effect]:
-    """Return the deletion of each step's data. The proposed consent allows no more than necessary.
+    """Return a data deletion effect for each step.
 
-    That is the organization, unless it is among the `staying` ones, which only lose some releases.
+    Each effect suggests an ``--allow-destructive`` value that permits no more than necessary: the organization's name,
+    or the release's name if the organization is in `staying` and only loses some releases.
     """
     deletions = []
     for step in steps:
@@ -55,7 +62,10 @@ def describe_deletions(steps: Sequence[Step], staying: Collection[str] = ()) -> 
 
 
 def _find_node_of_keys(step: Step, removed: Iterable[Step]) -> Step | None:
-    """Return the removed node for which a release only creates the keys. One consent covers both."""
+    """Return the removed node whose keys `step` creates, if that is all the step does.
+
+    A single ``--allow-destructive`` value covers both releases.
+    """
     if not isinstance(step, ReleaseStep) or list_rendered(step, "StatefulSet"):
         return None
     return next((node for node in removed if node.id == f"{step.id}-node"), None)

@@ -1,4 +1,7 @@
-"""What the files of an export would do to a network that runs. They come from its preset alone, and lack its past."""
+"""Check how exported files would affect a running network.
+
+An export is generated from the preset alone, so it does not reflect the network's recorded state.
+"""
 
 from __future__ import annotations
 
@@ -8,9 +11,9 @@ from bevel_tui.records.steps import ReleaseStep
 
 
 def list_differing_releases(proposal: Proposal) -> list[str]:
-    """Return the ids of the releases that run with other values than an export has, or that it lacks.
+    """Return the IDs of the running releases that are missing from an export or have different values in it.
 
-    Raises BevelError(DESTRUCTIVE) if nodes with the exported values would leave the ledger.
+    Raise BevelError(DESTRUCTIVE) if nodes with the exported values could no longer follow the ledger.
     """
     if proposal.former_record is None:
         return []
@@ -18,8 +21,8 @@ def list_differing_releases(proposal: Proposal) -> list[str]:
     if rules:
         raise BevelError(
             Code.DESTRUCTIVE,
-            f"An export cannot contain the {rules}. Nodes from its files would leave the ledger of {proposal.network.name}.",
-            remedy="Keep managing this network with `bevel-tui deploy`. For a new network, export the preset's file.",
+            f"An export cannot include the {rules}, so nodes deployed from it could not follow the ledger of {proposal.network.name}.",
+            remedy="Keep managing this network with `bevel-tui deploy`. For a new network, export from the preset file.",
         )
     exported = proposal.command.planner(proposal.network, None).steps
     values = {step.id: step.values for step in exported if isinstance(step, ReleaseStep)}

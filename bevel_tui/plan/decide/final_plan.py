@@ -1,9 +1,8 @@
-"""The plan of a command, from the preset and from what only the clusters know.
+"""Build a command's final plan from the preset and from information that is only available in the clusters.
 
-They know the permanent facts of the ledger, the addresses of the gateways, and the networks that share them.
-
-A change needs three plans: the preset's own, that of the last deployment, and the final one. For an unchanged network,
-that of the last deployment serves as all three.
+That information is the ledger's permanent facts, the gateway addresses, and the other networks that share the gateways.
+A change requires three plans: the preset's own, the last deployment's, and the final one. For an unchanged network, the
+last deployment's plan serves as all three.
 """
 
 from __future__ import annotations
@@ -52,32 +51,38 @@ from bevel_tui.records.events import Notice
 from bevel_tui.records.network import Cluster
 from bevel_tui.records.steps import Step
 
-_NEW_LEDGER = "the ledger starts again from its genesis"
+_NEW_LEDGER = "the ledger starts over from its genesis"
 _ALLOWED_LEDGER = "you have allowed a new ledger. Without --allow-destructive genesis, bevel-tui would keep the ledger and apply this change to it"
 
 
 def plan_command(preset: Network, running: Running, command: Command) -> Proposal:
-    """Return a proposal with the plan, its effects and its removals. Nothing is judged yet. Raises BevelError."""
+    """Return a proposal with the plan, its effects and its removals, before any refusals are evaluated.
+
+    Raise BevelError if no plan can be built.
+    """
     if command.goal.runs_preset:
         cluster_rules.refuse_forgotten_clusters(preset, command.forgotten)
     past = recall_past(preset, running, find_newer_records(preset, running) if command.goal.runs_preset else ())
-    # while a run replaces the ledger, the nodes are still those of the former one
-    if past is not None and command.goal.changes_releases and _find_tried_network(running, past) is None:
+    # while a run is replacing the ledger, the nodes still belong to the previous one
+    if past is not None and command.goal.changes_releases and _find_attempted_network(running, past) is None:
         past = correct_by_nodes(past, running)
     network, plan = _plan_provisionally(preset, past, running, command)
     shared = find_other_networks(running, command.planner)
     proposal = Proposal(command=command, running=running, network=network, plan=plan, shared=shared)
     if past is None:
-        proposal, past = _presume_unrecorded(proposal, preset)
+        proposal, past = _infer_recorded_state(proposal, preset)
     if past is None:
         return _plan_new_network(proposal)
     if command.goal.runs_preset:
-        proposal = replace(proposal, notices=tuple(_name_kept_settings(preset, proposal.network, past)))
+        proposal = replace(proposal, notices=tuple(_report_retained_settings(preset, proposal.network, past)))
     return _plan_existing_network(proposal, past)
 
 
 def plan_recorded(preset: Network, command: Command, running: Running) -> Plan:
-    """Return a plan that the decision needs anyway: that of the last deployment, or the preset's. Raises BevelError."""
+    """Return the plan of the last deployment, or the preset's plan for a new network.
+
+    `decide` needs this plan anyway, so it costs nothing extra. Raise BevelError if it cannot be built.
+    """
     if command.plan is not None:
         return command.plan
     past = recall_past(preset, running)
@@ -85,7 +90,7 @@ def plan_recorded(preset: Network, command: Command, running: Running) -> Plan:
 
 
 def _plan_provisionally(preset: Network, past: Past | None, running: Running, command: Command) -> tuple[Network, Plan]:
-    """Return the preset with its defaults and domains, and the plan with which the rules lead to the final one."""
+    """Return the preset with its defaults and domains filled in, and a provisional plan for the rules to refine."""
     network = resolve_recorded(preset, past, running)
     if past is not None and _is_unchanged(network, past, running, command):
         return use_recorded_domains(network, (past.applied,), command.allowed), _plan_applied(command, past)
@@ -97,29 +102,35 @@ def _plan_provisionally(preset: Network, past: Past | None, running: Running, co
 
 
 def _is_unchanged(network: Network, past: Past, running: Running, command: Command) -> bool:
-    """Whether the last deployment had this network, and has ended. Otherwise, `lost_keys` needs the preset's own plan."""
+    """Return whether the last deployment used this same network and has finished.
+
+    If not, `lost_keys` needs the preset's own plan.
+    """
     is_restored = any(stored.is_restored for stored in running.records.values())
     if is_restored or not running.has_inventory or running.pending_checks or past.applied.has_undecided_domains:
         return False
     return use_recorded_domains(network, (past.applied,), command.allowed) == past.applied
 
 
-def _name_kept_settings(preset: Network, network: Network, past: Past) -> Iterator[Notice]:
-    """Name each omitted setting that keeps a value from an earlier preset. Deleting its line has not undone it."""
+def _report_retained_settings(preset: Network, network: Network, past: Past) -> Iterator[Notice]:
+    """Yield a notice for each omitted setting that keeps its value from an earlier preset.
+
+    Users might otherwise assume that deleting the line reverted the setting.
+    """
     record = platform(preset.platform.type)
     if preset.earlier_settings is not None or preset.platform.type != past.founding.platform.type:
-        return  # a shipped preset has no edits
+        return  # a built-in preset has not been edited
     without_edits = {name: getattr(past.founding.platform, name) for name in record.new_settings(preset)}
     without_edits |= {name: getattr(preset.platform, name) for name in record.kept_settings}
     for name, plain_value in without_edits.items():
         value = getattr(network.platform, name)
         if name not in preset.platform.model_fields_set and value != plain_value:
-            text = f"The preset omits platform.{name}, so the network keeps {format_value(value)}. To change it, state a value."
+            text = f"The preset omits platform.{name}, so the network keeps {format_value(value)}. To change it, set it explicitly."
             yield Notice(text=text, code=SETTING_KEPT)
 
 
-def _presume_unrecorded(proposal: Proposal, preset: Network) -> tuple[Proposal, Past | None]:
-    """Return the past of a network whose records are lost, if its data or its releases show that it was deployed."""
+def _infer_recorded_state(proposal: Proposal, preset: Network) -> tuple[Proposal, Past | None]:
+    """Infer the recorded state of a network whose records are lost, if its data or releases show it was deployed."""
     running = proposal.running
     created = lost_keys.find_unrecorded(proposal)
     has_bevel_defaults = preset.defaults is None and lost_keys.has_unrecorded_bevel_defaults(proposal.network, running)
@@ -148,23 +159,23 @@ def _plan_new_network(proposal: Proposal) -> Proposal:
         refuse_new_network(proposal.network, has_own_charts=command.has_own_charts)
     taken_ports = proposal.shared.taken()
     new_record = Past.of(proposal.network, taken_ports)
-    # the plan of a new network only changes if other networks use its ports, or if its platform plans from the past
+    # a new network is only replanned if other networks use its ports, or if its platform plans from the recorded state
     is_changed = any(taken_ports.values()) or new_record.ledger is not None
     plan = command.planner(proposal.network, new_record) if is_changed else proposal.plan
     return replace(proposal, plan=plan, new_record=new_record, effects=tuple(list_rpc_effects(None, proposal.network)))
 
 
 def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
-    """Plan the changes since `past`, and find what they remove."""
+    """Plan the changes relative to the recorded state, and determine what they remove."""
     command = proposal.command
     running = proposal.running
-    tried = _find_tried_network(running, past)
-    recorded = replace(past, applied=tried or past.applied)
+    attempted = _find_attempted_network(running, past)
+    recorded = replace(past, applied=attempted or past.applied)
     recorded_steps = _plan_applied(command, recorded).steps
     if recorded.is_begun:
         past = replace(settle_past(recorded, recorded_steps, running), applied=past.applied)
-    former_steps = recorded_steps if tried is None else _plan_applied(command, past).steps
-    if command.goal.uses_data and tried is None:
+    former_steps = recorded_steps if attempted is None else _plan_applied(command, past).steps
+    if command.goal.uses_data and attempted is None:
         past = replace(past, created=past.created | lost_keys.find_bound_by_genesis(proposal, past))
     if command.goal.runs_preset:
         read_height = partial(running.answer, ChainHeight(past.deployed, former_steps))
@@ -184,7 +195,10 @@ def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
 
 
 def _add_ledger_lists(proposal: Proposal, past: Past, former_steps: tuple[Step, ...]) -> tuple[Proposal, Past]:
-    """Add the ledger's own lists of members to the past if the change depends on them, or a notice that it has not answered."""
+    """Add the ledger's own member lists to the recorded state if the change depends on them.
+
+    If the ledger does not respond, add a notice to the proposal instead.
+    """
     if past.is_complete and proposal.network == past.applied:
         return proposal, past
     effects = list_effects(past, proposal.network)
@@ -194,8 +208,8 @@ def _add_ledger_lists(proposal: Proposal, past: Past, former_steps: tuple[Step, 
         return proposal, past
     try:
         listed = find_ledger_lists(proposal.running, past, replace(proposal.plan, steps=former_steps))
-    except NoAnswer as silence:
-        text = f"{silence.message} bevel-tui counts the members from its records, which lack changes made by hand."
+    except NoAnswer as error:
+        text = f"{error.message} bevel-tui counts the members from its records, which don't include manual changes."
         return proposal.add_notices([Notice(text=text, code="members-from-records")]), past
     return proposal, replace(past, listed=listed)
 
@@ -204,26 +218,29 @@ def _plan_applied(command: Command, past: Past) -> Plan:
     return command.planner(past.applied, past.after(past.applied))
 
 
-def _find_tried_network(running: Running, past: Past) -> Network | None:
-    """Return the preset of an incomplete run that was to remove something. `past.applied` is then the one before it."""
+def _find_attempted_network(running: Running, past: Past) -> Network | None:
+    """Return the preset of an incomplete run that was going to remove something, or None.
+
+    After such a run, `past.applied` is the preset from before it.
+    """
     inventories = (stored.last_inventory for stored in running.records.values())
     data = next((data for data in inventories if stored_records.LEAVING_KEY in data), None)
     if data is None:
         return None
-    tried = stored_records.parse_inventory(running.network, data[stored_records.NETWORK_KEY])
-    return tried if tried.platform.type == past.founding.platform.type else None
+    attempted = stored_records.parse_inventory(running.network, data[stored_records.NETWORK_KEY])
+    return attempted if attempted.platform.type == past.founding.platform.type else None
 
 
 def _list_replaced(proposal: Proposal) -> list[Effect]:
-    """Return the losses of whole organizations for which the user accepts new keys."""
+    """Return the losses of entire organizations for which the user has allowed new keys."""
     return [loss for loss in proposal.losses if loss.action == "create-keys" and loss.name in proposal.command.allowed]
 
 
 def _list_effects(proposal: Proposal, past: Past) -> tuple[Effect, ...]:
     effects = list_effects(past, proposal.network)
     if not proposal.running.has_records and not any(effect.code.startswith("rpc-") for effect in effects):
-        effects += tuple(list_rpc_effects(None, proposal.network))  # nothing tells who had access before
-    if GENESIS in proposal.command.allowed:  # earlier versions could only change a rule of the ledger in this way
+        effects += tuple(list_rpc_effects(None, proposal.network))  # there is no record of who had access before
+    if GENESIS in proposal.command.allowed:  # in earlier versions, this was the only way to change a rule of the ledger
         effects = tuple(
             replace(each, kind="found", reason=_ALLOWED_LEDGER)
             if each.name == GENESIS and not each.is_guarded
@@ -270,9 +287,9 @@ def _find_removals(proposal: Proposal, former_steps: Sequence[Step]) -> RemovalS
 def _find_leaving_signers(
     proposal: Proposal, past: Past, former_steps: Sequence[Step]
 ) -> tuple[tuple[Organization, Cluster], ...]:
-    """Return the organizations that leave the network and can still sign their own removal from the ledger.
+    """Return the departing organizations that can still sign their own removal from the ledger.
 
-    Their releases are removed after all other steps, so their keys and nodes serve one last Job.
+    Their releases are removed after all other steps, so their keys and nodes are available for one last Job.
     """
     network = proposal.network
     leaving = _list_leaving_members(proposal, past)
@@ -289,7 +306,7 @@ def _find_leaving_signers(
 
 
 def _can_sign(running: Running, network: Network, organization: Organization, steps: Sequence[Step]) -> bool:
-    """Whether its first node is installed with its keys, which include those of the administrator."""
+    """Return whether the organization's first node is installed and has its keys, including the administrator's."""
     roles = find_roles(network)
     nodes = [step for step in select_releases(steps, organization.name) if roles.get(step.id) in {"orderer", "peer"}]
     if not nodes or organization.cluster not in running.clusters:
@@ -299,7 +316,7 @@ def _can_sign(running: Running, network: Network, organization: Organization, st
 
 
 def _list_leaving_members(proposal: Proposal, past: Past) -> list[Organization]:
-    """Return this operator's organizations that leave a ledger which goes on, and which lists its members."""
+    """Return this operator's departing organizations, if the ledger continues and keeps a list of its members."""
     staying = {organization.name for organization in proposal.network.organizations}
     kind = past.founding.platform.type
     is_same_ledger = proposal.network.platform.type == kind and founder(past.founding).name in staying

@@ -1,4 +1,4 @@
-"""The rules of `loss_gate`, which are data in gate_table.toml, and the refusal that a rule gives."""
+"""Load the rules for `loss_gate` from gate_table.toml, and format the refusals that they produce."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ from typing import Any, Literal, get_args
 from bevel_tui.records.effects import Action, Effect, Fact, StateAction
 from bevel_tui.records.errors import Code
 
-#: the remedy for changes that only a new network could have
+#: the remedy for changes that are only possible in a new network
 IMPOSSIBLE = "Restore the previous values in the preset, or use the allowed values shown."
 
 
 class Cost(IntEnum):
-    """What a way out loses."""
+    """What the user loses by applying a remedy."""
 
     NOTHING = 0
     DATA = 1
@@ -25,8 +25,8 @@ class Cost(IntEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class WayOut:
-    """An action with which the user can resolve a refusal."""
+class GateRemedy:
+    """A remedy that the user can apply to resolve a refusal."""
 
     cost: Cost
     text: str
@@ -34,17 +34,17 @@ class WayOut:
 
 @dataclass(frozen=True, slots=True)
 class EffectCondition:
-    """What an effect must have for a rule to apply. All conditions must hold."""
+    """The conditions that an effect must meet for a rule to apply. All of them must hold."""
 
     fact: Fact = Fact.NONE
-    #: a field of the effect that is not empty
+    #: a field of the effect that must not be empty
     has: Literal["owner", "users", "name"] | None = None
-    #: its value for ``--allow-destructive``. Empty: no consent helps
+    #: the effect's ``--allow-destructive`` value. An empty string means that it cannot be overridden
     consent: str | None = None
     consent_prefix: str = ""
 
     def is_met_by(self, effect: Effect) -> bool:
-        """Whether the effect meets all conditions."""
+        """Return whether the effect meets all conditions."""
         return (
             self.fact in effect.facts
             and (self.has is None or bool(getattr(effect, self.has)))
@@ -55,24 +55,27 @@ class EffectCondition:
 
 @dataclass(frozen=True, slots=True)
 class GateRule:
-    """A rule. ``refuse`` stops the command before its first change. ``keep`` lets it go on without this change, and
-    warns. ``share`` does so without a warning.
+    """A rule of the loss gate.
 
-    The sentences are templates with `flags` (the consents that are needed), and the texts and `words` of the change.
+    The outcome ``refuse`` stops the command before it changes anything. ``keep`` skips this change with a warning and
+    continues, and ``share`` skips it silently.
+
+    The texts are templates. They can use `flags` (the required ``--allow-destructive`` options) and the effect's text
+    fields and `words`.
     """
 
     action: Action
     when: EffectCondition
     reason: str
     outcome: Literal["refuse", "keep", "share"] = "refuse"
-    ways_out: tuple[WayOut, ...] = ()
+    remedies: tuple[GateRemedy, ...] = ()
     message: str = "The changed preset would destroy parts of the running network."
     code: Code = Code.DESTRUCTIVE
 
 
 @cache
 def load_rules() -> tuple[GateRule, ...]:
-    """Return the rules in the order of the file. It is read on first use, because most runs have nothing to refuse."""
+    """Return the rules in file order. The file is read lazily, because most runs have nothing to refuse."""
     import tomllib
 
     table = tomllib.loads(Path(__file__).with_suffix(".toml").read_text(encoding="utf-8"))
@@ -86,9 +89,9 @@ def _parse_rule(row: Mapping[str, Any], table: Mapping[str, Any]) -> GateRule:
         base = table["missing_keys"]
         fields["reason"] = f"{base['reason']}; {consequence}"
         fields["message"] = base["message"]
-        fields["ways_out"] = [*base["ways_out"], *row["ways_out"]]
-    ways = (table["ways_out"][way] if isinstance(way, str) else way for way in fields.get("ways_out", ()))
-    fields["ways_out"] = tuple(WayOut(Cost[way["cost"].upper()], way["text"]) for way in ways)
+        fields["remedies"] = [*base["remedies"], *row["remedies"]]
+    entries = (table["remedies"][entry] if isinstance(entry, str) else entry for entry in fields.get("remedies", ()))
+    fields["remedies"] = tuple(GateRemedy(Cost[entry["cost"].upper()], entry["text"]) for entry in entries)
     conditions = dict(row.get("when", {}))
     fields["when"] = EffectCondition(Fact[conditions.pop("fact", "NONE")], **conditions)
     fields["code"] = Code(row.get("code", Code.DESTRUCTIVE))
@@ -97,36 +100,38 @@ def _parse_rule(row: Mapping[str, Any], table: Mapping[str, Any]) -> GateRule:
 
 @dataclass(frozen=True, slots=True)
 class Refusal:
-    """A change that is not carried out, and the row that says so."""
+    """A change that will not be carried out, and the rule that prevents it."""
 
     effect: Effect
     row: GateRule
 
     @property
     def reason(self) -> str:
-        """Why the change is refused or left out."""
+        """Why the change is refused or skipped."""
         return self.fill(self.row.reason)
 
     @property
     def is_about_state(self) -> bool:
-        """Whether the state of the network causes the refusal, and no change of the preset."""
+        """Whether the refusal is caused by the network's state rather than by a preset change."""
         return self.effect.action in get_args(StateAction)
 
     @property
     def remedy(self) -> str:
-        """All ways out as one text."""
-        return " ".join(way.text for way in self.list_ways_out())
+        """All remedies, joined into one string."""
+        return " ".join(remedy.text for remedy in self.list_ways_out())
 
-    def list_ways_out(self, permissions: Iterable[str] = ()) -> list[WayOut]:
-        """The ways out, the cheapest first; no new ledger while a node is known to have the old one.
+    def list_ways_out(self, permissions: Iterable[str] = ()) -> list[GateRemedy]:
+        """Return the remedies, least destructive first.
 
-        `permissions` are the names that all refused changes of the preset need together.
+        Remedies that discard the ledger are omitted while a node is known to have it. `permissions` holds the
+        ``--allow-destructive`` values needed for all refused preset changes together.
         """
-        ways = (way for way in self.row.ways_out if way.cost < Cost.LEDGER or not self.effect.holder)
-        return [WayOut(way.cost, self.fill(way.text, permissions)) for way in sorted(ways, key=lambda way: way.cost)]
+        remedies = [remedy for remedy in self.row.remedies if remedy.cost < Cost.LEDGER or not self.effect.holder]
+        remedies.sort(key=lambda remedy: remedy.cost)
+        return [GateRemedy(remedy.cost, self.fill(remedy.text, permissions)) for remedy in remedies]
 
     def fill(self, template: str, permissions: Iterable[str] = ()) -> str:
-        """A sentence of the row with the facts of the change."""
+        """Fill in one of the rule's templates with the details of the effect."""
         effect = self.effect
         flags = " ".join(f"--allow-destructive {name}" for name in permissions or (effect.name,))
         users = ", ".join(effect.users[:5]) + (f" and {len(effect.users) - 5} more" if len(effect.users) > 5 else "")

@@ -1,6 +1,6 @@
-"""Who else needs a gateway that bevel-tui is about to remove.
+"""Find out who else depends on a gateway that bevel-tui is about to remove.
 
-The removal of a gateway deletes its CustomResourceDefinitions with all their objects, and gives its address away.
+Removing a gateway deletes its CustomResourceDefinitions along with all their objects, and releases its address.
 """
 
 from __future__ import annotations
@@ -23,13 +23,16 @@ from bevel_tui.records.steps import AddressStep, DnsStep, NamespaceStep, ObjectR
 from bevel_tui.records.text import address_names
 
 _INGRESS = ("networking.k8s.io/v1", "Ingress")
-_DEFINITION = "CustomResourceDefinition"
+_CRD = "CustomResourceDefinition"
 
 
 def list_gateway_removals(
     proposal: Proposal, steps: Sequence[Step], removed: Sequence[Step], *, keeps_ledger: bool
 ) -> list[Effect]:
-    """Return an effect for each cluster whose gateway is among the `removed` of the network's `steps`."""
+    """Return an effect for each cluster whose gateway is being removed.
+
+    `steps` holds all of the network's steps, and `removed` the ones to remove.
+    """
     effects = []
     for cluster in proposal.running.clusters:
         own_steps = [step for step in steps if step.cluster == cluster]
@@ -41,10 +44,10 @@ def list_gateway_removals(
 
 
 def _select_gateway_releases(steps: Iterable[Step], leaving: Iterable[Step]) -> list[ReleaseStep]:
-    """Return the leaving releases beside the gateway's Service, and those with its definitions."""
+    """Return the removed gateway releases that are in the Service's namespace or that install CRDs."""
     namespaces = {step.service.namespace for step in steps if isinstance(step, AddressStep)}
     shared = [step for step in select_releases(leaving) if step.origin == "gateways" and step.organization is None]
-    return [step for step in shared if step.namespace in namespaces or list_rendered(step, _DEFINITION)]
+    return [step for step in shared if step.namespace in namespaces or list_rendered(step, _CRD)]
 
 
 def _describe_removal(
@@ -55,14 +58,14 @@ def _describe_removal(
     *,
     keeps_ledger: bool,
 ) -> Effect:
-    """`steps` and `leaving` are those of the gateway's cluster."""
+    """Return the effect of removing a gateway. `steps` and `leaving` must be limited to the gateway's cluster."""
     cluster = gateway[0].cluster
     namespaces = {step.namespace for step in gateway}
     emptied = {step.namespace for step in leaving if isinstance(step, NamespaceStep) and step.organization}
     if keeps_ledger and _has_address_in_ledger(proposal.network, steps):
         network = proposal.network.name
     else:
-        network = _find_kept_ledger(proposal, cluster, namespaces)
+        network = _find_dependent_ledger(proposal, cluster, namespaces)
     return Effect(
         action="remove-shared",
         subject=f"the gateway in cluster {cluster}",
@@ -73,17 +76,20 @@ def _describe_removal(
 
 
 def describe_reinstallation(running: Running, step: ReleaseStep, steps: Sequence[Step]) -> Effect:
-    """Return the end of a release's interrupted removal. Only the objects of its definitions do not return."""
-    users = list_foreign_routes(running, [step], steps, ()) if list_rendered(step, _DEFINITION) else ()
+    """Return the effect of completing a release's interrupted removal before it is reinstalled.
+
+    Reinstalling brings everything back except the custom resources of the release's CRDs.
+    """
+    users = list_foreign_routes(running, [step], steps, ()) if list_rendered(step, _CRD) else ()
     return Effect(action="reinstall", subject=f"release {step.release}", steps=(step.id,), users=users)
 
 
-def _find_kept_ledger(proposal: Proposal, cluster: str, namespaces: Collection[str | None]) -> str:
-    """Return another network whose ledger contains the address of the gateway in these namespaces; empty if none does."""
+def _find_dependent_ledger(proposal: Proposal, cluster: str, namespaces: Collection[str | None]) -> str:
+    """Return the name of another network whose ledger contains this gateway's address, or "" if there is none."""
     if proposal.command.plan is not None:
         return ""
     for past in list_other_pasts(proposal.running, cluster):
-        with contextlib.suppress(BevelError):  # today's rules may refuse what an earlier version deployed
+        with contextlib.suppress(BevelError):  # the current rules may refuse a network that an earlier version deployed
             steps = proposal.command.planner(past.applied, past).steps
             uses_gateway = any(isinstance(step, AddressStep) and step.service.namespace in namespaces for step in steps)
             if uses_gateway and _has_address_in_ledger(past.applied, steps):
@@ -92,7 +98,7 @@ def _find_kept_ledger(proposal: Proposal, cluster: str, namespaces: Collection[s
 
 
 def _has_address_in_ledger(network: Network, steps: Sequence[Step]) -> bool:
-    """Whether nodes are known by the gateway's address, or by host names that contain it."""
+    """Return whether the ledger identifies nodes by the gateway's address, or by hostnames that contain it."""
     for step in steps:
         if isinstance(step, DnsStep) and address_names.read_address(step.domain, network.dns.service) is not None:
             return True
@@ -104,9 +110,10 @@ def _has_address_in_ledger(network: Network, steps: Sequence[Step]) -> bool:
 def list_foreign_routes(
     running: Running, gateway: Sequence[ReleaseStep], steps: Sequence[Step], emptied: Collection[str | None]
 ) -> tuple[str, ...]:
-    """Return the objects of others that the gateway's releases define or serve. Kinds that cannot be read count as used.
+    """Return the objects outside this network that depend on the gateway's CRDs or ingress classes.
 
-    `emptied` are namespaces that are deleted in any case.
+    A kind that the user may not list is assumed to be in use. Objects in the `emptied` namespaces are ignored, because
+    they are deleted anyway.
     """
     cluster = gateway[0].cluster
     releases = select_releases(steps)
@@ -118,7 +125,7 @@ def list_foreign_routes(
         except UnknownKind:
             return []
         except Forbidden:
-            return [f"objects of kind {kind[1]} that you may not list"]
+            return [f"any {kind[1]} objects (you are not allowed to list them)"]
         users = (obj for obj in objects if _uses_gateway(obj, classes) and obj.namespace not in emptied)
         return [f"{kind[1]} {obj.namespace}/{obj.name}" for obj in users if not _belongs_to(obj, releases)]
 
@@ -140,15 +147,18 @@ def _belongs_to(obj: KubeObject, releases: Iterable[ReleaseStep]) -> bool:
 
 
 def _list_route_kinds(running: Running, gateway: Sequence[ReleaseStep]) -> list[tuple[str, str]]:
-    """Return the API version and the name of each kind that the gateway's releases define or serve."""
-    definitions = [ref for step in gateway for ref in list_rendered(step, _DEFINITION)]
+    """Return the API version and kind of every resource that the gateway's releases define or serve."""
+    definitions = [ref for step in gateway for ref in list_rendered(step, _CRD)]
     defined_kinds = apply_to_each(lambda ref: _find_defined_kind(running, gateway[0].cluster, ref), definitions)
     kinds = [kind for kind in defined_kinds if kind is not None]
     return [*kinds, _INGRESS] if any(list_rendered(step, "IngressClass") for step in gateway) else kinds
 
 
 def _find_defined_kind(running: Running, cluster: str, definition: ObjectRef) -> tuple[str, str] | None:
-    """Return the API version and the kind of a definition. The stored version can be listed without a conversion webhook."""
+    """Return the API version and kind that a CRD defines.
+
+    The storage version is preferred, because it can be listed without a conversion webhook.
+    """
     known_kind = find_kind(definition.name.partition(".")[0])
     if known_kind:
         return known_kind

@@ -1,4 +1,4 @@
-"""Give each route on a Gateway the name of its listener. Only the Gateway knows it, so a plan without clusters has none."""
+"""Add listener names to Gateway API routes. They are read from the live Gateway, so an offline plan has none."""
 
 from __future__ import annotations
 
@@ -13,7 +13,10 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 
 def name_listeners(proposal: Proposal) -> Proposal:
-    """Give each route the name of its listener, which only its Gateway knows. If that is forbidden, it names only the port."""
+    """Add the name of the matching Gateway listener to each route.
+
+    If the Gateway cannot be read, the route refers to the listener by port only.
+    """
     if proposal.network.gateway.type != "gateway-api":
         return proposal
 

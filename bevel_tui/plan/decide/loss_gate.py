@@ -1,8 +1,8 @@
-"""The gate for changes that cannot be undone: one table that every command asks. Pure.
+"""Guard irreversible changes with a single rule table that every command uses. This module performs no I/O.
 
-A command lists the effects that cannot be undone, each with facts from the clusters: whose data it is, who else uses it, and which
-names of ``--allow-destructive`` consent to it. The first row of `gate_table` that applies decides. A change to which no row
-applies gets a permit. A new danger is therefore a new fact or a new row, and every command gets the same answer.
+A command lists its irreversible effects, each with facts from the clusters: whose data it is, who else uses it, and
+which ``--allow-destructive`` values permit it. The first matching rule in `gate_table` wins, and a change that matches
+no rule gets a permit. To guard against a new risk, add a fact or a rule, and it applies to every command.
 """
 
 from __future__ import annotations
@@ -15,9 +15,9 @@ from bevel_tui.records.effects import Action, Effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.kubernetes.permit import Permit, Verb
 
-#: maximum number of reasons that a refusal lists
-_NAMED = 20
-#: what the steps of an accepted change may do
+#: maximum number of reasons listed in a refusal
+_MAX_REASONS = 20
+#: the operation that the steps of an accepted change are permitted to perform
 _VERBS: Mapping[Action, Verb] = {
     "use-data": "create",
     "restore": "create",
@@ -29,11 +29,11 @@ _VERBS: Mapping[Action, Verb] = {
 
 
 def judge(effects: Iterable[Effect], allowed: Collection[str] = ()) -> tuple[Refusal, ...]:
-    """Return a refusal for each change that must not happen. `allowed` are the names of ``--allow-destructive``."""
+    """Return a refusal for each change that must not happen. `allowed` holds the ``--allow-destructive`` values."""
     refusals = []
     for effect in (_add_consent(each) for each in effects if each.is_guarded):
         row = next((row for row in load_rules() if row.action == effect.action and row.when.is_met_by(effect)), None)
-        # nobody consents for another network
+        # an effect on another network cannot be overridden
         has_consent = not effect.owner and not effect.consents.isdisjoint(allowed)
         if row is not None and not has_consent:
             refusals.append(Refusal(effect, row))
@@ -41,7 +41,7 @@ def judge(effects: Iterable[Effect], allowed: Collection[str] = ()) -> tuple[Ref
 
 
 def _add_consent(effect: Effect) -> Effect:
-    """A change of the preset has one consent, its `name`, unless no consent helps."""
+    """Make a preset change overridable by its `name`, unless it is of a kind that can never be allowed."""
     if effect.action != "set-field":
         return effect
     name = "" if effect.kind == "never" else effect.name
@@ -49,55 +49,59 @@ def _add_consent(effect: Effect) -> Effect:
 
 
 def issue_permit(effects: Sequence[Effect], allowed: Collection[str] = ()) -> Permit:
-    """Return the permit for all changes without a refusal. Raises BevelError if one is refused."""
+    """Return a permit for the accepted changes. Raise BevelError if any change is refused."""
     refusals = judge(effects, allowed)
     enforce(refusals)
     grants = {(_VERBS[effect.action], step) for effect in effects if effect.action in _VERBS for step in effect.steps}
     for refusal in refusals:
-        for step in refusal.effect.steps:  # what stays also keeps its data
+        for step in refusal.effect.steps:  # a step that is kept also keeps its data
             grants -= {(_VERBS[refusal.effect.action], step), ("delete", step)}
     return Permit(frozenset(grants))
 
 
 def make_error(refusals: Iterable[Refusal]) -> BevelError | None:
-    """Return one error with every refused change and every consent that is needed; None if the command can go on."""
+    """Return one error that lists every refused change and every required override, or None if there are none."""
     refused = [refusal for refusal in refusals if refusal.row.outcome == "refuse"]
     if not refused:
         return None
     refused.sort(key=lambda refusal: load_rules().index(refusal.row))
     reasons = list(dict.fromkeys(refusal.reason for refusal in refused))
-    if len(reasons) > _NAMED:
-        reasons[_NAMED:] = [f"and {len(reasons) - _NAMED} more"]
+    if len(reasons) > _MAX_REASONS:
+        reasons[_MAX_REASONS:] = [f"and {len(reasons) - _MAX_REASONS} more"]
     first = refused[0]
     message = f"{first.fill(first.row.message)} Nothing was changed."
-    return BevelError(first.row.code, message, details=tuple(reasons), remedy=_join_ways_out(refused))
+    return BevelError(first.row.code, message, details=tuple(reasons), remedy=_join_remedies(refused))
 
 
-def _join_ways_out(refused: Sequence[Refusal]) -> str:
-    """Each state has its own ways out. Changes of the preset share those of their first row, with all their consents."""
+def _join_remedies(refused: Sequence[Refusal]) -> str:
+    """Join the remedies of all refusals, least destructive first.
+
+    Each refusal caused by the network's state contributes its own remedies. Preset changes share the remedies of the
+    first matching rule, with the overrides for all of them.
+    """
     changes = [refusal for refusal in refused if not refusal.is_about_state]
     permissions = tuple(dict.fromkeys(refusal.effect.name for refusal in changes if refusal.effect.name))
-    ways = [way for refusal in refused if refusal.is_about_state for way in refusal.list_ways_out()]
+    remedies = [remedy for refusal in refused if refusal.is_about_state for remedy in refusal.list_ways_out()]
     for refusal in changes:
         if refusal.row is changes[0].row:
-            ways += refusal.list_ways_out(permissions)
-    ways.sort(key=lambda way: way.cost)
-    return " ".join(dict.fromkeys(way.text for way in ways))
+            remedies += refusal.list_ways_out(permissions)
+    remedies.sort(key=lambda remedy: remedy.cost)
+    return " ".join(dict.fromkeys(remedy.text for remedy in remedies))
 
 
 def enforce(refusals: Iterable[Refusal]) -> None:
-    """Raises BevelError if a change is refused."""
+    """Raise BevelError if any change is refused."""
     error = make_error(refusals)
     if error is not None:
         raise error
 
 
 def list_kept_steps(refusals: Iterable[Refusal], outcomes: Collection[str] = ("keep", "share")) -> frozenset[str]:
-    """Return the ids of the steps that stay, because rows with these outcomes say that others need them."""
+    """Return the IDs of the shared steps that are kept for others by a rule with one of the given outcomes."""
     kept = (refusal.effect for refusal in refusals if refusal.row.outcome in outcomes)
     return frozenset(step for effect in kept if effect.action == "remove-shared" for step in effect.steps)
 
 
 def describe_kept(refusals: Iterable[Refusal]) -> list[str]:
-    """Return a warning for each change that is left out."""
+    """Return a warning for each change that is skipped."""
     return [f"{refusal.reason} {refusal.remedy}".strip() for refusal in refusals if refusal.row.outcome == "keep"]

@@ -1,6 +1,7 @@
-"""The keys and the genesis that a deployment would create again, although the network's record knows them.
+"""Detect keys, or a genesis, that are recorded for the network but missing from the clusters.
 
-The ledger would not know the new keys. This module finds the facts, and `loss_gate` has the ways out.
+A deployment would recreate them, and the ledger would not accept the new keys. This module gathers the facts, and
+`loss_gate` provides the remedies.
 """
 
 from __future__ import annotations
@@ -48,26 +49,28 @@ from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, PasswordsStep, Produced, ReleaseStep, Step
 from bevel_tui.records.text.shell import quoted
 
-#: roles of nodes that other nodes do not know by their keys
+#: roles whose nodes are not identified by their keys to other nodes
 _REPLACEABLE = frozenset({"member", "peer"})
 _EVERYTHING = "its releases and keys are"
 
 
 def find_losses(proposal: Proposal, past: PermanentFacts, steps: Iterable[Step]) -> tuple[Effect, ...]:
-    """Return the losses of this operator's organizations. `steps` are those of the past's plan.
+    """Return an effect for each loss of keys in this operator's organizations.
 
-    An organization that the preset moves to another place is not included.
+    `steps` are the steps of the recorded plan. Organizations that the preset moves to a different location are skipped.
     """
     running = proposal.running
     network = proposal.network
     steps = tuple(steps)
-    former_places = {each.name: (each.cluster, namespace_of(past.applied, each)) for each in past.applied.organizations}
+    previous_places = {
+        each.name: (each.cluster, namespace_of(past.applied, each)) for each in past.applied.organizations
+    }
     known_to_others = _find_known_to_others(proposal, steps)
     candidates = [
         organization
         for organization in proposal.own_organizations
         if organization.name in {*past.created, *known_to_others}
-        and former_places.get(organization.name) == (organization.cluster, namespace_of(network, organization))
+        and previous_places.get(organization.name) == (organization.cluster, namespace_of(network, organization))
     ]
     steps = _list_steps_with_keys(proposal, steps)
     losses = collect_each(lambda organization: _examine_organization(proposal, past, organization, steps), candidates)
@@ -89,9 +92,10 @@ def find_losses(proposal: Proposal, past: PermanentFacts, steps: Iterable[Step])
 
 
 def find_bound_by_genesis(proposal: Proposal, past: PermanentFacts) -> frozenset[str]:
-    """Return the organizations whose keys are in the genesis of a first deployment that has not completed.
+    """Return the organizations whose keys are in the genesis of an incomplete first deployment.
 
-    A run names the organizations with keys only at its end, so a killed one has bound keys that no record knows.
+    A run only records which organizations have keys when it finishes. If it is killed, the genesis can contain keys
+    that are not in any record.
     """
     founding = past.founding
     first = founder(past.founding)
@@ -110,23 +114,23 @@ def _is_bound(past: PermanentFacts, name: str) -> bool:
 
 
 def _list_steps_with_keys(proposal: Proposal, steps: tuple[Step, ...]) -> tuple[Step, ...]:
-    """Return the steps whose keys must exist. `steps` are those of the last deployment."""
+    """Return the steps whose keys must exist, given the `steps` of the last deployment."""
     backup_times = [stored.inventory_backup for stored in proposal.running.records.values() if stored.inventory]
-    if backup_times and all(backup_times):  # the backup may be older than some nodes
+    if backup_times and all(backup_times):  # some nodes may have been added after the backup
         known_ids = {step.id for step in steps}
         steps += tuple(s for s in proposal.plan.steps if s.id not in known_ids and not isinstance(s, PasswordsStep))
-    return tuple(step for step in steps if not _may_lack_passwords(proposal, step))
+    return tuple(step for step in steps if not _may_be_missing_passwords(proposal, step))
 
 
-def _may_lack_passwords(proposal: Proposal, step: Step) -> bool:
-    # An interrupted `close` has recorded organizations as closed that have no passwords yet.
+def _may_be_missing_passwords(proposal: Proposal, step: Step) -> bool:
+    # An interrupted `close` may have recorded organizations as closed before creating their passwords.
     return isinstance(step, PasswordsStep) and (proposal.command.close or not step.protects_keys)
 
 
 def _find_known_to_others(proposal: Proposal, steps: Sequence[Step]) -> set[str]:
-    """Return this operator's organizations whose certificates the ledger has according to imported bundles.
+    """Return this operator's organizations whose certificates are on the ledger, according to imported bundles.
 
-    An operator who has lost its cluster has no other sign of this.
+    For an operator who has lost their cluster, the bundles are the only evidence of this.
     """
     network = proposal.network
     own_names = {each.name for each in network.organizations if each.managed} - {founder(network).name}
@@ -138,15 +142,18 @@ def _find_known_to_others(proposal: Proposal, steps: Sequence[Step]) -> set[str]
 
 
 def _is_reported(name: str, steps: Sequence[Step], received: BundleReports) -> bool:
-    """Whether other operators have completed the steps that use an organization's certificates."""
+    """Return whether other operators have completed the steps that use an organization's certificates."""
     exports = [s.id for s in steps if isinstance(s, HandoffStep) and (s.crossing, s.organization) == ("export", name)]
     users = add_dependent_ids(map_needs(s for s in steps if not s.managed), exports) & awaited_steps(steps).keys()
-    # after changes of the members, the genesis may contain an organization that has left and now joins anew
+    # after membership changes, the genesis may contain an organization that left and is now rejoining
     return bool(users & received.done) and (users <= received.done or not received.founding)
 
 
 def _add_unknown_clusters(running: Running, losses: Iterable[Effect], recorded_uids: Mapping[str, str]) -> list[Effect]:
-    """Add the use of a cluster that the network has not used before. A context of another known cluster is no loss."""
+    """Return the losses, with an extra effect for each one in a cluster that the network has not used before.
+
+    A loss is dropped if the context merely points to another known cluster.
+    """
     effects = []
     for loss in losses:
         present = cluster_identities.describe_other_cluster(
@@ -162,9 +169,10 @@ def _add_unknown_clusters(running: Running, losses: Iterable[Effect], recorded_u
 
 
 def mark_listed(losses: Collection[Effect], past: PermanentFacts, wanted: Network) -> list[Effect]:
-    """Mark the lost organizations whose nodes the ledger lists by name, if the other nodes can admit new ones.
+    """Mark the losses of organizations that can rejoin with new nodes, on a ledger that lists its nodes by name.
 
-    `wanted` is the Network to deploy. A ledger with 3f + 1 nodes tolerates f failures. Nodes that have left the network count as failed.
+    This requires enough remaining nodes to admit the new ones. A ledger with 3f + 1 nodes tolerates f failures, and
+    nodes that have left the network count as failed. `wanted` is the network to deploy.
     """
     listed_nodes = _find_listed_nodes(past.founding) | _find_listed_nodes(past.applied)
     lost_names = {loss.organization for loss in losses if loss.action == "create-keys"}
@@ -178,7 +186,7 @@ def mark_listed(losses: Collection[Effect], past: PermanentFacts, wanted: Networ
 
 
 def _offer_rejoining(loss: Effect, listed_nodes: Iterable[tuple[str, str]], spare: int) -> Effect:
-    """`spare` is the number of further nodes that may fail meanwhile."""
+    """Mark a loss as recoverable by rejoining. `spare` is how many more nodes may fail in the meantime."""
     own_nodes = ", ".join(sorted(node for name, node in listed_nodes if name == loss.organization))
     if loss.action != "create-keys" or not own_nodes or Fact.IN_VAULT in loss.facts:
         return loss
@@ -187,7 +195,7 @@ def _offer_rejoining(loss: Effect, listed_nodes: Iterable[tuple[str, str]], spar
 
 
 def _find_listed_nodes(network: Network) -> set[tuple[str, str]]:
-    """Return the nodes that the ledger lists by name, each with its organization."""
+    """Return an (organization, node) pair for each node that the ledger lists by name."""
     listed_roles = platform(network.platform.type).listed_roles
     return {(owner.name, release.name) for owner, release in nodes(network) if release.role in listed_roles}
 
@@ -199,9 +207,9 @@ def _examine_organization(
         return [_describe_total_loss(proposal, past, organization)]
     makes_genesis = organization.name == founder(past.founding).name and list_founder_ids(past.founding, "genesis")
     if makes_genesis and not has_genesis(past.founding, proposal.running):
-        return [_describe_loss(proposal, past, organization, "the genesis is", "lacks its genesis")]
+        return [_describe_loss(proposal, past, organization, "the genesis is", "is missing the genesis")]
     if proposal.network.vault is not None or organization.state != "new":
-        return []  # others may have keys with names of their own
+        return []  # keys that bevel-tui did not create in Secrets may have different names
     return _list_lost_secrets(proposal, past, organization, steps)
 
 
@@ -213,7 +221,7 @@ def _describe_total_loss(proposal: Proposal, past: PermanentFacts, organization:
     is_readmitted = (
         Fact.IN_LEDGER in lost.facts and proposal.network.vault is None and name not in proposal.command.allowed
     )
-    if is_readmitted and not _keeps_consensus_without(past, name):  # nobody could remove it and add it again
+    if is_readmitted and not _keeps_consensus_without(past, name):  # the others could not remove and re-add it
         return replace(lost, name=GENESIS, consents=frozenset({GENESIS}))
     return lost
 
@@ -256,30 +264,30 @@ def _describe_loss(
 def _list_lost_secrets(
     proposal: Proposal, past: PermanentFacts, organization: Organization, steps: Sequence[Step]
 ) -> list[Effect]:
-    """Return the single keys that an organization has lost, or one loss if all its keys would be created again."""
+    """Return a loss for each missing key of an organization, or a single loss if all its keys would be recreated."""
     namespace = proposal.namespace_of(organization)
     losses = []
     for key in _find_missing_keys(proposal, organization, steps):
         if key.is_installed and find_mounted(namespace.cluster, namespace.pods, key.secret) is not None:
-            continue  # the deployment creates it again
+            continue  # the deployment restores it from the pod
         secret = key.secret.ref.name
-        lost = _describe_loss(proposal, past, organization, f"Secret {secret} is", f"lacks Secret {secret}")
+        lost = _describe_loss(proposal, past, organization, f"Secret {secret} is", f"is missing Secret {secret}")
         if not key.is_installed and _is_listed(past, organization.name):
-            return [lost]  # nobody accepts new keys
-        anew = key.release if _is_replaceable(proposal, past, organization, key) else lost.name
-        if anew == lost.name and _may_begin_anew(lost, proposal.command.allowed):
-            return [lost]  # all that depends on it is created anew
-        losses.append(_describe_replacement(past, organization, lost, key, anew))
+            return [lost]  # the ledger would not accept new keys
+        scope = key.release if _is_replaceable(proposal, past, organization, key) else lost.name
+        if scope == lost.name and _may_recreate_keys(lost, proposal.command.allowed):
+            return [lost]  # everything that depends on the key is recreated
+        losses.append(_describe_replacement(past, organization, lost, key, scope))
     return losses
 
 
-def _may_begin_anew(lost: Effect, allowed: Collection[str]) -> bool:
-    # no new ledger contains old certificates
+def _may_recreate_keys(lost: Effect, allowed: Collection[str]) -> bool:
+    # a new ledger does not contain the old certificates
     return lost.name in allowed and (lost.name == GENESIS or Fact.IN_LEDGER not in lost.facts)
 
 
 def _is_replaceable(proposal: Proposal, past: PermanentFacts, organization: Organization, key: _MissingKey) -> bool:
-    """Whether the node can get a new key without the rest of its organization."""
+    """Return whether the node can get a new key without affecting the rest of its organization."""
     if not key.is_installed:
         return True
     if platform(proposal.network.platform.type).members_in_genesis:
@@ -289,15 +297,15 @@ def _is_replaceable(proposal: Proposal, past: PermanentFacts, organization: Orga
 
 
 def _describe_replacement(
-    past: PermanentFacts, organization: Organization, lost: Effect, key: _MissingKey, anew: str
+    past: PermanentFacts, organization: Organization, lost: Effect, key: _MissingKey, scope: str
 ) -> Effect:
-    """`anew` is what gets new keys: the release, the organization, or the genesis."""
+    """Return the effect of replacing a key. `scope` is what gets new keys: a release, organization or genesis."""
     name = organization.name
     secret = key.secret.ref.name
-    outcome = f"recreates {anew} with new keys and empty volumes" if key.is_installed else f"gives {anew} new keys"
-    is_rebuilt = key.is_installed and anew == key.release
+    outcome = f"recreates {scope} with new keys and empty volumes" if key.is_installed else f"gives {scope} new keys"
+    is_rebuilt = key.is_installed and scope == key.release
     facts = {
-        Fact.IN_LEDGER: Fact.IN_LEDGER in lost.facts and anew == name,
+        Fact.IN_LEDGER: Fact.IN_LEDGER in lost.facts and scope == name,
         Fact.NAME_TAKEN: _is_name_taken(past, organization),
         Fact.LISTED: _is_listed(past, name) and name != founder(past.founding).name,
     }
@@ -305,8 +313,8 @@ def _describe_replacement(
         lost.with_facts(facts),
         action="replace-key",
         steps=(release_id(lost.cluster, lost.namespace, key.release),) if is_rebuilt else (),
-        consents=frozenset({secret, anew}),
-        name=anew,
+        consents=frozenset({secret, scope}),
+        name=scope,
         words={**lost.words, "secret": secret, "release": key.release, "effect": outcome},
     )
 
@@ -316,11 +324,11 @@ def _is_listed(past: PermanentFacts, organization: str) -> bool:
 
 
 def _is_name_taken(past: PermanentFacts, organization: Organization) -> bool:
-    """Whether the ledger knows the organization's legal name, and refuses it with other keys."""
-    former_subjects = {former.name: former.subject for former in past.applied.organizations}
+    """Return whether the organization's legal name is on the ledger, which rejects that name with different keys."""
+    previous_subjects = {former.name: former.subject for former in past.applied.organizations}
     return (
         platform(past.founding.platform.type).keeps_names
-        and former_subjects.get(organization.name) == organization.subject
+        and previous_subjects.get(organization.name) == organization.subject
     )
 
 
@@ -330,7 +338,7 @@ def _keeps_consensus_without(past: PermanentFacts, name: str) -> bool:
 
 
 def _can_be_removed(past: PermanentFacts, name: str) -> bool:
-    """Whether the other organizations can take the certificates of this one out of the ledger."""
+    """Return whether the other organizations can remove this organization's certificates from the ledger."""
     rules = platform(past.founding.platform.type).change_rules()
     others = tuple(organization for organization in past.applied.organizations if organization.name != name)
     without = past.applied.model_copy(update={"organizations": others})
@@ -339,8 +347,8 @@ def _can_be_removed(past: PermanentFacts, name: str) -> bool:
     return rules.bound(predict_facts(past, without), name) is None
 
 
-def _recall_secrets(proposal: Proposal, organization: Organization) -> set[str]:
-    """Return the Secrets of the present plan that an organization's fingerprint proves to have existed."""
+def _list_known_secrets(proposal: Proposal, organization: Organization) -> set[str]:
+    """Return the planned Secrets that are known to have existed, based on the organization's fingerprint."""
     running = proposal.running
     steps = [step for step in proposal.plan.steps if step.organization == organization.name]
     planned = {product.ref.name for step in select_releases(steps) for product in step.produces}
@@ -349,15 +357,15 @@ def _recall_secrets(proposal: Proposal, organization: Organization) -> set[str]:
         return planned & set().union(*map(fingerprints.list_secrets, _list_claim_marks(proposal, organization)))
     recorded = stored_records.recall_fingerprints(running.records).get(organization.name, {})
     proven = planned & fingerprints.list_secrets(recorded)
-    if proven:  # a fingerprint has no passwords, but keys are written after theirs
+    if proven:  # the fingerprint doesn't list these passwords, but keys are only written after their passwords
         proven |= {step.name for step in steps if isinstance(step, PasswordsStep) and step.protects_keys}
     return proven
 
 
 def has_keys(namespace: RunningNamespace, organization: str, steps: Iterable[Step]) -> bool:
-    """Whether an organization has releases or private keys. Those in a namespace that is being deleted do not count.
+    """Return whether an organization has releases or private keys in a namespace that is not being deleted.
 
-    `steps` contain those of the organization.
+    `steps` must include the organization's steps.
     """
     if namespace.manifest is None or is_being_deleted(namespace.manifest):
         return False
@@ -377,7 +385,7 @@ def _list_key_secrets(steps: Iterable[Step]) -> Iterator[str]:
 
 
 class _MissingKey(NamedTuple):
-    """A missing Secret with a private key, and the release of its node. `is_installed`: the release exists."""
+    """A missing Secret with a private key, the release of its node, and whether that release is installed."""
 
     secret: Produced
     release: str
@@ -385,15 +393,16 @@ class _MissingKey(NamedTuple):
 
 
 def _find_missing_keys(proposal: Proposal, organization: Organization, steps: Sequence[Step]) -> list[_MissingKey]:
-    """Return the first missing Secret of each node that had keys, if it does not follow from others.
+    """Return the first missing Secret of each node that had keys, skipping Secrets that can be derived from others.
 
-    An installed release does not create it again, because its Jobs are complete. A release that is gone would create
-    another one. It may never have had keys, unless the last deployment has ended or a fingerprint proves them.
+    An installed release would not recreate the Secret, because its Jobs have completed. A release that is not installed
+    would create a different one. Such a release only counts as having had keys if the last deployment finished or a
+    fingerprint lists them.
     """
     running = proposal.running
     namespace = proposal.namespace_of(organization)
     is_complete = running.has_inventory and not running.pending_checks
-    known_secrets = None if is_complete else _recall_secrets(proposal, organization)
+    known_secrets = None if is_complete else _list_known_secrets(proposal, organization)
     record = platform(proposal.network.platform.type)
     installed = namespace.releases
     secret_data = read_secret_data(namespace.secrets)
@@ -404,14 +413,14 @@ def _find_missing_keys(proposal: Proposal, organization: Organization, steps: Se
             return False
         return not (record.derived_secrets and record.derived_secrets(secret, secret_data))
 
-    # the genesis also produces keys of nodes, which have their own releases
+    # reversed, because the genesis also produces the keys of nodes that have their own releases
     for step in reversed(select_releases(steps, organization.name)):
         revisions = installed.get(step.release, ())
-        # where Secrets are derived, no Job creates a single public key again
+        # on platforms that derive Secrets, no Job recreates an individual public key
         secrets = _list_node_secrets(step, steps, with_public=record.derived_secrets is not None)
         is_installed = _is_deployed(revisions)
         if not is_installed:
-            secrets = _select_former_secrets(secrets, revisions, known_secrets)
+            secrets = _select_expected_secrets(secrets, revisions, known_secrets)
         missing = next((secret for secret in secrets if is_missing(secret.ref.name)), None)
         if missing is not None and not (is_installed and has_unfinished_jobs(running, step)):
             missing_keys[missing.ref.name] = _MissingKey(missing, step.release, is_installed)
@@ -419,7 +428,7 @@ def _find_missing_keys(proposal: Proposal, organization: Organization, steps: Se
 
 
 def _list_node_secrets(step: ReleaseStep, steps: Iterable[Step], *, with_public: bool) -> list[Produced]:
-    """Return the Secrets with keys that a release's Jobs create, and those that bevel-tui prepares for it."""
+    """Return the key Secrets that a release's Jobs create, plus those that bevel-tui creates for it."""
     created = [product for product in step.produces if product.ref.kind == "Secret" and not product.within]
     prepared = {other.id: other for other in steps if isinstance(other, KeysStep)}
     needed = [prepared[need] for need in step.needs if need in prepared]
@@ -429,10 +438,13 @@ def _list_node_secrets(step: ReleaseStep, steps: Iterable[Step], *, with_public:
     ]
 
 
-def _select_former_secrets(
+def _select_expected_secrets(
     secrets: Iterable[Produced], revisions: Sequence[Record], known_secrets: Collection[str] | None
 ) -> list[Produced]:
-    """Return those that must have outlasted a release which is not deployed. After a complete run, `known_secrets` is None."""
+    """Return the Secrets that should still exist even though their release is not deployed.
+
+    `known_secrets` is None after a complete run.
+    """
     kept = [secret for secret in secrets if secret.keep]
     if known_secrets is not None:
         return [secret for secret in kept if secret.ref.name in known_secrets]
@@ -444,13 +456,13 @@ def _is_deployed(revisions: Sequence[Record]) -> bool:
 
 
 def has_unfinished_jobs(running: Running, step: ReleaseStep, *, with_hooks: bool = True) -> bool:
-    """Whether a Job of the release exists and has not succeeded."""
+    """Return whether the release has a Job that exists but has not succeeded."""
     jobs = [running.find(step.cluster, ref) for ref in list_rendered(step, "Job", with_hooks=with_hooks)]
     return any(job is not None and judge_readiness("Job", job).state != "ready" for job in jobs)
 
 
 def has_failed_to_found(proposal: Proposal, step: ReleaseStep) -> bool:
-    """Whether `step` is the deployed genesis release of a new network, and has ended without creating anything."""
+    """Return whether `step` is a new network's genesis release that was deployed but did not create a genesis."""
     network = proposal.network
     first = founder(proposal.network)
     if proposal.former_state is not None or proposal.new_record is None or step.organization != first.name:
@@ -460,17 +472,17 @@ def has_failed_to_found(proposal: Proposal, step: ReleaseStep) -> bool:
 
 
 def is_deployed(running: Running, steps: Iterable[Step]) -> bool:
-    """Whether all of these ledger releases are deployed, as far as this operator manages them."""
+    """Return whether all of this operator's ledger releases among `steps` are deployed."""
     ledger = [step for step in select_releases(steps) if step.origin == "ledger"]
     histories = apply_to_each(running.revisions, filter(running.is_own, ledger))
     return bool(histories) and all(map(_is_deployed, histories))
 
 
 def find_unrecorded(proposal: Proposal) -> frozenset[str]:
-    """Return the organizations that may have lost keys, in a network without a past.
+    """Return the organizations that may have lost keys, in a network that has no recorded state.
 
-    Only its data shows that such a network was deployed: volumes with its fingerprint, or releases that need the keys.
-    An absent organization may also be new, but no record says so.
+    The only evidence that such a network was deployed is its data: volumes with its fingerprint, or releases that
+    depend on the keys. A missing organization could also be new, but there is no record to confirm that.
     """
     own = proposal.own_organizations
     steps = proposal.plan.steps
@@ -482,39 +494,39 @@ def find_unrecorded(proposal: Proposal) -> frozenset[str]:
         return frozenset()
     marked = [org for org in own if _list_claim_marks(proposal, org)]
     if marked and not has_records:
-        return frozenset(absent | {org.name for org in marked if _lacks_marked_keys(proposal, org)})
-    return _select_former(proposal, absent, marked)
+        return frozenset(absent | {org.name for org in marked if _is_missing_marked_keys(proposal, org)})
+    return _select_previously_deployed(proposal, absent, marked)
 
 
-def _select_former(proposal: Proposal, absent: set[str], marked: Sequence[Organization]) -> frozenset[str]:
-    """Return the absent organizations that have existed. Those that are `marked` have volumes with a fingerprint."""
+def _select_previously_deployed(proposal: Proposal, absent: set[str], marked: Sequence[Organization]) -> frozenset[str]:
+    """Return the `absent` organizations that once existed. The `marked` ones have volumes with a fingerprint."""
     former = {org.name for org in marked} | _find_known_to_others(proposal, proposal.plan.steps)
-    if marked:  # volumes only get a fingerprint when a genesis exists
+    if marked:  # volumes only get a fingerprint once a genesis exists
         former.add(founder(proposal.network).name)
     if len(absent) < len(proposal.network.organizations):
-        former |= {name for name in absent if _is_needed(proposal, name)}
+        former |= {name for name in absent if _has_deployed_dependents(proposal, name)}
     return frozenset(absent & former)
 
 
 def has_unrecorded_bevel_defaults(network: Network, running: Running) -> bool:
-    """Whether only Helm's records show that the network runs, and that it has the defaults of Bevel."""
+    """Return whether the network has no records, but Helm shows that it is running with Bevel's defaults."""
     if running.has_records:
         return False
     try:
         found = list_newest_revisions(network, running).values()
-    except Forbidden:  # the review of permissions reports all that the user lacks
+    except Forbidden:  # the permission check reports all missing permissions later
         return False
     newest = [revision for revisions in found for revision in revisions if revision.network == network.name]
     return bool(newest) and not any(revision.has_current_defaults for revision in newest)
 
 
-def _lacks_marked_keys(proposal: Proposal, organization: Organization) -> bool:
-    """Whether a Secret is missing with which the organization's volumes were written."""
-    return not proposal.namespace_of(organization).secret_names.issuperset(_recall_secrets(proposal, organization))
+def _is_missing_marked_keys(proposal: Proposal, organization: Organization) -> bool:
+    """Return whether any Secret listed in the fingerprints on the organization's volumes is missing."""
+    return not proposal.namespace_of(organization).secret_names.issuperset(_list_known_secrets(proposal, organization))
 
 
 def _list_claim_marks(proposal: Proposal, organization: Organization) -> list[fingerprints.Fingerprint]:
-    """Return this network's fingerprints on the volumes of an organization."""
+    """Return this network's fingerprints from an organization's volumes."""
     claims = map(KubeObject, proposal.namespace_of(organization).claims)
     steps = select_releases(proposal.plan.steps, organization.name)
     own_refs = {ref for step in steps for ref in proposal.running.claims_of(step)}
@@ -522,8 +534,8 @@ def _list_claim_marks(proposal: Proposal, organization: Organization) -> list[fi
     return [keys for network, keys in marks if network == proposal.network.name]
 
 
-def _is_needed(proposal: Proposal, organization: str) -> bool:
-    """Whether releases of others are deployed that are only installed after those of an organization."""
+def _has_deployed_dependents(proposal: Proposal, organization: str) -> bool:
+    """Return whether another organization has a deployed release that depends on this organization's steps."""
     running = proposal.running
     steps = proposal.plan.steps
     later_ids = add_dependent_ids(map_needs(steps), (step.id for step in steps if step.organization == organization))

@@ -1,7 +1,8 @@
-"""Nodes that a deployment would start without their volumes, so that they begin a new ledger beside the old one.
+"""Detect nodes that would start a second ledger because a deployment starts them without their volumes.
 
-So does a sole validator with a volume from a backup, from that backup's last block on. A single node catches up.
-Validators that can make blocks alone, and most of the nodes that order transactions, do not.
+A sole validator with a volume restored from a backup does the same, by forking at the backup's last block. An ordinary
+node simply catches up. A validator that can produce blocks alone does not, and neither does a majority of the ordering
+nodes.
 """
 
 from __future__ import annotations
@@ -24,12 +25,12 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import Endpoint, ReleaseStep, Step
 from bevel_tui.records.text.shell import quoted
 
-#: the value for ``--allow-destructive`` that starts a sole validator with a volume from a backup
+#: the ``--allow-destructive`` value that permits starting a sole validator with a restored volume
 OLDER_VOLUME = "older-volume"
 
 
 def list_new_ledgers(proposal: Proposal) -> list[Effect]:
-    """Return the start of nodes that would begin a new ledger while others have the old one."""
+    """Return effects for the nodes that would start a new ledger while other nodes still have the old one."""
     if proposal.former_state is None or proposal.was_deployed or GENESIS in proposal.command.allowed:
         return []
     orderers = list_orderers(proposal)
@@ -40,20 +41,20 @@ def list_new_ledgers(proposal: Proposal) -> list[Effect]:
 
 
 def list_orderers(proposal: Proposal) -> list[ReleaseStep]:
-    """Return the deployed nodes of the plan whose blocks a leader remembers."""
-    former_ids = {step.id for step in proposal.former_steps}
-    voters = [s for s in select_releases(proposal.plan.steps) if s.id in former_ids and list_consensus_sets(s)]
+    """Return the previously deployed ordering nodes in the plan, whose block height the leader keeps track of."""
+    previous_ids = {step.id for step in proposal.former_steps}
+    voters = [s for s in select_releases(proposal.plan.steps) if s.id in previous_ids and list_consensus_sets(s)]
     return [step for step in voters if find_loss_pattern(step) is not None]
 
 
 def find_loss_pattern(step: ReleaseStep) -> str | None:
-    """Return the pattern of the error with which a release's node ends when it has lost blocks."""
+    """Return the pattern of the error that a release's node exits with when it has lost blocks."""
     node = find_consensus_container(step.chart)
     return None if node is None or node.consensus is None else node.consensus.lost
 
 
 def list_lost_majority(proposal: Proposal, absent: Sequence[ReleaseStep], total: int) -> list[Effect]:
-    """Return the start of the `absent` orderers, if another organization's nodes have the ledger."""
+    """Return an effect for starting the `absent` orderers, if another organization's nodes have the ledger."""
     homes = {(step.cluster, step.namespace) for step in absent}
     others = [step for step in _list_storing_nodes(proposal) if (step.cluster, step.namespace) not in homes]
     holders = _list_installed(proposal, others)
@@ -61,14 +62,14 @@ def list_lost_majority(proposal: Proposal, absent: Sequence[ReleaseStep], total:
         return []
     names = ", ".join(step.release for step in absent)
     subject = (
-        f"{len(absent)} of {total} nodes that order transactions ({names}) have no volumes, but {holders[0].release} in "
+        f"{len(absent)} of {total} ordering nodes ({names}) have no volumes, but {holders[0].release} in "
         f"cluster {holders[0].cluster} has the old ledger."
     )
-    return [_describe_new_ledger(proposal, absent[0], subject)]  # orderers cannot take their blocks from the holders
+    return [_describe_new_ledger(proposal, absent[0], subject)]  # orderers cannot fetch their blocks from these nodes
 
 
 def _list_sole_validators(proposal: Proposal, applied: Network) -> list[Effect]:
-    """Return the start of validators that make blocks alone, if another node has blocks that their volumes lack."""
+    """Return effects for validators that can produce blocks alone but whose volumes are behind another node."""
     majority = platform(proposal.network.platform.type).checks().majority
     if majority is None or majority(applied) != 1:
         return []
@@ -87,7 +88,7 @@ def _list_sole_validators(proposal: Proposal, applied: Network) -> list[Effect]:
 def _list_validators_behind(
     proposal: Proposal, nodes: Iterable[ReleaseStep], ids: Collection[str]
 ) -> list[ReleaseStep]:
-    """Return the validators that would be installed without a volume, or with one from a backup."""
+    """Return the validators that would be installed with no volume, or with one restored from a backup."""
     validators = [step for step in nodes if step.id in ids]
     installed = _list_installed(proposal, validators, ("uninstalled", "uninstalling", "pending-install", "failed"))
     starting = [step for step in validators if step not in installed]
@@ -97,8 +98,8 @@ def _list_validators_behind(
 def _describe_sole_validator(proposal: Proposal, step: ReleaseStep, highest: ReleaseStep, height: int) -> Effect:
     holder = f"{highest.release} in cluster {highest.cluster}"
     backup_time = _find_backup_time(proposal, step)
-    lack = f"has a volume from the backup of {backup_time}" if backup_time else "has no volume"
-    subject = f"Validator {step.release} {lack}, but {holder} has the ledger up to block {height}."
+    problem = f"was restored from a backup taken at {backup_time}" if backup_time else "has no volume"
+    subject = f"Validator {step.release} {problem}, but {holder} has the ledger up to block {height}."
     effect = _describe_new_ledger(proposal, step, subject, holder)
     return replace(effect, name=OLDER_VOLUME, consents=effect.consents | {OLDER_VOLUME}) if backup_time else effect
 
@@ -111,13 +112,13 @@ def _list_storing_nodes(proposal: Proposal) -> list[ReleaseStep]:
 
 
 def _find_backup_time(proposal: Proposal, step: ReleaseStep) -> str:
-    """Return the time of the backup from which a volume comes that no node has opened since. Empty for other volumes."""
+    """Return the backup time of a restored volume that no node has opened yet, or "" for any other volume."""
     running = proposal.running
     return max((read_backup_time(running.find(step.cluster, ref)) for ref in running.claims_of(step)), default="")
 
 
 def _describe_new_ledger(proposal: Proposal, step: ReleaseStep, subject: str, holder: str = "") -> Effect:
-    """`holder` is a node from which the old ledger can continue."""
+    """Return the effect of starting a new ledger. `holder` is a node from which the old ledger can be recovered."""
     return Effect(
         action="begin-ledger",
         subject=subject,
@@ -140,7 +141,10 @@ def _list_absent(proposal: Proposal, steps: Sequence[ReleaseStep]) -> list[Relea
 def _list_installed(
     proposal: Proposal, steps: Sequence[ReleaseStep], ignored: Collection[str] = ()
 ) -> list[ReleaseStep]:
-    """Return the steps that have a release whose status is not `ignored`. Those of other operators count as installed."""
+    """Return the steps whose release exists with a status that is not in `ignored`.
+
+    Other operators' releases are assumed to be installed.
+    """
 
     def is_installed(step: ReleaseStep) -> bool:
         if not proposal.running.is_own(step):
@@ -152,12 +156,12 @@ def _list_installed(
 
 
 def list_reachable_nodes(network: Network, steps: Iterable[Step]) -> list[ReleaseStep]:
-    """Return the nodes that can be asked for their newest block from this machine."""
+    """Return the nodes that this machine can query for their latest block."""
     return [step for step in select_releases(steps) if list_transaction_endpoints(network, step)]
 
 
 def list_transaction_endpoints(network: Network, step: ReleaseStep) -> list[Endpoint]:
-    """Return the endpoints at which clients send transactions to a node."""
+    """Return the endpoints where a node accepts transactions from clients."""
     probe = platform(network.platform.type).checks().transaction_probe
     return [endpoint for endpoint in step.endpoints if endpoint.probe == probe and endpoint.exposed]
 
@@ -165,7 +169,10 @@ def list_transaction_endpoints(network: Network, step: ReleaseStep) -> list[Endp
 def read_newest_blocks(
     proposal: Proposal, validator: ReleaseStep, other_nodes: Sequence[ReleaseStep]
 ) -> Mapping[str, int] | None:
-    """Return the newest block of each other node that answers. None if there is no other node with the validator's genesis."""
+    """Return the latest block of each of the `other_nodes` that responds.
+
+    Return None if none of them shares the validator's genesis.
+    """
     if not other_nodes or not _has_same_genesis(proposal, validator, other_nodes):
         return None
     node_ids = tuple(step.id for step in other_nodes)
@@ -173,7 +180,7 @@ def read_newest_blocks(
 
 
 def _has_same_genesis(proposal: Proposal, validator: ReleaseStep, other_nodes: Iterable[ReleaseStep]) -> bool:
-    """Whether the validator's namespace has the genesis of the other nodes. One that cannot be read counts as the same."""
+    """Return whether the validator has the same genesis as the other nodes. An unreadable genesis counts as equal."""
     from bevel_tui.platforms.common.adoption_records import AdoptedNamespace
 
     running = proposal.running

@@ -1,6 +1,7 @@
-"""What in the clusters blocks a deployment of a network, whatever its preset changes.
+"""Find problems in the clusters that block any deployment of a network, regardless of changes to its preset.
 
-`deploy`, `plan --diff`, `check`, `status` and `diagnose` take this one list to `loss_gate`, so they cannot disagree.
+`deploy`, `plan --diff`, `check`, `status` and `diagnose` all pass this same list to `loss_gate`, so they cannot
+disagree.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 from bevel_tui.records.text.shell import kubectl, quoted
 
-#: `CheckResult.code` by the kind of a refused change; all others are losses
+#: the `CheckResult.code` for each refused action; any other action is reported as a loss
 _CODES = {
     "use-genesis": "ledger-refused-genesis",
     "use-unfinished": "ledger-interrupted-backup",
@@ -36,9 +37,11 @@ _CODES = {
 
 
 def list_state_effects(proposal: Proposal) -> list[Effect]:
-    """Return the use of what the clusters hold, and the creation of what they have lost."""
+    """Return the effects of using the data that is in the clusters, and of recreating the data that is lost."""
     effects = list(proposal.losses)
-    if begins_new_ledger(proposal.effects):  # it needs nothing of the former one, but the right clusters
+    if begins_new_ledger(
+        proposal.effects
+    ):  # a new ledger needs nothing from the previous one, but it still needs the right clusters
         effects = [replace(each, consents=each.consents | {GENESIS}) if each.name else each for each in effects]
     effects += _list_refused_genesis(proposal)
     own = [each for each in proposal.own_organizations if each.cluster not in proposal.running.namesakes]
@@ -49,7 +52,7 @@ def list_state_effects(proposal: Proposal) -> list[Effect]:
 
 
 def describe_as_checks(proposal: Proposal) -> list[CheckResult]:
-    """Return a failed check for each refusal that follows from the state of the network."""
+    """Return a failed check for each refusal that is caused by the network's state."""
     network = proposal.network.name
     return [
         CheckResult(
@@ -69,7 +72,7 @@ def describe_as_checks(proposal: Proposal) -> list[CheckResult]:
 
 
 def _list_refused_genesis(proposal: Proposal) -> list[Effect]:
-    """Return the use of a genesis that no node accepts. A deployment would wait for its nodes in vain."""
+    """Return an effect if the nodes reject the genesis, since a deployment would wait for them indefinitely."""
     if proposal.former_state is None:
         return []
     running = proposal.running
@@ -106,7 +109,7 @@ def _describe_use(proposal: Proposal, organization: Organization) -> Effect:
 
 
 def _list_uses(proposal: Proposal, organization: Organization) -> list[Effect]:
-    """Return the start of an organization's nodes with the data that its namespace contains."""
+    """Return the effects of starting an organization's nodes with the data that is already in its namespace."""
     running = proposal.running
     use = _describe_use(proposal, organization)
     claims = running.list_if_allowed(use.cluster, "v1", "PersistentVolumeClaim", use.namespace)
@@ -123,7 +126,7 @@ def _list_uses(proposal: Proposal, organization: Organization) -> list[Effect]:
 
 
 def _list_unfinished_uses(running: Running, use: Effect, claims: Iterable[Object]) -> Iterator[Effect]:
-    """Yield the use of volumes and nodes that an interrupted backup or restore has left."""
+    """Yield effects for the incomplete volumes and stopped nodes left by an interrupted restore or backup."""
     unfinished = [claim.name for claim in map(KubeObject, claims) if UNFINISHED in claim.labels]
     if unfinished:
         yield replace(use, action="use-unfinished", subject=", ".join(unfinished), facts=Fact.OTHER_CONTENT)
@@ -135,7 +138,7 @@ def _list_unfinished_uses(running: Running, use: Effect, claims: Iterable[Object
 
 
 def _is_recorded(proposal: Proposal, organization: Organization) -> bool:
-    """Whether this network's records have the organization in its present place."""
+    """Return whether the network's records list the organization in its current cluster and namespace."""
     past = proposal.former_state
     joined = past.joined.get(organization.name) if past is not None else None
     if joined is None or joined.cluster != organization.cluster:
@@ -144,10 +147,11 @@ def _is_recorded(proposal: Proposal, organization: Organization) -> bool:
 
 
 def find_other_owner(proposal: Proposal, organization: Organization) -> str:
-    """Return the other network whose keys or volumes are in the places of an organization's; empty if there is none.
+    """Return the name of another network that owns the keys or volumes an organization would use, or "".
 
-    The fingerprints on the data name its network. Without them, the label of the namespace names the network that created
-    it. Networks can share a namespace, and users can create it, so the founding records decide among several.
+    The fingerprints on the data identify its network. Without fingerprints, the namespace's label identifies the
+    network that created the namespace. Because networks can share a namespace, and users can create one, the founding
+    records break any ties.
     """
     network = proposal.network.name
     manifest = proposal.namespace_of(organization).manifest
@@ -164,7 +168,7 @@ def find_other_owner(proposal: Proposal, organization: Organization) -> str:
 
 
 def _choose_owner(proposal: Proposal, organization: Organization, creator: str) -> str:
-    """Return the other network whose records claim the namespace. `creator` is the network in the namespace's label."""
+    """Return the other network whose records claim the namespace. `creator` comes from the namespace's label."""
     namespace = proposal.namespace_of(organization)
     claimants = [
         past.founding.name
@@ -180,7 +184,7 @@ def _choose_owner(proposal: Proposal, organization: Organization, creator: str) 
 
 
 def _find_marked_networks(proposal: Proposal, organization: Organization) -> set[str]:
-    """Return the networks in the fingerprints of the keys and claims that an organization would use."""
+    """Return the networks named in the fingerprints on the keys and claims that an organization would use."""
     running = proposal.running
     namespace = proposal.namespace_of(organization)
     claims = running.list_if_allowed(namespace.cluster, "v1", "PersistentVolumeClaim", namespace.name)
@@ -196,5 +200,5 @@ def _find_marked_networks(proposal: Proposal, organization: Organization) -> set
 
 
 def has_data(running: Running, steps: Iterable[Step], organization: Organization) -> bool:
-    """Whether volumes or keys of an organization's releases exist."""
+    """Return whether any of an organization's releases has volumes or keys."""
     return any(apply_to_each(running.has_data, (step for step in steps if step.organization == organization.name)))

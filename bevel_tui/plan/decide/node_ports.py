@@ -1,4 +1,4 @@
-"""Rules for gateways with node ports or a public address: taken ports, networks that share them, and what to forward."""
+"""Check gateways that use node ports or a public address for port conflicts, sharing and required forwarding."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from bevel_tui.records.text import address_names
 
 
 def judge_node_ports(proposal: Proposal) -> Proposal:
-    """Announce node ports that need new forwarding. Raises BevelError(GATEWAY_SHARED) if one is taken."""
+    """Add a warning for node ports that need new forwarding. Raise BevelError(GATEWAY_SHARED) if one is in use."""
     effects = []
     for step in _select_gateways(proposal.installed_steps):
         if not step.node_ports or step.cluster not in proposal.running.clusters:
@@ -39,7 +39,10 @@ def judge_node_ports(proposal: Proposal) -> Proposal:
 
 
 def refuse_taken_node_ports(step: AddressStep, services: Iterable[Object]) -> None:
-    """Raises BevelError(GATEWAY_SHARED) if a Service or another port of the gateway has one of the step's node ports."""
+    """Raise BevelError(GATEWAY_SHARED) if one of the step's node ports is already in use.
+
+    The port may be in use by another Service or by another port of the same gateway.
+    """
     users: dict[int, str] = {}
     for service in map(KubeService, services):
         name = f"Service {service.namespace}/{service.name}"
@@ -60,7 +63,7 @@ def refuse_taken_node_ports(step: AddressStep, services: Iterable[Object]) -> No
     wanted = ", ".join(f"{port}: {number}" for port, number in zip(taken, free_numbers, strict=False))
     raise BevelError(
         Code.GATEWAY_SHARED,
-        f"The gateway in cluster {step.cluster} needs node ports that are taken. Nothing was changed.",
+        f"The gateway in cluster {step.cluster} needs node ports that are already in use. Nothing was changed.",
         details=tuple(taken.values()),
         remedy=f"Free these ports, or choose others for cluster {step.cluster} in the preset: gateway_node_ports: {{{wanted}}}",
     )
@@ -80,16 +83,17 @@ def _select_gateways(steps: Iterable[Step]) -> list[AddressStep]:
 
 
 def _find_release(steps: Iterable[Step], gateway: AddressStep) -> ReleaseStep | None:
-    """Return the release that installs a gateway. None for an existing gateway."""
+    """Return the release that installs a gateway, or None for an existing gateway."""
     releases = select_releases(steps)
     return next((each for each in releases if each.id in gateway.needs and each.origin == "gateways"), None)
 
 
 def compare_shared_gateways(steps: Sequence[Step], shared: OtherNetworks, network: str) -> Iterator[Notice]:
-    """Check that networks agree on the Service type and the address of the gateway that they share.
+    """Check that networks sharing a gateway agree on its Service type and address.
 
-    The network that installed the gateway decides. It only gets a warning, because otherwise neither could change first.
-    Raises BevelError(GATEWAY_SHARED).
+    The network that installed the gateway controls these settings, and any other network that disagrees gets a
+    BevelError(GATEWAY_SHARED). The controlling network only gets a warning, because otherwise neither could change
+    first.
     """
     for own in _select_gateways(steps):
         release = _find_release(steps, own)
@@ -105,7 +109,7 @@ def compare_shared_gateways(steps: Sequence[Step], shared: OtherNetworks, networ
                 _refuse_source_ranges(other, network, release)
                 raise BevelError(
                     Code.GATEWAY_SHARED,
-                    f"The gateway in cluster {own.cluster} follows network {owner}, whose settings differ. Nothing was changed.",
+                    f"The gateway in cluster {own.cluster} is managed by network {owner}, whose settings differ. Nothing was changed.",
                     remedy=f"Use the same settings for cluster {own.cluster}: {_describe_settings(other)}. "
                     f"To change them, deploy network {owner} first.",
                 )
@@ -152,5 +156,5 @@ def _refuse_other_address(gateway: AddressStep, neighbour: Neighbour) -> None:
             Code.GATEWAY_SHARED,
             f"The ledger of network {neighbour.network} contains the address of the shared gateway in cluster "
             f"{gateway.cluster}. Nothing was changed.",
-            remedy="Keep the cluster's former gateway_service and gateway_address.",
+            remedy="Keep the cluster's previous gateway_service and gateway_address.",
         )

@@ -1,7 +1,7 @@
-"""Releases that a changed Network no longer contains: removal steps and their consequences.
+"""Plan the removal of releases that a changed network no longer contains.
 
-The removal steps come from the old plan and have the prefix ``remove/``. Objects that the new plan also creates are
-kept. The module performs no I/O.
+The removal steps are derived from the old plan, and their IDs have the prefix ``remove/``. Objects that the new plan
+also creates are kept. This module performs no I/O.
 """
 
 from __future__ import annotations
@@ -19,10 +19,10 @@ PREFIX = "remove/"
 
 @dataclass(frozen=True, slots=True)
 class RemovalSteps:
-    """Steps to remove, in order. Each needs the steps that must be removed before it.
+    """The steps to remove, in order. Each one depends on the steps that must be removed before it.
 
-    `early` steps are removed before any installation, because new objects take their place. `late` steps are removed
-    after all installations. `kept` has the objects of the old plan that the new plan also contains, by cluster.
+    `early` steps are removed before anything is installed, because new objects replace them. `late` steps are removed
+    after everything is installed. `kept` holds the (cluster, object) pairs that are in both the old and the new plan.
     """
 
     early: tuple[Step, ...] = ()
@@ -31,17 +31,17 @@ class RemovalSteps:
 
     @property
     def steps(self) -> tuple[Step, ...]:
-        """Return all removal steps."""
+        """All removal steps, in order."""
         return (*self.early, *self.late)
 
 
 def find_removal_steps(
     old: Sequence[Step], new: Sequence[Step], *, anew: Collection[str] | None = (), nodes: Collection[str] = ()
 ) -> RemovalSteps:
-    """Return the steps of `old` that are missing in `new`, and those of the organizations in `anew`, which are rebuilt.
+    """Return removal steps for everything in `old` that is missing from `new` or has to be rebuilt.
 
-    If `anew` is None, all organizations are rebuilt because the ledger gets a new genesis. Gateways stay. `nodes` are the
-    ids of single steps that are rebuilt.
+    `anew` holds the organizations to rebuild. None means all of them, because the ledger gets a new genesis; gateways
+    are still kept. `nodes` holds the IDs of individual steps to rebuild.
     """
 
     def is_rebuilt(step: Step) -> bool:
@@ -57,7 +57,7 @@ def find_removal_steps(
 
 
 def _select_displaced(obsolete: Iterable[Step], new: Sequence[Step]) -> Iterator[Step]:
-    """Yield the obsolete steps whose place a new step takes."""
+    """Yield the obsolete steps that a new step replaces."""
     new_objects = set(_list_objects(new))
     used_clusters = {step.cluster for step in new if step.organization is None}
     for step in obsolete:
@@ -71,7 +71,7 @@ def _select_displaced(obsolete: Iterable[Step], new: Sequence[Step]) -> Iterator
 def _split_removals(
     obsolete: Sequence[Step], urgent: Iterable[Step], all_needs: Mapping[str, tuple[str, ...]]
 ) -> tuple[tuple[Step, ...], tuple[Step, ...]]:
-    """Return the early and the late removals. The early ones are the `urgent` steps, and all that must precede them."""
+    """Split the removals into early and late ones. The `urgent` steps and their prerequisites are early."""
     obsolete_ids = {step.id for step in obsolete}
     needs = {name: [need for need in all_needs[name] if need in obsolete_ids] for name in obsolete_ids}
     early_ids = add_needed_ids(needs, (step.id for step in urgent))
@@ -84,7 +84,10 @@ def _split_removals(
 
 
 def list_added_steps(old: Sequence[Step], new: Sequence[Step]) -> list[Step]:
-    """Return the steps of `new` that `old` lacks. The releases of all gateways have one id, so another gateway gets its own."""
+    """Return the steps that are in `new` but not in `old`.
+
+    All gateway types use the same step ID, so the release of a different gateway is given an ID of its own.
+    """
     old_identities = {step.id: _identity_of(step) for step in old}
     added = []
     for step in new:
@@ -96,7 +99,7 @@ def list_added_steps(old: Sequence[Step], new: Sequence[Step]) -> list[Step]:
 
 
 def _identity_of(step: Step) -> tuple[str, ...]:
-    """Return the identity of a step across two plans: cluster, namespace and name of a release; the id of other steps."""
+    """Return a key that identifies a step across plans, such as a release's cluster, namespace and name."""
     if isinstance(step, ReleaseStep):
         return ("release", *locate_release(step))
     if isinstance(step, DnsStep):

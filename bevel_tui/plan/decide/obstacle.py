@@ -1,4 +1,4 @@
-"""A cluster's own opinion about a deployment: what its policies, quotas and volumes would refuse."""
+"""Describe the parts of a deployment that a cluster would reject because of its policies, quotas or volumes."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from bevel_tui.records.problem import Problem
 
 @dataclass(frozen=True, slots=True)
 class Obstacle:
-    """A reason why a cluster would refuse a part of the plan. `step` is the first step that it affects."""
+    """A reason why a cluster would reject part of the plan. `step` is the first affected step."""
 
     cluster: str
     step: str
@@ -17,12 +17,12 @@ class Obstacle:
 
     @property
     def code(self) -> str:
-        """The code of the diagnosis for the same problem."""
+        """The diagnosis code for the same problem."""
         return self.problem.code
 
     @property
     def is_certain(self) -> bool:
-        """Whether the deployment is refused. Otherwise, it gets a warning."""
+        """Whether the obstacle blocks the deployment rather than just causing a warning."""
         return self.problem.severity == "error"
 
     def __str__(self) -> str:
@@ -30,5 +30,5 @@ class Obstacle:
 
 
 def make_problem(code: str, cause: str, remedy: str, *, is_certain: bool = True) -> Problem:
-    """Return an error, or a warning if the cluster may still accept the plan."""
+    """Return a problem with severity "error", or "warning" if the cluster may still accept the plan."""
     return Problem(cause, remedy, code=code, severity="error" if is_certain else "warning")

@@ -1,4 +1,4 @@
-"""The other networks in the clusters of a command. Their records tell their plans, and so what they need of a gateway."""
+"""Find the other networks in a command's clusters, and plan them from their records to see which gateways they need."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from bevel_tui.records.steps import Step
 
 
 def find_other_networks(running: Running, planner: Planner) -> OtherNetworks:
-    """Return the other networks in the connected clusters. Raises as `Running` does."""
+    """Return the other networks in the connected clusters. Errors from the observed state are propagated."""
     neighbours = {}
     stopped = {}
     storage_classes = {}
@@ -28,16 +28,16 @@ def find_other_networks(running: Running, planner: Planner) -> OtherNetworks:
         active = tuple(each for each in networks if not each.is_stopped)
         if active:
             neighbours[cluster] = active
-        resting = tuple(each for each in networks if each.is_stopped)
-        if resting:
-            stopped[cluster] = resting
+        inactive = tuple(each for each in networks if each.is_stopped)
+        if inactive:
+            stopped[cluster] = inactive
         for storage_class in map(KubeObject, running.list_if_allowed(cluster, "storage.k8s.io/v1", "StorageClass")):
             storage_classes[cluster, storage_class.name] = release_of(storage_class)
     return OtherNetworks(neighbours, _find_owners(running, neighbours), storage_classes, stopped)
 
 
 def _find_owners(running: Running, neighbours: Mapping[str, Iterable[Neighbour]]) -> dict[tuple[str, str, str], str]:
-    """Return the network in the label of each release beside the shared ones."""
+    """Return the network label of each release in the namespaces that contain shared releases."""
     places = {
         (cluster, str(step.namespace))
         for cluster, networks in neighbours.items()
@@ -63,9 +63,9 @@ def _list_neighbours(running: Running, cluster: str, planner: Planner) -> list[N
 
 
 def _plan_neighbour(name: str, history: stored_records.StoredHistory, cluster: str, planner: Planner) -> Neighbour:
-    """Return another network with its steps in the cluster that it calls `cluster`; with all its steps if that is unknown.
+    """Plan another network and return it with its steps in `cluster`, or with all its steps if `cluster` is empty.
 
-    A network of a newer version may be unreadable.
+    `cluster` is that network's own name for the cluster. Records written by a newer version may be unreadable.
     """
     is_stopped = not history.inventory
     try:
@@ -80,7 +80,7 @@ def _plan_neighbour(name: str, history: stored_records.StoredHistory, cluster: s
 
 
 def _plan_needed_steps(network: Network, past: PermanentFacts | None, planner: Planner) -> Sequence[Step]:
-    """A network that moves to another gateway needs both meanwhile."""
+    """Return the network's steps, including those of its previous gateway while it is moving to a new one."""
     steps = planner(network, past).steps
     if past is None or not is_gateway_move(past.deployed, network):
         return steps

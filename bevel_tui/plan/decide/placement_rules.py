@@ -1,6 +1,6 @@
-"""Refuses a command whose clusters include a copy or a former member, and says how to go on.
+"""Refuse a command that targets a copy or a former member of the network, and explain how to proceed.
 
-Only a deployment may adopt a copy, because that is how a lost cluster is recovered and how a cluster moves.
+Only a deployment may adopt a copy, because that is how a lost cluster is recovered and how a cluster is moved.
 """
 
 from __future__ import annotations
@@ -33,11 +33,11 @@ _EXPLANATIONS = {
     ),
     Standing.UNCONFIRMED: _Explanation(
         "Context {context} was deployed as cluster {cluster} of network {network}, but no other cluster confirms the move.",
-        f"{_ADOPT}\nOtherwise, name one of the live clusters with --context.\n{_CLEAN_UP}",
+        f"{_ADOPT}\nOtherwise, select one of the live clusters with --context.\n{_CLEAN_UP}",
     ),
     Standing.DISPUTED: _Explanation(
         "The clusters of network {network} disagree about which one is {cluster}.",
-        "Use the context of the cluster in which {cluster} runs now. Only if that is {context}, deploy with: "
+        "Use the context where {cluster} is running now. Only if that is {context}, deploy with: "
         f"--context {{assignment}} --allow-destructive cluster/{{cluster}}\n{_CLEAN_UP}",
     ),
     Standing.RETIRED: _Explanation(
@@ -47,7 +47,7 @@ _EXPLANATIONS = {
     ),
     Standing.DROPPED: _Explanation(
         "Cluster {cluster} in context {context} is no longer part of network {network}.",
-        f"Use the network's current preset, or name one of its clusters with --context.\n{_CLEAN_UP}",
+        f"Use the network's current preset, or select one of its clusters with --context.\n{_CLEAN_UP}",
     ),
     Standing.NAMESAKE: _Explanation(
         "Network {network} exists, but context {context} points to a cluster of another network with the same name.",
@@ -55,13 +55,13 @@ _EXPLANATIONS = {
         "preset, to point to the previous cluster, then run the command again.",
     ),
 }
-#: a deployment makes these members
+#: a deployment turns clusters with these standings into members
 _ADOPTABLE = (Standing.COPY, Standing.UNCONFIRMED, Standing.DROPPED)
 
 
 @dataclass(frozen=True, slots=True)
 class Predecessor:
-    """A cluster that a deployment replaces, and its StatefulSets that still run, by namespace."""
+    """A cluster that a deployment replaces, with its still running StatefulSets by namespace."""
 
     site: NetworkSite
     nodes: dict[str, list[str]]
@@ -69,9 +69,9 @@ class Predecessor:
 
 @dataclass(frozen=True, slots=True)
 class FindPredecessor(Question[Predecessor | None]):
-    """The cluster with this UID, if a context leads to it and it still has the network's records.
+    """Query for the cluster with this UID, if a context points to it and it still has the network's records.
 
-    `kubeconfig` is a file to search besides the command's own.
+    `kubeconfig` is a file to search in addition to the command's own kubeconfig.
     """
 
     network: str
@@ -81,7 +81,10 @@ class FindPredecessor(Question[Predecessor | None]):
 
 
 def describe_outsider(outsider: SiteStanding, sites: Iterable[NetworkSite] = ()) -> Effect:
-    """Return the use of a cluster that is no member. `sites` may know the context of the cluster's real home."""
+    """Return the effect of using a cluster that is not a member of the network.
+
+    `sites` is searched for the context of the actual member.
+    """
     site = outsider.site
     words = {
         "network": site.network,
@@ -92,14 +95,14 @@ def describe_outsider(outsider: SiteStanding, sites: Iterable[NetworkSite] = ())
     problem, remedy = (text.format(cluster=site.cluster, **words) for text in _EXPLANATIONS[outsider.standing])
     return Effect(
         action="use-cluster",
-        subject=_compare_homes(outsider, sites),
+        subject=_describe_mismatch(outsider, sites),
         cluster=site.cluster,
         facts=Fact.CONTRADICTS_RECORDS,
         words={"problem": problem, "remedy": remedy},
     )
 
 
-def _compare_homes(outsider: SiteStanding, sites: Iterable[NetworkSite]) -> str:
+def _describe_mismatch(outsider: SiteStanding, sites: Iterable[NetworkSite]) -> str:
     site = outsider.site
     rival = outsider.rival
     witness = outsider.witness or outsider.site
@@ -118,18 +121,21 @@ def _compare_homes(outsider: SiteStanding, sites: Iterable[NetworkSite]) -> str:
     recorded = ", ".join(filter(None, facts))
     here = f"UID {site.uid}" if site.uid else "an unreadable UID"
     source = "its own records" if witness is site else f"the records in {witness.context}"
-    return f"context {site.context} has {here}, but {source} place {site.cluster} at {recorded}"
+    return f"context {site.context} has {here}, but {source} list {site.cluster} with {recorded}"
 
 
 def list_outsider_uses(running: Running, accepted: Iterable[Standing] = ()) -> list[Effect]:
-    """Return the use of each connected cluster that holds records but is no member, unless its standing is `accepted`."""
+    """Return an effect for each connected cluster that holds the network's records but is not a member.
+
+    Clusters whose standing is in `accepted` are skipped.
+    """
     placement = running.placement
     names = placement.select(*_EXPLANATIONS.keys() - set(accepted))
     return [replace(describe_outsider(placement.standings[name]), cluster=name) for name in names]
 
 
 def list_misplacements(proposal: Proposal) -> list[Effect]:
-    """Return the use of the copies and former members that the command may not adopt."""
+    """Return an effect for each copy or former member that the command is not allowed to adopt."""
     command = proposal.command
     running = proposal.running
     if not command.goal.uses_data or command.close:
@@ -142,7 +148,7 @@ def list_misplacements(proposal: Proposal) -> list[Effect]:
     if command.scope == "plan" or loss_gate.judge(effects, command.allowed):
         return effects
     predecessors = find_predecessors(proposal)
-    return effects + [_describe_twins(running, name, old) for name, old in predecessors.items() if old.nodes]
+    return effects + [_describe_duplicate_nodes(running, name, old) for name, old in predecessors.items() if old.nodes]
 
 
 def find_predecessors(proposal: Proposal) -> dict[str, Predecessor]:
@@ -163,7 +169,7 @@ def find_predecessors(proposal: Proposal) -> dict[str, Predecessor]:
 
 
 def list_running_nodes(running: Running, cluster: str, namespaces: Iterable[str]) -> dict[str, list[str]]:
-    """Return the names of the StatefulSets that have a ready pod, by namespace. Namespaces without any are left out."""
+    """Return the names of the StatefulSets that have a ready pod, by namespace. Namespaces with none are omitted."""
 
     def list_ready(namespace: str) -> list[str]:
         workloads = map(Workload, running.list_if_allowed(cluster, "apps/v1", "StatefulSet", namespace))
@@ -173,14 +179,14 @@ def list_running_nodes(running: Running, cluster: str, namespaces: Iterable[str]
 
 
 def write_stop_command(site: NetworkSite, nodes: Mapping[str, Sequence[str]]) -> str:
-    """Return the command that stops these StatefulSets, which are given by namespace."""
+    """Return a shell command that stops the given StatefulSets, which are grouped by namespace."""
     return "; ".join(
         f"{kubectl(site.context, namespace, kubeconfig=site.kubeconfig)} scale --replicas=0 statefulset {' '.join(names)}"
         for namespace, names in nodes.items()
     )
 
 
-def _describe_twins(running: Running, cluster: str, predecessor: Predecessor) -> Effect:
+def _describe_duplicate_nodes(running: Running, cluster: str, predecessor: Predecessor) -> Effect:
     old = predecessor.site
     context = running.clusters[cluster].context
     remedy = f"To move the cluster, stop the old nodes first: {write_stop_command(old, predecessor.nodes)}"
@@ -195,6 +201,9 @@ def _describe_twins(running: Running, cluster: str, predecessor: Predecessor) ->
 
 
 def explain_outsiders(outsiders: Iterable[SiteStanding], sites: Iterable[NetworkSite]) -> BevelError | None:
-    """Return the error of a command that names these clusters, or cannot rule them out. None if there are none."""
+    """Return the error for a command that targets non-member clusters or cannot rule them out.
+
+    Return None if `outsiders` is empty.
+    """
     known = list(sites)
     return loss_gate.make_error(loss_gate.judge(describe_outsider(each, known) for each in outsiders))

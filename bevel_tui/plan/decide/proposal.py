@@ -1,4 +1,4 @@
-"""What `decide` is asked, and what it answers."""
+"""The input (`Command`) and the output (`Proposal`) of `decide`."""
 
 from __future__ import annotations
 
@@ -28,28 +28,29 @@ from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.permit import Permit
 from bevel_tui.records.steps import AddressStep, NamespaceStep, Step
 
-#: creates the plan of a network with its past
+#: builds the plan for a network and its recorded state
 Planner = Callable[[Network, PermanentFacts | None], Plan]
-#: ``operate`` is for commands that change something else than releases, such as a backup
+#: ``operate`` covers commands that change something other than releases, such as a backup
 CommandName = Literal["deploy", "destroy", "check", "operate", "read"]
-#: how far a decision goes. ``plan``: the plan, and what it does to the ledger. ``preview``: also what each step does and what
-#: the clusters would reject, even after a refusal. ``execution``: also the user's rights; it ends at the first refusal
+#: how much `decide` evaluates. ``plan``: the plan and its effects on the ledger. ``preview``: also each step's action
+#: and what the clusters would reject, even after a refusal. ``execution``: also the user's permissions, but it stops at
+#: the first refusal
 Scope = Literal["plan", "preview", "execution"]
 
 
 class Goal(NamedTuple):
-    """The state that a command leads to. It shapes the proposal; the rules then judge that, whatever the command was."""
+    """The state that a command results in. The rules evaluate this state rather than the command itself."""
 
-    #: it acts in the clusters, or reports whether a run could. Otherwise it only wants the plan of what runs
+    #: the command acts on the clusters, or reports whether a run could. Otherwise it only needs the deployed plan
     uses_clusters: bool = False
-    #: nodes are to run with the keys and volumes that the clusters hold
+    #: nodes will run with the keys and volumes that are in the clusters
     uses_data: bool = False
-    #: this operator's releases afterwards: as they are, those of the preset, or none
+    #: this operator's releases after the command: unchanged, as in the preset, or removed
     releases: Literal["kept", "planned", "removed"] = "kept"
 
     @property
     def runs_preset(self) -> bool:
-        """Whether the releases of the preset run afterwards."""
+        """Whether the preset's releases are running after the command."""
         return self.releases == "planned"
 
     @property
@@ -68,7 +69,7 @@ _GOALS: Mapping[CommandName, Goal] = {
 
 
 def remember_plans() -> Planner:
-    """Return a planner that builds each plan once. A command decides several times, mostly with the same plans."""
+    """Return a planner that caches its plans, since a command calls `decide` repeatedly with mostly the same input."""
     known: list[tuple[object, Plan]] = []
 
     def plan_network(network: Network, past: PermanentFacts | None) -> Plan:
@@ -84,17 +85,17 @@ def remember_plans() -> Planner:
 
 @dataclass(frozen=True, slots=True)
 class Command:
-    """What the user asks for. The fields are those of `RunOptions` that a decision depends on."""
+    """The user's request, limited to the `RunOptions` fields that affect the decision."""
 
     name: CommandName
     scope: Scope = field(default="plan", kw_only=True)
-    #: the values of ``--allow-destructive``
+    #: the ``--allow-destructive`` values
     allowed: tuple[str, ...] = ()
-    #: the clusters that are gone for ever
+    #: the clusters that are permanently gone
     forgotten: tuple[str, ...] = ()
-    #: organizations of this operator that this one command must not change (``--as``)
+    #: this operator's organizations that this command must not change (``--as``)
     left_alone: tuple[str, ...] = ()
-    #: what the user has confirmed; None: everything
+    #: the effects that the user confirmed; None accepts everything
     shown: ShownEffects | None = field(default=None, kw_only=True)
     purge: bool = False
     close: bool = False
@@ -102,70 +103,71 @@ class Command:
     has_own_charts: bool = False
     #: the run ends with checks from a pod in each cluster
     checks_inside: bool = False
-    #: the run has waited for namespaces that are being deleted, and does not wait again
+    #: the run has already waited for terminating namespaces, and won't wait again
     has_waited: bool = False
-    #: a plan of the caller, which is used unchanged
+    #: a plan supplied by the caller, which is used as is
     plan: Plan | None = None
     planner: Planner = field(default_factory=remember_plans, compare=False, repr=False)
 
     @property
     def goal(self) -> Goal:
-        """The state that the command leads to."""
+        """The state that the command results in."""
         return _GOALS[self.name]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Proposal:
-    """What a command would do, and why it must not. Nothing may be executed before `enforce` has returned."""
+    """What a command would do, and any reasons to refuse it. Call `enforce` before executing anything."""
 
     command: Command
     running: Running
-    #: the preset, with what it leaves to the running network: defaults, domains and sizes
+    #: the preset, with omitted defaults, domains and sizes filled in from the running network
     network: Network
     plan: Plan
     #: the other networks in these clusters
     shared: OtherNetworks = field(default_factory=OtherNetworks)
-    #: the founding record before the command (None for a new network), and the one to store. Rules read `former_state`
+    #: the founding record before the command (None for a new network), and the one to store. Rules should read
+    #: `former_state`
     former_record: Past | None = None
     new_record: Past | None = None
     #: the steps of the last deployment
     former_steps: tuple[Step, ...] = ()
-    #: those that only an incomplete deployment of another preset has
+    #: steps that only exist in an incomplete deployment of a different preset
     tried_steps: tuple[Step, ...] = ()
-    #: whether all ledger releases among them are deployed
+    #: whether all ledger releases of the last deployment are deployed
     was_deployed: bool = False
-    #: the ids of those whose result the clusters have
+    #: the IDs of the last deployment's steps whose results exist in the clusters
     existing_ids: frozenset[str] = frozenset()
-    #: the former steps that the plan lacks or rebuilds
+    #: the previous steps that the plan drops or rebuilds
     removals: RemovalSteps = field(default_factory=RemovalSteps)
-    #: the steps that the command removes, and whose objects exist
+    #: the steps that the command removes, limited to those whose objects exist
     removed: tuple[Step, ...] = ()
-    #: what `destroy` leaves in place, as sentences
+    #: messages about what `destroy` leaves in place
     staying: tuple[str, ...] = ()
-    #: what happens to the ledger, in its words
+    #: what happens to the ledger, described in ledger terms
     effects: tuple[Effect, ...] = ()
-    #: keys that the records know and the clusters lack
+    #: keys that are recorded but missing from the clusters
     losses: tuple[Effect, ...] = ()
-    #: the effects that the gate refuses, or leaves out
+    #: the effects that the loss gate refuses or skips
     refusals: tuple[Refusal, ...] = ()
-    #: why the network cannot share its clusters with another one
+    #: why the network cannot share its clusters with another network
     conflict: BevelError | None = None
-    #: why the clusters would not carry out the steps: missing rights or credentials, or certain `obstacles`
+    #: why the clusters would reject the steps: missing permissions or credentials, or blocking `obstacles`
     rejection: BevelError | None = None
     obstacles: tuple[Obstacle, ...] = ()
-    #: the namespaces that are being deleted. Their content is no basis for a decision, so the steps are not decided yet
+    #: the namespaces that are being deleted. Their contents are unreliable, so the steps have not been decided yet
     terminating: tuple[NamespaceStep, ...] = ()
     #: the steps that may create keys, uninstall or delete. Empty if the command is refused
     permit: Permit = field(default_factory=Permit)
-    #: the organizations that revoke certificates or compare their revocation lists, each with its cluster
+    #: the cluster of each organization that revokes certificates or checks its revocation lists
     revoking: Mapping[str, str] = field(default_factory=dict)
     notices: tuple[Notice, ...] = ()
-    #: what each step does, by its id. Only a deployment has these, and not with the scope ``plan``
+    #: each step's action, by step ID. Only set for a deployment, and not with scope ``plan``
     decisions: Mapping[str, Decision] = field(default_factory=dict, repr=False)
-    #: the ids of the steps that would change something, but belong to organizations that are left alone
+    #: the IDs of the steps that would change something, but whose organizations are excluded by ``--as``
     skipped: frozenset[str] = frozenset()
     returning: ReturningNodes = field(default_factory=ReturningNodes)
-    #: by step, why a release that stays as it is needs a repair
+    #: why an otherwise unchanged release needs a repair, by step ID
     repairs: Mapping[str, str] = field(default_factory=dict)
 
     @property
@@ -180,29 +182,29 @@ class Proposal:
 
     @property
     def own_organizations(self) -> Sequence[Organization]:
-        """The organizations of this operator whose clusters are connected."""
+        """This operator's organizations in the connected clusters."""
         return self.running.select_own(self.network)
 
     @property
     def installed_steps(self) -> tuple[Step, ...]:
-        """The steps that are as planned after the command. Other releases stay as they are, or are removed."""
+        """The steps that will match the plan after the command. Empty unless the command deploys the preset."""
         return self.plan.steps if self.command.goal.runs_preset else ()
 
     @property
     def data_users(self) -> Sequence[Organization]:
-        """The organizations whose nodes would run with the keys and volumes that the clusters hold."""
+        """The organizations whose nodes would run with the keys and volumes that are in the clusters."""
         return self.network.organizations if self.command.goal.uses_data else ()
 
     @property
     def other_names(self) -> list[str]:
-        """The organizations that the command does not change: those of other operators, and those that it leaves alone."""
+        """The organizations that the command does not change: other operators' and those excluded by ``--as``."""
         return [
             org.name for org in self.network.organizations if org.name in self.command.left_alone or not org.managed
         ]
 
     @property
     def all_steps(self) -> tuple[Step, ...]:
-        """The steps of the plan, and those of earlier deployments that it lacks, such as the other gateway of a move."""
+        """The plan's steps, plus steps that only earlier deployments have, such as the old gateway during a move."""
         planned = {release_id(*locate_release(step)) for step in select_releases(self.plan.steps)}
         earlier = (*self.former_steps, *(step for step in self.tried_steps if step.id not in planned))
         steps = (*self.plan.steps, *list_added_steps(self.plan.steps, earlier))
@@ -216,23 +218,23 @@ class Proposal:
 
     @property
     def error(self) -> BevelError | None:
-        """One error with every reason why the command is refused. None if it may be executed."""
+        """An error that explains why the command is refused, or None if it may be executed."""
         return self.conflict or loss_gate.make_error(self.refusals) or self.rejection
 
     def namespace_of(self, organization: Organization) -> RunningNamespace:
-        """What an organization's namespace contains."""
+        """Return the observed contents of an organization's namespace."""
         return self.running.namespace(organization.cluster, namespace_of(self.network, organization))
 
     def judge(self, effects: Iterable[Effect]) -> Proposal:
-        """The proposal with the gate's refusals of further effects."""
+        """Pass more effects through the loss gate, and return a copy with the resulting refusals added."""
         return replace(self, refusals=(*self.refusals, *loss_gate.judge(effects, self.command.allowed)))
 
     def add_notices(self, notices: Iterable[Notice]) -> Proposal:
-        """The proposal with further notices."""
+        """Return a copy with the given notices added."""
         return replace(self, notices=(*self.notices, *notices))
 
     def enforce(self) -> None:
-        """Raises BevelError if the command is refused."""
+        """Raise BevelError if the command is refused."""
         error = self.error
         if error is not None:
             raise error

@@ -1,7 +1,7 @@
-"""What a run for some organizations does to the others. ``--as`` limits what is changed, not what is judged.
+"""Determine how a run for some organizations affects the others.
 
-The rules compare the nodes that run and the keys that exist with those that would. An organization that cannot be seen counts
-as the records describe it.
+``--as`` limits what is changed, not what is checked. The rules compare the running nodes and existing keys before and
+after the run. An organization that cannot be observed is assumed to match its records.
 """
 
 from __future__ import annotations
@@ -31,32 +31,35 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import Step
 from bevel_tui.records.text.enumerations import join_names
 
-#: `Effect.code`: a service of the ledger lacks its quorum after the run
+#: the `Effect.code` for a ledger service that has no quorum after the run
 LEDGER_STOPS = "ledger-stops"
 
 
 class Presence(NamedTuple):
-    """What exists of an organization. `releases` is None if its namespace cannot be seen."""
+    """An organization's existing keys and releases. `releases` is None if its namespace cannot be read."""
 
     has_keys: bool
     releases: Collection[str] | None
 
 
 def list_partial_changes(proposal: Proposal, removed: Iterable[Step]) -> list[Effect]:
-    """Return the change that only some organizations would make, although it needs all. `removed` are the run's removals."""
+    """Return an effect if only some organizations would make a change that requires all of them.
+
+    `removed` holds the steps that the run removes.
+    """
     left_alone = proposal.command.left_alone
     others = proposal.other_names
     if not others or any(effect.kind in {"found", "never"} for effect in proposal.effects):
         return []
     change = "" if proposal.new_record is None else proposal.new_record.describe_joint_change()
     if not change and left_alone and any(step.organization in left_alone or not is_harmless(step) for step in removed):
-        change = "the removal of nodes"  # all organizations vote on it, or sign it
+        change = "the removal of nodes"  # all organizations must vote on it or sign it
     words = {"network": proposal.network.name, "others": join_names(others)}
     return [Effect(action="change-part", subject=change, words=words)] if change else []
 
 
 def list_lasting_stops(proposal: Proposal) -> list[Effect]:
-    """Return a warning if a deployment starts this operator's nodes, but the ledger needs others that are stopped."""
+    """Return a warning if a deployment starts this operator's nodes, but the ledger also needs other, stopped nodes."""
     past = proposal.former_state
     if past is None or (proposal.was_deployed and not proposal.command.left_alone):
         return []
@@ -66,12 +69,12 @@ def list_lasting_stops(proposal: Proposal) -> list[Effect]:
     if not services:
         return []
     stopped = join_names(sorted({node.organization for node in nodes - running}))
-    sentence = f"{join_names(services)} would stay stopped, because this run does not start the nodes of {stopped}"
+    sentence = f"{join_names(services)} would remain stopped, because this run does not start the nodes of {stopped}"
     return [make_effect(LEDGER_STOPS, stopped, sentence, "warning")]
 
 
 def list_departure_effects(proposal: Proposal) -> list[Effect]:
-    """Return what the organizations that remain lose when this operator's stop, or are purged."""
+    """Return the effects on the remaining organizations when this operator's organizations are stopped or purged."""
     past = proposal.former_state or proposal.new_state  # without records, the preset is all that is known
     if past is None:
         return []
@@ -90,7 +93,7 @@ def list_departure_effects(proposal: Proposal) -> list[Effect]:
 def _list_stops(
     past: PermanentFacts, presence: Mapping[str, Presence], leaving: Collection[str], *, is_purged: bool
 ) -> list[Effect]:
-    """Return a warning if services of the ledger stop with the nodes of the `leaving` organizations."""
+    """Return a warning if stopping the nodes of the `leaving` organizations also stops ledger services."""
     nodes = list_ledger_nodes(past.applied)
     before = _select_running(nodes, presence)
     services = _list_stopping_services(past, before, {node for node in before if node.organization not in leaving})
@@ -99,7 +102,7 @@ def _list_stops(
     own = join_names(name for name in presence if name in leaving)
     remaining = [name for name in presence if presence[name].has_keys and name not in leaving]
     lasting = {node for node in nodes if node.organization in remaining}
-    end = "for good" if is_purged and _list_stopping_services(past, before, lasting) else "until the next deployment"
+    end = "permanently" if is_purged and _list_stopping_services(past, before, lasting) else "until the next deployment"
     sentence = f"without {own}, {join_names(services)} would stop for {join_names(remaining)} {end}"
     return [make_effect(LEDGER_STOPS, own, sentence, "warning")]
 
@@ -125,7 +128,10 @@ def _find_presence(proposal: Proposal, past: PermanentFacts, organization: Organ
 
 
 def _observe_cluster(proposal: Proposal, past: PermanentFacts, cluster: str) -> Running | None:
-    """Return the answers of a cluster. One that the run does not change counts only with its recorded identity."""
+    """Return an observed state that includes the cluster.
+
+    For a cluster that the run does not change, return None unless it has the recorded UID.
+    """
     running = proposal.running
     if cluster in running.clusters:
         return running
@@ -141,7 +147,7 @@ def _select_running(nodes: Iterable[LedgerNode], presence: Mapping[str, Presence
 
 
 def _list_stopping_services(past: PermanentFacts, before: set[LedgerNode], after: set[LedgerNode]) -> list[str]:
-    """Return the names of the shared services that have their quorum with the nodes `before`, but not with those `after`."""
+    """Return the names of the shared services that have a quorum with the `before` nodes but not the `after` nodes."""
     shared = [service for service in list_services(past.applied) if service.kind != "access"]
     names = [service.name for service in shared if service.quorum.is_met(before) and not service.quorum.is_met(after)]
     return list(dict.fromkeys(names))
@@ -150,24 +156,27 @@ def _list_stopping_services(past: PermanentFacts, before: set[LedgerNode], after
 def _list_lost_quorums(
     proposal: Proposal, past: PermanentFacts, gone: Collection[str], purged: set[str]
 ) -> list[Effect]:
-    """Return the lists of the ledger that have enough keys now, and would not. A purge takes nobody out of a list."""
+    """Return an effect for each member list on the ledger that would lose its quorum through the purge.
+
+    A purge deletes the members' keys, but does not remove the members from any list.
+    """
     if proposal.former_steps and needs_ledger_lists(past, past.applied, purged):
-        with contextlib.suppress(NoAnswer):  # then the records count
+        with contextlib.suppress(NoAnswer):  # fall back to the records
             former_plan = replace(proposal.plan, steps=proposal.former_steps)
             past = replace(past, listed=find_ledger_lists(proposal.running, past, former_plan))
     lasting = [membership for membership in list_memberships(past) if not membership.is_interim]
-    return [effect for membership in lasting if (effect := _judge_purge(membership, gone, purged))]
+    return [effect for membership in lasting if (effect := _evaluate_purge(membership, gone, purged))]
 
 
-def _judge_purge(membership: Membership, gone: Collection[str], purged: Collection[str]) -> Effect | None:
+def _evaluate_purge(membership: Membership, gone: Collection[str], purged: Collection[str]) -> Effect | None:
     present = [member for member in membership.members if member.has_key and member.organization not in gone]
     leaving = [member for member in present if member.organization in purged]
     staying = [member for member in present if member.organization and member not in leaving]
     if not leaving or not len(staying) < membership.needed <= len(present):
         return None
     sentence = (
-        f"without {join_names(leaving)}, {membership.service} would stop for good: it needs {membership.needed} of the "
-        f"{len(membership.members)} {membership.role}s that the ledger lists, and {len(staying)} would remain"
+        f"without {join_names(leaving)}, {membership.service} would stop permanently: it needs {membership.needed} of the "
+        f"{len(membership.members)} {membership.role}s listed on the ledger, and {len(staying)} would remain"
     )
     effect = make_effect(QUORUM_LOST, membership.service, sentence, "risk", QUORUM)
     return replace(effect, action="delete-keys", consents=frozenset({QUORUM}))

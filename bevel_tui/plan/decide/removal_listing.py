@@ -1,4 +1,4 @@
-"""What a removal deletes in each cluster. The user sees it before the first deletion, with or without a prompt."""
+"""Summarize what a removal deletes in each cluster. This is shown before the first deletion, even without a prompt."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from bevel_tui.records.text.enumerations import join_names
 
 
 def list_removals(proposal: Proposal) -> list[Notice]:
-    """Return one notice for each connected cluster."""
+    """Return a notice for each connected cluster that lists what will be deleted there."""
     return [
         describe_removal(name, cluster.context, "; ".join(_list_parts(proposal, name)) or "nothing")
         for name, cluster in proposal.running.clusters.items()
@@ -22,7 +22,7 @@ def list_removals(proposal: Proposal) -> list[Notice]:
 
 
 def describe_removal(cluster: str, context: str, parts: str) -> Notice:
-    """Return the line of one cluster."""
+    """Return the notice that lists what will be deleted in one cluster."""
     return Notice(cluster=cluster, code=REMOVAL_LISTED, text=f"To delete in {cluster} (context {context}): {parts}.")
 
 
@@ -47,7 +47,10 @@ def _list_parts(proposal: Proposal, cluster: str) -> Iterator[str]:
 
 
 def _list_data_owners(proposal: Proposal, cluster: str, removed: Sequence[Step]) -> list[str]:
-    """A stopped network has no releases, so a namespace that exists counts as data."""
+    """Return the organizations whose data in the cluster is purged.
+
+    A stopped network has no releases, so an existing namespace counts as data.
+    """
     present = {step.organization for step in removed}
     own = [organization for organization in proposal.own_organizations if organization.cluster == cluster]
     present |= {organization.name for organization in own if proposal.namespace_of(organization).manifest}

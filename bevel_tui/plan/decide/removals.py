@@ -1,7 +1,8 @@
-"""What a deployment, a `destroy` or a rollback removes, and what the removal cannot undo.
+"""Determine what a deployment, a `destroy` or a rollback removes, and which of those removals are irreversible.
 
-`destroy` leaves keys and volumes without releases and without an inventory. The facts therefore come from the data itself,
-and from the labels and records that stay with it. `loss_gate` judges the effects. A step that they omit gets no permit.
+`destroy` leaves keys and volumes behind, without releases or an inventory. The facts therefore come from the data
+itself, and from the labels and records that are retained with it. `loss_gate` evaluates the effects, and only steps
+that appear in an effect can get a permit.
 """
 
 from __future__ import annotations
@@ -26,17 +27,20 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 
-#: Helm's records of each release, by `locate_release`
+#: the Helm records of each release, keyed by `locate_release`
 InstalledReleases = Mapping[tuple[str, str, str], tuple[Record, ...]]
 
 
 def records_id(cluster: str) -> str:
-    """Return the id under which the network's records in a cluster stand among the steps of an effect."""
+    """Return the pseudo step ID that represents the network's records in a cluster in `Effect.steps`."""
     return f"{cluster}/records"
 
 
 def list_home_clusters(proposal: Proposal) -> set[str]:
-    """Return the clusters that keep the network's records after a complete run. A leaving one may still have a step."""
+    """Return the clusters that hold the network's records after a complete run.
+
+    A cluster that is leaving the network is excluded, even if it still has a step.
+    """
     return {cluster_of(step) for step in proposal.plan.steps} & {cluster.name for cluster in proposal.network.clusters}
 
 
@@ -63,20 +67,23 @@ def _is_present(proposal: Proposal, step: Step, *, purge: bool) -> bool:
 
 
 def is_removable(proposal: Proposal, step: ReleaseStep, revisions: Sequence[Record]) -> bool:
-    """Whether bevel-tui installed the release with these revisions, or manages it after `adopt`."""
+    """Return whether bevel-tui may remove the release, because it either installed or adopted it."""
     place = locate_release(step)
-    former = [other for other in select_releases(proposal.former_steps) if locate_release(other) == place]
+    previous = [other for other in select_releases(proposal.former_steps) if locate_release(other) == place]
     newest = revisions[-1]
     owner = proposal.shared.owner(step, proposal.running.network)
     if step.origin == "ledger":
-        return newest.network == owner or any(each.decided is not None for each in (step, *former))
-    # another program may have installed a gateway that bevel-tui upgraded later; versions before 0.2 set no label
+        return newest.network == owner or any(each.decided is not None for each in (step, *previous))
+    # another tool may have installed a gateway that bevel-tui later upgraded; versions before 0.2 set no label
     is_installed_here = revisions[0].network is not None and not newest.taken_over
-    return is_installed_here and newest.network is not None and (newest.network == owner or bool(former))
+    return is_installed_here and newest.network is not None and (newest.network == owner or bool(previous))
 
 
 def list_for_deployment(proposal: Proposal, removed: Sequence[Step]) -> list[Effect]:
-    """Return what the removals of a deployment cannot undo. `removed` are the steps of the former plan that exist."""
+    """Return the irreversible effects of a deployment's removals.
+
+    `removed` holds the steps of the previous plan whose objects still exist.
+    """
     moved = list_moved(proposal.effects)
     staying = {organization.name for organization in proposal.network.organizations} - moved
     unshared = [step for step in removed if not proposal.shared.used_by(step)]
@@ -85,13 +92,13 @@ def list_for_deployment(proposal: Proposal, removed: Sequence[Step]) -> list[Eff
         effects += describe_deletions([step for step in unshared if not is_harmless(step)], staying)
         for step in unshared:
             if isinstance(step, NamespaceStep):
-                effects += _list_kept_data(proposal, step, removed, staying)
+                effects += _list_retained_data(proposal, step, removed, staying)
     effects += _list_removals(proposal, (*proposal.former_steps, *proposal.plan.steps), removed, removed)
     return [*effects, _describe_records(proposal.running.clusters.keys() - list_home_clusters(proposal))]
 
 
 def list_for_destroy(proposal: Proposal, present: Sequence[Step]) -> list[Effect]:
-    """Return what `destroy` cannot undo. `present` are the steps whose objects exist."""
+    """Return the irreversible effects of `destroy`. `present` holds the steps whose objects exist."""
     steps = proposal.all_steps
     clusters = proposal.running.clusters
     purge = proposal.command.purge
@@ -112,11 +119,11 @@ def list_for_destroy(proposal: Proposal, present: Sequence[Step]) -> list[Effect
 
 
 def list_unnamed(proposal: Proposal, present: Sequence[Step]) -> list[Effect]:
-    """Return a warning for each organization that `destroy` removes, although only the records name it."""
+    """Return a warning for each organization that `destroy` removes even though it is not in the preset."""
     named = {None, *(organization.name for organization in proposal.network.organizations)}
-    outcome = "is deleted with its data" if proposal.command.purge else "stops"
+    outcome = "deleted with its data" if proposal.command.purge else "stopped"
     return [
-        make_effect("organization-unnamed", name, f"{name}, which the preset does not name, {outcome} too", "warning")
+        make_effect("organization-unnamed", name, f"{name} is not in the preset, but is also {outcome}", "warning")
         for name in dict.fromkeys(str(step.organization) for step in present if step.organization not in named)
     ]
 
@@ -124,9 +131,10 @@ def list_unnamed(proposal: Proposal, present: Sequence[Step]) -> list[Effect]:
 def list_for_rollback(
     proposal: Proposal, created: Sequence[Step], inherited: Collection[str], founded: Container[str]
 ) -> list[Effect]:
-    """Return the removal of what a run has `created`.
+    """Return the effects of removing the steps that a run `created`.
 
-    Earlier data of the `inherited` steps stays, and so do the records in the clusters that were `founded` before the run.
+    Existing data of the `inherited` steps is kept, and so are the records in the clusters that were `founded` before
+    the run.
     """
     effects = _list_removals(proposal, proposal.plan.steps, created, created, spared=inherited)
     return [*effects, _describe_records(name for name in proposal.running.clusters if name not in founded)]
@@ -141,19 +149,19 @@ def _list_removals(
     purge: bool = True,
     spared: Collection[str] = (),
 ) -> list[Effect]:
-    """Return the removal of some of the network's `steps`, with the other networks and routes that need them."""
+    """Return the effects of removing some of the network's `steps`, noting any networks and routes that need them."""
     effects = [
         Effect(action="remove-shared", steps=(step.id,), owner=proposal.shared.used_by(step) or "") for step in removed
     ]
-    deleted = [step for step in removed if (purge or _is_copy(step)) and step.id not in spared]
+    deleted = [step for step in removed if (purge or _can_be_recreated(step)) and step.id not in spared]
     effects.append(Effect(action="delete-data", steps=tuple(step.id for step in deleted)))
     unshared = [step for step in present if not proposal.shared.used_by(step)]
     keeps_ledger = (not purge or bool(spared)) and proposal.former_state is not None
     return effects + gateway_users.list_gateway_removals(proposal, steps, unshared, keeps_ledger=keeps_ledger)
 
 
-def _is_copy(step: Step) -> bool:
-    """Whether the next deployment can create the step's object again."""
+def _can_be_recreated(step: Step) -> bool:
+    """Return whether the next deployment can recreate the step's object."""
     return not isinstance(step, ReleaseStep | NamespaceStep) and not is_kept_with_data(step)
 
 
@@ -161,10 +169,10 @@ def _describe_records(clusters: Iterable[str]) -> Effect:
     return Effect(action="delete-data", steps=tuple(map(records_id, clusters)))
 
 
-def _list_kept_data(
+def _list_retained_data(
     proposal: Proposal, namespace: NamespaceStep, removed: Collection[Step], staying: Collection[str]
 ) -> list[Effect]:
-    """Return what the deletion of an organization's namespace takes with it, apart from the data of installed releases."""
+    """Return effects for the data deleted with an organization's namespace, other than that of installed releases."""
     if namespace.organization is None:
         return []
     running = proposal.running
@@ -180,7 +188,10 @@ def _list_kept_data(
 
 
 def _describe_shared_parts(proposal: Proposal, cluster: str, steps: Sequence[Step]) -> Effect | None:
-    """Return the removal of what all organizations of a cluster use. None if the removal includes all of them."""
+    """Return the effect of removing the releases and records that a cluster's organizations share.
+
+    Return None if no organization remains in the cluster.
+    """
     others = [org for org in proposal.network.organizations if not org.managed and org.cluster == cluster]
     users = tuple(f"organization {org.name}" for org in others if _is_staying(proposal, steps, org))
     if not users:
@@ -191,28 +202,28 @@ def _describe_shared_parts(proposal: Proposal, cluster: str, steps: Sequence[Ste
 
 
 def _is_staying(proposal: Proposal, steps: Sequence[Step], organization: Organization) -> bool:
-    """Whether another operator's organization has releases, or data whose records a purge would delete."""
+    """Return whether another operator's organization has releases, or has data whose records a purge would delete."""
     planned = {step.release for step in select_releases(steps, organization.name)}
     try:
         if not planned.isdisjoint(proposal.namespace_of(organization).releases):
             return True
         return proposal.command.purge and network_state.has_data(proposal.running, steps, organization)
-    except Forbidden:  # its namespace is closed to this operator
+    except Forbidden:  # this operator may not read its namespace
         return True
 
 
 def list_installed_releases(running: Running, steps: Iterable[Step]) -> InstalledReleases:
-    """Return the records of the releases among `steps` whose clusters are connected."""
+    """Return the Helm records of the releases among `steps` that are in connected clusters."""
     releases = [step for step in select_releases(steps) if step.cluster in running.clusters]
     return {locate_release(step): records for step, records in pair_each(running.revisions, releases)}
 
 
 def describe_staying_releases(proposal: Proposal, steps: Sequence[Step]) -> tuple[str, ...]:
-    """Return sentences about the releases among `steps` that other programs apply or installed. They stay."""
+    """Return messages about the releases among `steps` that are kept because another tool installed or manages them."""
     running = proposal.running
     planned = [step for step in select_releases(steps) if step.cluster in running.clusters]
     foreign_notices = [
-        f"Release {step.namespace}/{step.release} in {step.cluster} is kept because another program installed it."
+        f"Release {step.namespace}/{step.release} in {step.cluster} is kept because another tool installed it."
         for step, records in pair_each(running.revisions, planned)
         if records and not is_removable(proposal, step, records)
     ]
@@ -222,7 +233,7 @@ def describe_staying_releases(proposal: Proposal, steps: Sequence[Step]) -> tupl
 
 
 def find_applying_program(running: Running, step: ReleaseStep, records: Sequence[Record]) -> ApplyingProgram | None:
-    """Return the program that would create a removed release again."""
-    if step.origin != "ledger":  # definitions of a gateway can stay after its removal, without a mark of Helm
+    """Return the tool that would recreate the release after its removal, if there is one."""
+    if step.origin != "ledger":  # a gateway's CRDs can remain after its removal, without any Helm metadata
         return None
     return applied_by(step, partial(running.get, step.cluster), recorded=bool(records))

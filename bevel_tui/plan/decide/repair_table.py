@@ -1,8 +1,9 @@
-"""Comparison of an installed release with the plan, and the table of repairs. docs/development/repair.md explains the table.
+"""Compare an installed release with the plan, and look up the repair. docs/development/repair.md explains the table.
 
-The table follows two rules. First, a release is never uninstalled with its hooks, because pre-delete hooks of Bevel's
-charts delete keys. Second, an install hook that has not run must run. ``helm upgrade`` does not run it, so a failed
-first installation is installed again over the existing objects. Helm adopts objects that have its annotations.
+The table follows two rules. First, a release is never uninstalled with its hooks, because the pre-delete hooks in
+Bevel's charts delete keys. Second, an install hook that has not run yet must run. ``helm upgrade`` does not run install
+hooks, so a failed first installation is repeated on top of the existing objects, which Helm adopts because they have
+its annotations.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ from typing import Literal, get_args
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Expected
 
-#: the situations that have the name of Helm's status
+#: the situations that are named after a Helm status
 _HelmStatus = Literal[
     "pending-install", "pending-upgrade", "pending-rollback", "uninstalling", "uninstalled", "superseded"
 ]
@@ -25,16 +26,17 @@ Hooks = Literal["none", "install", "delete", "both"]
 ReleaseAction = Literal["none", "install", "upgrade", "adopt", "repair", "refuse"]
 Forget = Literal["none", "all", "newest"]
 
-#: age in seconds at which another program's pending operation counts as dead (Helm's default timeout is 5 minutes)
+#: age in seconds after which another tool's pending operation is considered dead (Helm's default timeout is 5 minutes)
 FOREIGN_PENDING = 600.0
 
 
 @dataclass(frozen=True, slots=True)
 class Repair:
-    """Action for a release. `verb` is Helm's operation.
+    """The action to take for a release. `verb` is the Helm operation.
 
-    `forget` selects the release records to delete first; this changes no object. `uninstall` first removes the objects
-    of the release, without hooks. `replaceable` means that ``--allow-destructive`` permits `TAKE_OVER` instead.
+    `forget` selects the release records to delete first, which does not change any of the release's objects.
+    `uninstall` first removes the release's objects, without running hooks. `replaceable` means that
+    ``--allow-destructive`` can turn the action into `TAKE_OVER`.
     """
 
     action: ReleaseAction
@@ -45,25 +47,27 @@ class Repair:
     replaceable: bool = False
 
 
-#: a release that another program installed, and that the user permits to replace
-TAKE_OVER = Repair("adopt", "another program installed it, and you allowed bevel-tui to replace it", "upgrade")
-#: the genesis release of a ledger that does not exist. Helm never runs a complete Job again
-FOUND_AGAIN = Repair("repair", "its Job has ended without creating a genesis", "install", uninstall=True)
+#: for a release that another tool installed and that the user allows bevel-tui to replace
+TAKE_OVER = Repair("adopt", "another tool installed it, and you allowed bevel-tui to replace it", "upgrade")
+#: for a genesis release that did not create a ledger. It is reinstalled because Helm never reruns a completed Job
+FOUND_AGAIN = Repair("repair", "its Job finished without creating a genesis", "install", uninstall=True)
 
 
 def hooks_of(expects: Iterable[Expected]) -> Hooks:
-    """Return the kinds of relevant hooks that a chart has."""
+    """Return whether a chart has install hooks, delete hooks, both or none."""
     kinds = {part.strip() for item in expects if item.hook for part in item.hook.split(",")}
     install = bool(kinds & {"pre-install", "post-install"})
     delete = bool(kinds & {"pre-delete", "post-delete"})
-    return "both" if install and delete else "install" if install else "delete" if delete else "none"
+    if install:
+        return "both" if delete else "install"
+    return "delete" if delete else "none"
 
 
 def find_situation(records: Sequence[Record], *, digest: str | None, network: str, now: float) -> Situation:
-    """Return the state of a release, as far as its revisions tell it. Only its objects can show that it is ``damaged``.
+    """Return the state of a release, based on its revisions alone.
 
-    `digest` is that of the planned installation; None means that it is not known yet, so a deployed release of this
-    network counts as different.
+    The result is never ``damaged``, because that requires inspecting the objects. `digest` is the digest of the planned
+    release. If it is None (not known yet), a deployed release of this network counts as different.
     """
     if not records:
         return "absent"
@@ -71,13 +75,13 @@ def find_situation(records: Sequence[Record], *, digest: str | None, network: st
     if newest.status == "failed":
         return "failed-later" if any(r.status in {"deployed", "superseded"} for r in records) else "failed-first"
     if newest.status != "deployed":
-        return _name_unfinished(newest, network, now)
+        return _classify_unfinished(newest, network, now)
     if newest.network != network or newest.digest is None:
         return "foreign"
     return "same" if newest.digest == digest else "different"
 
 
-def _name_unfinished(newest: Record, network: str, now: float) -> Situation:
+def _classify_unfinished(newest: Record, network: str, now: float) -> Situation:
     is_recent = newest.modified is not None and now - newest.modified < FOREIGN_PENDING
     if newest.status.startswith("pending-") and newest.network != network and is_recent:
         return "unknown"
@@ -88,8 +92,8 @@ _SAME_FOR_ALL: dict[Situation, Repair] = {
     "absent": Repair("install", "it is not installed", "install"),
     "same": Repair("none", "it is installed as planned"),
     "damaged": Repair("repair", "it is installed, but objects are missing or a Job has failed", "upgrade"),
-    "different": Repair("upgrade", "its chart, values or handed-off files differ from what is installed", "upgrade"),
-    "foreign": Repair("refuse", "another program or network installed it"),
+    "different": Repair("upgrade", "its chart, values or handoff files differ from what is installed", "upgrade"),
+    "foreign": Repair("refuse", "another tool or network installed it"),
     "failed-later": Repair("repair", "its last upgrade failed", "upgrade"),
     "pending-install": Repair("repair", "its installation was interrupted", "install", forget="all"),
     "pending-upgrade": Repair("repair", "its upgrade was interrupted", "upgrade", forget="newest"),
@@ -102,7 +106,7 @@ _SAME_FOR_ALL: dict[Situation, Repair] = {
 _FAILED_FIRST = Repair("repair", "its installation failed", "upgrade")
 _FAILED_HOOKS = Repair("repair", "its installation failed, and its install hooks must run", "install", forget="all")
 
-#: the whole table: every situation with every combination of hooks
+#: the full table, with an entry for every combination of situation and hooks
 TABLE: dict[tuple[Situation, Hooks], Repair] = {
     **{(found, hooks): repair for found, repair in _SAME_FOR_ALL.items() for hooks in get_args(Hooks)},
     ("failed-first", "none"): _FAILED_FIRST,
@@ -113,7 +117,7 @@ TABLE: dict[tuple[Situation, Hooks], Repair] = {
 
 
 def to_forget(records: Sequence[Record], forget: Forget) -> tuple[Record, ...]:
-    """Return the records that an action deletes: all, or only the newest (pending) one."""
+    """Return the release records that a repair deletes: none, all, or only the latest (pending) one."""
     if forget == "none" or not records:
         return ()
     if forget == "all":

@@ -1,7 +1,7 @@
-"""A warning about volumes whose files a node cannot write when it stops running as root.
+"""Warn about volumes that a node can no longer write to once it stops running as root.
 
-Kubernetes gives the files of a volume to the pod's ``fsGroup``, but not for all types. It is no refusal, because the
-user may have changed the owner already.
+Kubernetes changes the group of a volume's files to the pod's ``fsGroup``, but not for every volume type. This is only a
+warning, because the user may already have changed the owner.
 """
 
 from __future__ import annotations
@@ -15,12 +15,12 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
 from bevel_tui.records.objects import KubeObject
 
-#: Kubernetes does not give the files of these volumes to the pod's ``fsGroup``
+#: Kubernetes does not apply the pod's ``fsGroup`` to these volume types
 _TYPES_WITHOUT_GROUP = ("hostPath", "nfs")
 
 
 def warn_of_root_owned_volumes(proposal: Proposal) -> Iterator[Notice]:
-    """Yield a notice for each cluster with volumes that a node cannot write when it stops running as root."""
+    """Yield a notice for each cluster with volumes that a node cannot write to once it stops running as root."""
     former_state = proposal.former_state
     network = proposal.network
     if former_state is None or has_restricted_pods(former_state.applied) or not has_restricted_pods(network):
@@ -29,8 +29,8 @@ def warn_of_root_owned_volumes(proposal: Proposal) -> Iterator[Notice]:
         folders = _list_folders(proposal, name)
         if folders:
             text = (
-                f"The nodes in cluster {name} will stop running as root, but Kubernetes does not give them the files in "
-                f"{', '.join(folders)}. When a node fails with 'permission denied', run `chown -R 1000:1000` on its folder."
+                f"The nodes in cluster {name} will stop running as root, but Kubernetes does not change the owner of the files in "
+                f"{', '.join(folders)}. If a node fails with 'permission denied', run `chown -R 1000:1000` on its directory."
             )
             yield Notice(level="warning", cluster=name, text=text)
 

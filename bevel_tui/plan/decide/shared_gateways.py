@@ -1,8 +1,7 @@
-"""Gateways that several networks in one cluster share. The module performs no I/O.
+"""Handle gateways that are shared by several networks in one cluster. This module performs no I/O.
 
-Every network leaves an inventory, from which the others can plan its steps: the ports that it uses at the gateway, and
-the gateway's releases that it needs. A gateway is installed with the ports of all networks, and stays as long as one of
-them needs it.
+Every network stores an inventory, from which the others can plan its steps to find out which gateway ports and releases
+it needs. A gateway is installed with the ports of all networks, and is kept for as long as any of them needs it.
 """
 
 from __future__ import annotations
@@ -23,43 +22,44 @@ from bevel_tui.records.objects import JsonView
 from bevel_tui.records.steps import AddressStep, DnsStep, NamespaceStep, ObjectRef, ReleaseStep, Step
 from bevel_tui.records.text.address_ranges import is_within
 
-#: origins of a gateway's releases, which networks share
+#: the chart origins of gateway releases, which networks can share
 EDGE = frozenset({"gateways", "own"})
 _RANGES_ANNOTATION = "service.beta.kubernetes.io/load-balancer-source-ranges"
 
 
 @dataclass(frozen=True, slots=True)
 class Neighbour:
-    """Another network and its steps in a cluster. `steps` is empty if its inventory is unreadable."""
+    """Another network and its steps in one cluster. `steps` is empty if its inventory is unreadable."""
 
     network: str
     steps: tuple[Step, ...] = ()
     readable: bool = True
     is_stopped: bool = False
-    #: ports in the founding record, which also has those of nodes that `steps` may lack
+    #: the ports in the founding record, including those of nodes that may be missing from `steps`
     recorded_ports: frozenset[int] = frozenset()
 
     def has_port(self, gateway: ObjectRef | None, port: int) -> bool:
-        """Whether the network uses a port at the gateway with this Service."""
+        """Return whether the network uses `port` on the gateway with the given Service."""
         return any(isinstance(s, AddressStep) and s.service == gateway and port in s.ports for s in self.steps)
 
 
 @dataclass(frozen=True, slots=True)
 class OtherNetworks:
-    """The other networks of each cluster.
+    """The other networks in each cluster.
 
-    `owners` has the network in the label of each shared release, by (cluster, namespace, release).
+    `owners` maps (cluster, namespace, release) to the network label of each shared release.
     """
 
     neighbours: Mapping[str, tuple[Neighbour, ...]] = field(default_factory=dict)
     owners: Mapping[tuple[str, str, str], str] = field(default_factory=dict)
-    #: the release that owns each StorageClass, as (namespace, name), by (cluster, class); None: no release owns it
+    #: maps (cluster, StorageClass) to the (namespace, name) of the release that owns it, or to None if no release does
     storage_classes: Mapping[tuple[str, str], tuple[str, str] | None] = field(default_factory=dict)
-    #: networks that were removed with their data kept. They need no gateway, but their ledgers contain their ports
+    #: networks that were removed without purging their data. They need no gateway, but their ledgers still contain
+    #: their ports
     stopped: Mapping[str, tuple[Neighbour, ...]] = field(default_factory=dict)
 
     def used_by(self, step: Step) -> str | None:
-        """Return another network that needs the objects of this step, or None."""
+        """Return the name of another network that needs this step's objects, or None."""
         for neighbour in self.neighbours.get(cluster_of(step), ()):
             may_use = not neighbour.readable and _is_shared(step)
             if may_use or any(_depends_on(other_step, step) for other_step in neighbour.steps):
@@ -67,7 +67,10 @@ class OtherNetworks:
         return None
 
     def owner(self, step: Step, network: str) -> str:
-        """Return the network in the label of this step's release: another network if that one still exists."""
+        """Return the network that owns the step's release.
+
+        For a shared release, this is the network in its label if that network still exists. Otherwise it is `network`.
+        """
         if not _is_shared(step):
             return network
         label_network = self.owners.get((step.cluster, str(step.namespace), step.release))
@@ -75,14 +78,14 @@ class OtherNetworks:
         return label_network if label_network in names else network
 
     def without(self, gone: Collection[tuple[str, str, str]]) -> OtherNetworks:
-        """Return a copy without the StorageClasses of removed releases, given as (cluster, namespace, release)."""
+        """Return a copy without the StorageClasses owned by the given (cluster, namespace, release) entries."""
         stay = {
             key: owner for key, owner in self.storage_classes.items() if owner is None or (key[0], *owner) not in gone
         }
         return replace(self, storage_classes=stay)
 
     def taken(self) -> dict[str, set[int]]:
-        """Return the ports that other networks use or keep at the gateways, by cluster."""
+        """Return the gateway ports that other networks use or have reserved, by cluster."""
         ports: dict[str, set[int]] = {}
         for cluster, neighbours in (*self.neighbours.items(), *self.stopped.items()):
             for neighbour in neighbours:
@@ -104,17 +107,17 @@ def _depends_on(other_step: Step, step: Step) -> bool:
         return False
     if isinstance(other_step, ReleaseStep):
         return (other_step.namespace, other_step.release) == (step.namespace, step.release)
-    # with an existing gateway, a network needs its Service and everything in the Service's namespace
+    # a network that uses an existing gateway needs its Service and everything in the Service's namespace
     return isinstance(other_step, AddressStep) and other_step.service.namespace == step.namespace
 
 
-# ---------------------------------------------------------------- one gateway for all
+# ---------------------------------------------------------------- merging shared gateways
 
 
 def join_shared_releases(steps: Iterable[Step], shared: OtherNetworks, network: str) -> tuple[Step, ...]:
-    """Return the plan's steps. The releases of gateways get the values that all networks of the cluster need.
+    """Return the steps, with each gateway release's values merged to serve all networks in its cluster.
 
-    Raises BevelError(GATEWAY_SHARED) if two networks cannot share a cluster.
+    Raise BevelError(GATEWAY_SHARED) if two networks cannot share a cluster.
     """
     steps = tuple(_with_existing_class(step, shared) for step in steps)
     if not shared.neighbours:
@@ -124,7 +127,7 @@ def join_shared_releases(steps: Iterable[Step], shared: OtherNetworks, network: 
 
 
 def _with_existing_class(step: Step, shared: OtherNetworks) -> Step:
-    """Make a release use an existing StorageClass of another release. Helm allows only one release to own an object."""
+    """Make a release reuse a StorageClass that it does not own, because Helm allows only one owner per object."""
     if not isinstance(step, ReleaseStep):
         return step
     own_release = (str(step.namespace), step.release)
@@ -143,8 +146,8 @@ def _with_existing_class(step: Step, shared: OtherNetworks) -> Step:
 def _join_release(step: Step, shared: OtherNetworks, network: str) -> Step:
     if not _is_shared(step) or not (other_releases := _find_other_releases(step, shared)):
         return step
-    # The owner's chart and values are the basis, so that every network finds the release as planned. Ports and names of all
-    # networks are added.
+    # Start from the owner's chart and values, so that every network plans the same release. Then add the ports and DNS
+    # names of all networks.
     base = other_releases.get(shared.owner(step, network), step)
     values = base.values
     for release_step in (step, *other_releases.values()):
@@ -154,7 +157,7 @@ def _join_release(step: Step, shared: OtherNetworks, network: str) -> Step:
 
 
 def _find_other_releases(step: ReleaseStep, shared: OtherNetworks) -> dict[str, ReleaseStep]:
-    """Return the same release as each other network plans it."""
+    """Return each other network's planned version of this release, by network name."""
     place = (step.namespace, step.release)
     return {
         neighbour.network: release_step
@@ -165,7 +168,7 @@ def _find_other_releases(step: ReleaseStep, shared: OtherNetworks) -> dict[str, 
 
 
 def merge_ports_and_names(base: Mapping[str, object], more: Mapping[str, object]) -> dict[str, object]:
-    """Return the values of `base` with the ports and DNS names of `more`. Other differences are ignored."""
+    """Return `base` with the ports and DNS names from `more` added. Other differences are ignored."""
     merged = dict(base)
     for key, added in more.items():
         own = base.get(key)
@@ -191,10 +194,9 @@ def _merge_names(first: object, second: str) -> str:
 
 
 def refuse_shared_domains(steps: Iterable[Step], shared: OtherNetworks) -> None:
-    """Check that no domain of a new network leads to the gateway of another network already.
+    """Raise BevelError(GATEWAY_SHARED) if one of the network's domains already points to a different gateway.
 
-    All names of a domain lead to one gateway, so a run would wait for the DNS records forever. Raises
-    BevelError(GATEWAY_SHARED).
+    All names in a domain resolve to the same gateway, so the run would wait for its DNS records forever.
     """
     gateways = _gateways_by_domain(steps)
     problems = [
@@ -214,9 +216,9 @@ def refuse_shared_domains(steps: Iterable[Step], shared: OtherNetworks) -> None:
 
 
 def refuse_taken_ports(steps: Iterable[Step], shared: OtherNetworks) -> None:
-    """Check that no other running network has one of the TCP ports at the same gateway. A port leads to one node.
+    """Raise BevelError(GATEWAY_SHARED) if another running network uses one of the TCP ports on the same gateway.
 
-    Raises BevelError(GATEWAY_SHARED).
+    A port can only be routed to one node.
     """
     steps = tuple(steps)
     gateways = {step.cluster: step.service for step in steps if isinstance(step, AddressStep)}
@@ -230,10 +232,10 @@ def refuse_taken_ports(steps: Iterable[Step], shared: OtherNetworks) -> None:
     if problems:
         raise BevelError(
             Code.GATEWAY_SHARED,
-            "Another network uses the gateway ports under which this ledger knows its nodes. Nothing was changed.",
+            "Another network uses the gateway ports that this ledger has recorded for its nodes. Nothing was changed.",
             details=tuple(dict.fromkeys(problems)),
-            remedy="For a new network, set another range in `gateway.p2p_ports`. If both ledgers exist, only one of them can run in "
-            "that cluster. Remove the other one first; its data stays.",
+            remedy="For a new network, set a different range in `gateway.p2p_ports`. If both ledgers exist, only one of them can run in "
+            "that cluster. Remove the other one first; its data is kept.",
         )
 
 
@@ -246,21 +248,21 @@ def _select_own_gateways(steps: Iterable[Step]) -> list[ReleaseStep]:
 
 
 def refuse_unenforced_ranges(steps: Iterable[Step], shared: OtherNetworks, network: str) -> None:
-    """Check that each shared gateway accepts only addresses that all of its networks allow.
+    """Raise BevelError(GATEWAY_SHARED) if a shared gateway accepts addresses that one of its networks does not allow.
 
-    `steps` are those of the network alone. A gateway has the ranges of the network that installed it. Raises
-    BevelError(GATEWAY_SHARED).
+    A gateway uses the source ranges of the network that installed it. `steps` must be this network's own, unmerged
+    steps.
     """
     problems = []
     for step in _select_own_gateways(steps):
         releases = {network: step, **_find_other_releases(step, shared)}
-        wishes = {name: find_source_ranges(release.values) for name, release in releases.items()}
-        owner = shared.owner(step, network) if shared.owner(step, network) in wishes else network
+        ranges_by_network = {name: find_source_ranges(release.values) for name, release in releases.items()}
+        owner = shared.owner(step, network) if shared.owner(step, network) in ranges_by_network else network
         problems += [
-            f"cluster {step.cluster}: network {name} allows only {', '.join(ranges)}, but the gateway follows network "
-            f"{owner} and would accept {', '.join(wishes[owner]) or 'all addresses'}"
-            for name, ranges in wishes.items()
-            if network in (name, owner) and not is_within(wishes[owner], ranges)
+            f"cluster {step.cluster}: network {name} allows only {', '.join(ranges)}, but the gateway is managed by network "
+            f"{owner} and would accept {', '.join(ranges_by_network[owner]) or 'all addresses'}"
+            for name, ranges in ranges_by_network.items()
+            if network in (name, owner) and not is_within(ranges_by_network[owner], ranges)
         ]
     if problems:
         raise BevelError(
@@ -268,14 +270,15 @@ def refuse_unenforced_ranges(steps: Iterable[Step], shared: OtherNetworks, netwo
             "A shared gateway would not enforce the source ranges of one of its networks. Nothing was changed.",
             details=tuple(problems),
             remedy="Set the same `exposure.source_ranges` in both presets. To narrow the ranges, first deploy the network "
-            "that the gateway follows. To widen them, deploy that network last. Or use separate clusters.",
+            "that manages the gateway. To widen them, deploy that network last. Or use separate clusters.",
         )
 
 
 def describe_ignored_annotations(steps: Iterable[Step], shared: OtherNetworks, network: str) -> list[str]:
-    """Return a warning for each shared gateway whose annotations are not those that this network wants.
+    """Return a warning for each shared gateway whose annotations differ from this network's.
 
-    `steps` are those of the network alone. Annotations can decide whether a load balancer is public.
+    This matters because annotations can determine whether a load balancer is public. `steps` must be this network's
+    own, unmerged steps.
     """
     warnings = []
     for step in _select_own_gateways(steps):
@@ -285,14 +288,14 @@ def describe_ignored_annotations(steps: Iterable[Step], shared: OtherNetworks, n
         names = sorted({name for name, _ in differences}.difference(ANNOTATIONS, [_RANGES_ANNOTATION]))
         if names:
             warnings.append(
-                f"The gateway in cluster {step.cluster} has the annotations of network {owner}, which installed it. They differ "
-                f"from this network's in: {', '.join(names)}. Set the same `clusters[].gateway_annotations` in both presets."
+                f"The gateway in cluster {step.cluster} has the annotations of network {owner}, which installed it. These differ "
+                f"from this network's: {', '.join(names)}. Set the same `clusters[].gateway_annotations` in both presets."
             )
     return warnings
 
 
 def _find_annotations(values: object) -> set[tuple[str, str]]:
-    """Return the annotations of the Service in the values of a gateway."""
+    """Return the Service annotations in a gateway's Helm values."""
     if not isinstance(values, Mapping):
         return set()
     annotations = JsonView(values).mapping("service", "annotations")
@@ -301,7 +304,7 @@ def _find_annotations(values: object) -> set[tuple[str, str]]:
 
 
 def find_source_ranges(values: object) -> tuple[str, ...]:
-    """Return the allowed sources in the values of a gateway. The Service's field overrides its annotation."""
+    """Return the source ranges in a gateway's Helm values. The Service field takes precedence over the annotation."""
     if not isinstance(values, Mapping):
         return ()
     ranges = values.get("loadBalancerSourceRanges")
@@ -309,13 +312,13 @@ def find_source_ranges(values: object) -> tuple[str, ...]:
         return tuple(ranges)
     text = values.get(_RANGES_ANNOTATION)
     if isinstance(text, str):
-        with contextlib.suppress(ValueError):  # Kubernetes refuses such a Service
+        with contextlib.suppress(ValueError):  # Kubernetes rejects such a Service
             return tuple(str(ip_network(part.strip(), strict=False)) for part in text.split(","))
     return next(filter(None, map(find_source_ranges, values.values())), ())
 
 
 def _gateways_by_domain(steps: Iterable[Step]) -> dict[str, ObjectRef]:
-    """Return the gateway's Service for each domain whose records a run waits for."""
+    """Return the gateway Service for each domain whose DNS records a run waits for."""
     steps = tuple(steps)
     services = {step.id: step.service for step in steps if isinstance(step, AddressStep)}
     return {
@@ -333,7 +336,7 @@ def _check_conflicts(steps: tuple[Step, ...], shared: OtherNetworks) -> None:
         for neighbour in neighbours:
             if _list_ledger_releases(own_steps) & _list_ledger_releases(neighbour.steps):
                 remedy = (
-                    f"A network keeps its name: if you renamed it, set `name: {neighbour.network}` in the preset again. "
+                    f"A network cannot be renamed. If you changed its name, restore `name: {neighbour.network}` in the preset. "
                     "For a second network, choose other names for the organizations, or use another cluster."
                 )
             problems += [f"cluster {cluster}: {text}" for text in _find_conflicts(own_steps, neighbour)]
@@ -368,14 +371,14 @@ def _find_conflicts(own_steps: Iterable[Step], neighbour: Neighbour) -> list[str
 
 
 def _is_other_gateway(step: ReleaseStep, other: ReleaseStep) -> bool:
-    """Whether two releases of different gateways have the same job in the same namespace."""
+    """Return whether two releases from different gateways serve the same purpose in the same namespace."""
     is_same_place = step.origin == other.origin == "gateways" and step.namespace == other.namespace
-    is_same_job = step.id.rpartition("/")[2] == other.id.rpartition("/")[2]
-    return is_same_place and is_same_job and (step.release, step.chart) != (other.release, other.chart)
+    is_same_purpose = step.id.rpartition("/")[2] == other.id.rpartition("/")[2]
+    return is_same_place and is_same_purpose and (step.release, step.chart) != (other.release, other.chart)
 
 
 def _compare_ledger_releases(step: ReleaseStep, other: ReleaseStep, network: str) -> Iterator[str]:
-    """Yield what a release would take from the `other` one, which belongs to `network`."""
+    """Yield the conflicts between a release and the `other` release, which belongs to `network`."""
     if (step.namespace, step.release) == (other.namespace, other.release):
         yield f"network {network} also has a release {other.namespace}/{other.release}"
         return

@@ -1,8 +1,10 @@
-"""Clusters with one node, such as kind or minikube on a laptop, for which the defaults of production do not work.
+"""Adjust the production defaults for single-node clusters, such as kind or minikube on a laptop.
 
-A new network gets the small size if the node lacks room and the cluster is surely small; its record keeps that. A disruption budget would block the
-drain for ever, because an evicted pod finds no other node. So it permits all evictions, until the first deployment after
-the cluster has grown. What the preset states stays, and so does everything if the user cannot list nodes.
+A new network gets the small size if the Kubernetes node is short of resources and the cluster cannot grow, and its
+record retains that choice. A disruption budget would block a drain forever, because an evicted pod has nowhere to go.
+The budget therefore permits all evictions until the first deployment after the cluster has grown.
+
+Explicit settings in the preset are never overridden, and nothing is adjusted if the user cannot list nodes.
 """
 
 from __future__ import annotations
@@ -25,26 +27,26 @@ from bevel_tui.records.events import Notice
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.text.quantities import number
 
-#: the part of a node for the network's requests; Kubernetes' own pods and the Jobs need the rest
+#: the fraction of a Kubernetes node that the network may request; system pods and Jobs need the rest
 _USABLE = 0.6
 
 
 def choose_small_sizes(proposal: Proposal) -> Proposal:
-    """Return the proposal for a new network, with the small size in each cluster whose only node lacks room."""
+    """Switch a new network to the small size in each single-node cluster that is short of CPU or memory."""
     network = proposal.network
     if not has_restricted_pods(network) or network.pods.size is not None:
         return proposal
     names = [cluster.name for cluster in network.clusters if not cluster.pods.size]
     only_nodes = pair_each(lambda name: _find_fixed_node(proposal, name), names)
-    small = [name for name, node in only_nodes if node and _lacks_room(node, proposal.plan, name)]
+    small = [name for name, node in only_nodes if node and _is_too_small(node, proposal.plan, name)]
     if not small:
         return proposal
     notices = (
         Notice(
             level="warning",
             cluster=name,
-            text=f"The only node of cluster {name} lacks room for the production size, so its pods and volumes get the "
-            "small size. To decide yourself, set `pods.size` in the preset.",
+            text=f"The only node in cluster {name} is too small for the production size, so pods and volumes use the "
+            "small size. To override this, set `pods.size` in the preset.",
         )
         for name in small
     )
@@ -53,22 +55,25 @@ def choose_small_sizes(proposal: Proposal) -> Proposal:
 
 
 def _find_fixed_node(proposal: Proposal, cluster: str) -> KubeObject | None:
-    """The only node of a cluster that is surely small. A cluster in a cloud can get more nodes, and volumes of any size."""
+    """Return the only Kubernetes node of a cluster that cannot grow, or None.
+
+    A cloud cluster never qualifies, because it can get more nodes and volumes of any size.
+    """
     node = _find_only_node(proposal.running, cluster)
     if node is None or is_in_cloud(proposal.network.cluster(cluster).provider, [node]):
         return None
     return None if can_grow(proposal.running, cluster) else node
 
 
-def _lacks_room(node: KubeObject, plan: Plan, cluster: str) -> bool:
+def _is_too_small(node: KubeObject, plan: Plan, cluster: str) -> bool:
     needs = footprint(plan).get(cluster)
-    room = node.status.mapping("allocatable")
+    allocatable = node.status.mapping("allocatable")
     requests = {} if needs is None else {"cpu": needs.millicores / 1000, "memory": needs.memory}
-    return any(amount > _USABLE * (number(room.get(name)) or float("inf")) for name, amount in requests.items())
+    return any(amount > _USABLE * (number(allocatable.get(name)) or float("inf")) for name, amount in requests.items())
 
 
 def lift_budgets(proposal: Proposal) -> Proposal:
-    """Return the proposal in which the default disruption budgets of single nodes permit all evictions."""
+    """Relax the default disruption budgets in single-node clusters so that they permit all evictions."""
     network = proposal.network
     steps = proposal.plan.steps
     budgets = [

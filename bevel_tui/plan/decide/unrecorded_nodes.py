@@ -1,8 +1,8 @@
-"""Nodes of a network without records that its preset lacks.
+"""Detect nodes that are missing from the preset of a network whose records are lost.
 
-With records, such a preset removes them, and the ledger's lists change first. Without records, a deployment would only forget
-them, and close their ports. Their volumes carry the network's name. In a cluster that the preset lacks too, only the
-ledger's own lists know them.
+With records, such a preset would remove the nodes after updating the ledger's member lists. Without records, a
+deployment would just forget them and close their ports. The nodes can be found by their volumes, which carry the
+network's name. If their cluster is missing from the preset too, they only show up in the ledger's member lists.
 """
 
 from __future__ import annotations
@@ -26,12 +26,12 @@ from bevel_tui.records.text.enumerations import join_names
 
 
 def list_forgotten_nodes(proposal: Proposal) -> list[Effect]:
-    """Return the deployment of a preset that lacks nodes which the ledger may need."""
+    """Return effects for the nodes that are missing from the preset but that the ledger may need."""
     if proposal.running.has_records or proposal.new_state is None or begins_new_ledger(proposal.effects):
         return []
     claims = dict(pair_each(lambda name: _list_marked_claims(proposal, name), proposal.running.clusters))
     subjects = [
-        f"cluster {cluster} has volume {claim.namespace}/{claim.name} of this network"
+        f"volume {claim.namespace}/{claim.name} in cluster {cluster} belongs to this network"
         for cluster in claims
         for claim in claims[cluster]
         if not _is_planned(proposal, cluster, claim)
@@ -64,7 +64,10 @@ def _is_planned(proposal: Proposal, cluster: str, claim: KubeObject) -> bool:
 
 
 def _describe_unknown_members(proposal: Proposal, past: PermanentFacts) -> list[str]:
-    """Describe each list whose quorum needs members that no node of the preset owns. Silent nodes prove nothing."""
+    """Describe each member list whose quorum depends on members that are not in the preset.
+
+    Return nothing if the nodes do not respond, since that proves nothing.
+    """
     if "member_reader" not in platform(proposal.network.platform.type).modules:
         return []
     try:
@@ -73,9 +76,9 @@ def _describe_unknown_members(proposal: Proposal, past: PermanentFacts) -> list[
         return []
     subjects = []
     for membership in list_memberships(past):
-        strangers = [member.release for member in membership.members if not member.organization]
-        if strangers and not membership.is_interim and len(membership.members) - len(strangers) < membership.needed:
+        unknown = [member.release for member in membership.members if not member.organization]
+        if unknown and not membership.is_interim and len(membership.members) - len(unknown) < membership.needed:
             subjects.append(
-                f"{membership.service} needs {join_names(strangers, 'or')}, which no node of the preset owns"
+                f"{membership.service} needs {join_names(unknown, 'or')}, which matches no node in the preset"
             )
     return subjects

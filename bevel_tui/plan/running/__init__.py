@@ -1,1 +1,1 @@
-"""What runs in the clusters, as one immutable value, and the stored formats that are read from it. Pure."""
+"""The observed state of the clusters as one immutable value, and parsers for the stored formats. Performs no I/O."""

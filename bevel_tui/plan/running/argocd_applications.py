@@ -1,4 +1,4 @@
-"""The releases that Argo CD applies, from its Application objects.
+"""Read the releases that Argo CD manages from its Application objects.
 
 Argo CD renders a chart and applies the objects itself, so Helm has no record of the release.
 [argo-cd: docs/user-guide/helm.md, docs/user-guide/resource_tracking.md]
@@ -19,20 +19,20 @@ from bevel_tui.records.objects import JsonView, KubeObject, Object
 
 API = "argoproj.io/v1alpha1"
 KIND = "Application"
-#: how an Application calls the cluster that Argo CD itself runs in
+#: how an Application refers to the cluster that Argo CD itself runs in
 IN_CLUSTER = frozenset({"https://kubernetes.default.svc", "in-cluster"})
 
 
 def application_release(application: Object) -> RevisionValues | None:
-    """The release that an Application makes; None where it renders no chart. `defaults` are empty: the chart is in Git.
+    """Return the release that an Application deploys, or None if it does not render a chart.
 
-    The chart is called as its folder in the repository. With the path ``.``, as for a chart in an OCI registry, it is
-    called as the repository. [argo-cd: docs/user-guide/oci.md]
+    `defaults` is empty, because the chart is in Git. The chart is named after its directory in the repository, or after
+    the repository itself if the path is ``.``, as it is for a chart in an OCI registry. [argo-cd:
+    docs/user-guide/oci.md]
     """
     application = KubeObject(application)
-    source = next(
-        (source for source in _list_sources(application) if source.flag("chart") or source.flag("path")), None
-    )
+    chart_sources = (source for source in _list_sources(application) if source.flag("chart") or source.flag("path"))
+    source = next(chart_sources, None)
     if source is None:
         return None
     folder = posixpath.normpath(f"{source.text('repoURL')}/{source.text('path')}")
@@ -48,21 +48,27 @@ def application_release(application: Object) -> RevisionValues | None:
 
 
 def _read_chart_version(source: JsonView) -> str:
-    """Only the revision of a packaged chart is its version, unless it is a digest."""
+    """Return the chart version, or "" if it is unknown.
+
+    The target revision is only a version if the chart is packaged and the revision is not a digest.
+    """
     is_oci_chart = source.text("repoURL").startswith("oci://") and posixpath.normpath(source.text("path")) == "."
     revision = source.text("targetRevision")
     return revision if (source.flag("chart") or is_oci_chart) and not revision.startswith("sha256:") else ""
 
 
 def values_files(application: Object) -> tuple[str, ...]:
-    """Files in the Git repository that hold values of the release, which no cluster tells."""
+    """Return the release's values files. They are in the Git repository, so they cannot be read from a cluster."""
     return tuple(
         file for source in _list_sources(KubeObject(application)) for file in source.texts("helm", "valueFiles")
     )
 
 
 def _list_sources(application: KubeObject) -> tuple[JsonView, ...]:
-    """With the source hydrator, the chart is in the "dry" source. [argo-cd: docs/user-guide/source-hydrator.md]"""
+    """Return an Application's sources.
+
+    With the source hydrator, the chart is in the "dry" source. [argo-cd: docs/user-guide/source-hydrator.md]
+    """
     dry_source = application.spec.part("sourceHydrator", "drySource")
     if dry_source:
         return (dry_source,)
@@ -70,7 +76,7 @@ def _list_sources(application: KubeObject) -> tuple[JsonView, ...]:
 
 
 def _read_values(helm: JsonView) -> dict[str, object]:
-    """Values in the Application: an object, or a YAML text where there is none, below single parameters."""
+    """Return an Application's Helm values: `valuesObject` or else the `values` YAML, overridden by `parameters`."""
     try:
         document = helm.value("valuesObject") or yaml.load(helm.text("values"), YAML_LOADER)  # noqa: S506 - a safe loader
     except yaml.YAMLError:
@@ -79,14 +85,14 @@ def _read_values(helm: JsonView) -> dict[str, object]:
     for parameter in helm.parts("parameters"):
         name = parameter.text("name")
         text = parameter.text("value")
-        if "[" not in name:  # no value that is read here is in a list
+        if "[" not in name:  # none of the values that we read is inside a list
             value = text if parameter.flag("forceString") else _parse_parameter(text)
             values = merge_values(values, nest_value(name, value))
     return values
 
 
 def _parse_parameter(text: str) -> bool | int | str:
-    """A text as ``--set`` takes it."""
+    """Parse a string the way Helm's ``--set`` does."""
     if text in ("true", "false"):
         return text == "true"
     return int(text) if re.fullmatch(r"0|-?[1-9]\d*", text) else text

@@ -1,4 +1,4 @@
-"""What a cluster can become. The nodes of a managed cluster show only what its present pods have asked for."""
+"""Determine whether a cluster can grow. A managed cluster's current nodes only reflect what its pods have requested."""
 
 from __future__ import annotations
 
@@ -8,17 +8,20 @@ from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef
 
-#: the cluster autoscaler writes it, also in AKS, GKE and DOKS
+#: written by the cluster autoscaler, including on AKS, GKE and DOKS
 _AUTOSCALER_STATUS = ObjectRef("v1", "ConfigMap", "cluster-autoscaler-status", "kube-system")
 _COMPUTE_TYPE = "eks.amazonaws.com/compute-type"
-#: values of `clusters[].provider`, and beginnings of a node's providerID and labels
+#: cloud values of `clusters[].provider`, and prefixes of a node's providerID and labels
 _CLOUD_PROVIDERS = ("aws", "azure", "gcp", "digitalocean")
 _CLOUD_IDS = ("aws:", "azure:", "gce:", "digitalocean:", "ocid1.", "linode:", "ibm:", "scaleway:")
 _CLOUD_LABELS = ("eks.amazonaws.com/", "kubernetes.azure.com/", "cloud.google.com/", "doks.digitalocean.com/")
 
 
 def creates_nodes_for_pods(nodes: Sequence[Object]) -> bool:
-    """Whether these nodes come from Karpenter, EKS Auto Mode, Fargate or GKE Autopilot, which make a node that fits a pod."""
+    """Return whether the nodes come from a provisioner that creates nodes to fit pending pods.
+
+    These are Karpenter, EKS Auto Mode, Fargate and GKE Autopilot.
+    """
     return any(
         "karpenter.sh/nodepool" in node.labels
         or node.labels.get(_COMPUTE_TYPE) in ("auto", "fargate")
@@ -28,11 +31,14 @@ def creates_nodes_for_pods(nodes: Sequence[Object]) -> bool:
 
 
 def can_grow(running: Running, cluster: str) -> bool:
-    """Whether the cluster adds nodes by itself. That is assumed for a user who may not read that. Raises NoAnswer."""
+    """Return whether the cluster adds nodes automatically. Assume that it does if the user may not check.
+
+    Raise NoAnswer if the cluster does not respond.
+    """
     try:
         if creates_nodes_for_pods(running.list(cluster, "v1", "Node")) or running.get(cluster, _AUTOSCALER_STATUS):
             return True
-        return bool(running.list(cluster, "karpenter.sh/v1", "NodePool"))  # it may not have made a node yet
+        return bool(running.list(cluster, "karpenter.sh/v1", "NodePool"))  # Karpenter may not have created a node yet
     except UnknownKind:
         return False
     except Forbidden:
@@ -40,7 +46,7 @@ def can_grow(running: Running, cluster: str) -> bool:
 
 
 def is_in_cloud(provider: str, nodes: Sequence[Object]) -> bool:
-    """Whether the preset's `provider` or the nodes name a cloud. Its volumes do not depend on the size of a node."""
+    """Return whether `provider` or the nodes indicate a cloud, where volume sizes don't depend on the node's size."""
     return provider in _CLOUD_PROVIDERS or any(
         node.spec.text("providerID").startswith(_CLOUD_IDS)
         or any(label.startswith(_CLOUD_LABELS) for label in node.labels)

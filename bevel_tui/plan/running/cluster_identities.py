@@ -1,7 +1,7 @@
-"""How a network's records store the identity of each of its clusters. `placement` decides which records count.
+"""Read and write the cluster UIDs in a network's records. `placement` decides which records to trust.
 
-A context can lead to another cluster than before: somebody has changed the kubeconfig, or has swapped two contexts. Without
-the identities, such a cluster looks like an emptied one.
+A context may point to a different cluster than before, because someone edited the kubeconfig or swapped two contexts.
+Without the UIDs, that would look as if the cluster had been wiped.
 """
 
 from __future__ import annotations
@@ -12,13 +12,13 @@ from dataclasses import dataclass
 
 from bevel_tui.records.steps import ObjectRef
 
-#: entry of both records: the UID of each cluster by its name in the preset
+#: key in both records that maps each cluster's name in the preset to its UID
 KEY = "clusters.json"
-#: entry of both records: how often each cluster has been replaced. It is a separate entry because 0.6.0 reads `KEY`
+#: key in both records that counts how often each cluster has been replaced. It is separate because 0.6.0 reads `KEY`
 MOVES_KEY = "moves.json"
-#: annotation on the records in a retired cluster: the `Home` that has replaced it
+#: annotation on the records in a retired cluster that identifies the `Home` that replaced it
 MOVED_TO = "bevel-tui.dev/moved-to"
-#: a cluster that the network has not used
+#: describes a cluster that the network has never used
 UNKNOWN = "another cluster"
 #: the object whose UID identifies a cluster
 SYSTEM = ObjectRef("v1", "Namespace", "kube-system")
@@ -26,42 +26,42 @@ SYSTEM = ObjectRef("v1", "Namespace", "kube-system")
 
 @dataclass(frozen=True, slots=True)
 class Home:
-    """The Kubernetes cluster behind one of a network's cluster names. Of two homes, the one with more `moves` is newer."""
+    """The Kubernetes cluster that one of a network's cluster names refers to. A higher `moves` count means newer."""
 
     uid: str
     moves: int = 0
 
 
 def read_homes(record: Mapping[str, str]) -> dict[str, Home]:
-    """Return the homes in the data of a record, by cluster name. Records of early versions have none."""
+    """Return the `Home` of each cluster in a record's data, by cluster name. Early versions did not record any."""
     try:
         moves = json.loads(record.get(MOVES_KEY) or "{}")
         uids = json.loads(record.get(KEY) or "{}")
         return {str(name): Home(str(uid), int(moves.get(name, 0))) for name, uid in uids.items()}
-    except (ValueError, TypeError, AttributeError):  # somebody has edited it
+    except (ValueError, TypeError, AttributeError):  # the record was edited manually
         return {}
 
 
 def format_homes(homes: Mapping[str, Home]) -> dict[str, str]:
-    """Return the entries of a record that store these homes."""
+    """Serialize the homes as entries for a record."""
     uids = {name: home.uid for name, home in homes.items() if home.uid}
     moves = {name: home.moves for name, home in homes.items() if home.moves}
     return {key: json.dumps(value, sort_keys=True) for key, value in ((KEY, uids), (MOVES_KEY, moves)) if value}
 
 
 def format_successor(home: Home) -> str:
-    """Return the value of the annotation `MOVED_TO`."""
+    """Format a home as the value of the `MOVED_TO` annotation."""
     return f"{home.uid}/{home.moves}"
 
 
 def read_successor(annotations: Mapping[str, str]) -> Home | None:
-    """Return the home in the annotation `MOVED_TO`, if there is a valid one."""
+    """Parse the `MOVED_TO` annotation. Return None if it is missing or invalid."""
     uid, _, moves = annotations.get(MOVED_TO, "").rpartition("/")
     return Home(uid, int(moves)) if uid and moves.isdecimal() else None
 
 
 def describe_other_cluster(cluster: str, uid: str, recorded: Mapping[str, str]) -> str:
-    """Return the cluster to which the context of `cluster` leads if it is not the recorded one, otherwise an empty string."""
+    """Describe the cluster that the context of `cluster` actually points to, or return "" if it is the recorded one."""
     if not uid or recorded.get(cluster) in {None, uid}:
         return ""
     names = [name for name, recorded_uid in recorded.items() if recorded_uid == uid]

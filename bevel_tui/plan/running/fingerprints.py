@@ -1,15 +1,19 @@
-"""The fingerprint of an organization: hashes of its keys and of its genesis, by object and data key. Pure.
+"""Compute an organization's fingerprint: the hashes of its keys and its genesis, by object and data key.
 
-Names say nothing about a ledger, because one preset can serve production and staging. The founding record therefore has
-the fingerprint of each organization. It is derived from content, so a backup of any version can be compared with it.
-Keys, claims and namespaces carry it as an annotation, so that they still tell their ledger when the records are lost.
+Names cannot identify a ledger, because the same preset can be used for production and staging. The founding record
+therefore stores each organization's fingerprint. It is derived from content, so it can be compared with a backup from
+any version. Keys, claims and namespaces also carry it as an annotation, so their ledger can be identified even if the
+records are lost.
 
-Not every platform stores a public key beside each private one, so the private keys are hashed. Passwords and short values
-identify nothing, because they could be guessed from a hash.
+The private keys are hashed, because not every platform stores the matching public keys. Passwords and short values are
+not used for identification, because they could be guessed from a hash.
 
-A *key* is what the ledger knows, or what is needed to read such a key. It is never replaced. A *password* is what a deployment
-generates anew if it is missing, such as a token. A fingerprint has two bytes of each password's hash: they tell a restore that
-the one in a backup was replaced, and are too few to confirm a guess.
+A *key* is a secret that the ledger knows, or one that is needed to read such a secret. It is never replaced. A
+*password* is a secret that a deployment regenerates if it is missing, such as a token. A fingerprint contains two bytes
+of each password's hash, which is enough for a restore to detect that a password was replaced, but too little to confirm
+a guess.
+
+This module performs no I/O.
 """
 
 from __future__ import annotations
@@ -22,19 +26,22 @@ from collections.abc import Collection, Iterable, Mapping
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import KeysStep, PasswordsStep, ReleaseStep, Step
 
-#: entry of the founding record: the fingerprint of each organization
+#: key in the founding record that holds each organization's fingerprint
 KEY = "fingerprints.json"
-#: annotation of the objects with an organization's data: its network and its fingerprint
+#: annotation on the objects that hold an organization's data, with its network and fingerprint
 ANNOTATION = "bevel-tui.dev/fingerprint"
 #: minimum length of a key in bytes
-_SHORTEST = 32
+_MIN_KEY_BYTES = 32
 
 #: ``Kind/name/data key`` -> hash
 Fingerprint = Mapping[str, str]
 
 
 def take_fingerprint(objects: Iterable[Object], steps: Iterable[Step], genesis: Collection[str]) -> Fingerprint:
-    """Return the fingerprint of an organization's objects. `steps` are its steps, `genesis` the names of ConfigMaps."""
+    """Return the fingerprint of an organization's objects.
+
+    `steps` holds the organization's steps, and `genesis` the names of its genesis ConfigMaps.
+    """
     views = tuple(map(KubeObject, objects))
     steps = tuple(steps)
     sources = {f"ConfigMap/{name}" for name in genesis}.union(*map(_list_key_sources, steps))
@@ -57,17 +64,17 @@ def _list_key_sources(step: Step) -> set[str]:
         return {f"Secret/{product.ref.name}/{key}" for product in products for key in product.private}
     if not isinstance(step, KeysStep) or isinstance(step, PasswordsStep):
         return set()
-    # only the founding run has the steps for the genesis, and later runs must take the same fingerprint
+    # only the first run has the genesis steps, and later runs must compute the same fingerprint
     return set() if step.is_for_genesis else {f"Secret/{step.name}"}
 
 
 def list_password_secrets(steps: Iterable[Step]) -> set[str]:
-    """Return the names of the Secrets that hold passwords and no keys."""
+    """Return the names of the Secrets that hold only passwords and no keys."""
     return {step.name for step in steps if isinstance(step, PasswordsStep) and not step.protects_keys}
 
 
 def is_replaced(recorded: Fingerprint, obj: Object) -> bool:
-    """Whether an object is a Secret with a password that has been replaced since."""
+    """Return whether an object is a Secret with a password that differs from the recorded one."""
     hashes = _hash_passwords(KubeObject(obj)) if obj["kind"] == "Secret" else {}
     return any(recorded.get(entry, digest) != digest for entry, digest in hashes.items())
 
@@ -81,10 +88,10 @@ def _hash_passwords(secret: KubeObject) -> dict[str, str]:
 
 
 def contradicts(recorded: Fingerprint, objects: Iterable[Object]) -> bool:
-    """Whether the objects are another organization's: none of their keys is the recorded one.
+    """Return whether the objects belong to a different organization, because none of their keys match the record.
 
-    Single nodes get new keys in the life of a network, so one equal key is enough. The genesis decides if the objects have
-    no recorded key, as in a network with HashiCorp Vault.
+    Individual nodes get new keys over a network's lifetime, so one matching key is enough. If the objects contain none
+    of the recorded keys, as in a network that uses HashiCorp Vault, the genesis is compared instead.
     """
     present = _hash_entries(objects)
     for kind in ("Secret/", "ConfigMap/"):
@@ -95,7 +102,7 @@ def contradicts(recorded: Fingerprint, objects: Iterable[Object]) -> bool:
 
 
 def matches(recorded: Fingerprint, objects: Iterable[Object]) -> bool:
-    """Whether the objects have one of the recorded keys."""
+    """Return whether the objects contain at least one of the recorded keys."""
     return any(recorded.get(entry) == digest for entry, digest in _hash_entries(objects).items())
 
 
@@ -105,20 +112,20 @@ def list_secrets(fingerprint: Fingerprint) -> set[str]:
 
 
 def read_recorded(founding: Mapping[str, str]) -> dict[str, Fingerprint]:
-    """Return the fingerprints in the data of a founding record, by organization. Earlier versions recorded none."""
+    """Return the fingerprints in a founding record, by organization. Earlier versions did not record any."""
     try:
         return {str(name): dict(entries) for name, entries in json.loads(founding.get(KEY) or "{}").items()}
-    except (ValueError, TypeError, AttributeError):  # somebody has edited it
+    except (ValueError, TypeError, AttributeError):  # the record was edited manually
         return {}
 
 
 def format_mark(network: str, fingerprint: Fingerprint) -> str:
-    """Return the value of `ANNOTATION`."""
+    """Format a network name and fingerprint as the value of `ANNOTATION`."""
     return json.dumps({"network": network, "keys": fingerprint}, sort_keys=True, separators=(",", ":"))
 
 
 def read_mark(obj: Object) -> tuple[str, Fingerprint]:
-    """Return the network and the fingerprint in an object's annotation. Both are empty if it has none."""
+    """Return the network name and fingerprint from an object's annotation. Both are empty if it is missing."""
     try:
         mark = json.loads(KubeObject(obj).annotations[ANNOTATION])
         return str(mark["network"]), dict(mark["keys"])
@@ -135,6 +142,6 @@ def _hash_entries(objects: Iterable[Object]) -> dict[str, str]:
             except ValueError:
                 continue
             is_renewable = b"BEGIN CERTIFICATE" in value
-            if len(value) >= _SHORTEST and "password" not in key.lower() and not is_renewable:
+            if len(value) >= _MIN_KEY_BYTES and "password" not in key.lower() and not is_renewable:
                 hashes[f"{obj['kind']}/{obj.name}/{key}"] = hashlib.sha256(value).hexdigest()[:16]
     return hashes

@@ -1,4 +1,4 @@
-"""The Service of a gateway in the observed state, and the names that it announces to external-dns."""
+"""Look up a gateway's Service in the observed state, and the hostnames that it publishes through external-dns."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ from bevel_tui.records.steps import AddressStep, DnsStep
 
 
 def find_gateway_service(running: Running, step: AddressStep) -> Object | None:
-    """Return the gateway as `convert_to_service` describes it."""
+    """Return the observed gateway in the form of a Service (see `convert_to_service`)."""
     gateway = running.get(step.cluster, step.service) if step.address is None else None
     names = running.get(step.cluster, step.names_service) if step.names_service else None
     return convert_to_service(step, gateway, names)
 
 
 def find_missing_names(step: DnsStep, service: Object | None) -> tuple[str, ...]:
-    """Return the names of a domain that the Service does not announce to external-dns."""
+    """Return the DNS step's hostnames that are missing from the Service's external-dns annotations."""
     announced_names = [{name.strip(".") for name in announced(service, annotation)} for annotation in ANNOTATIONS]
     wanted_names = list_names(step.domain, step.hosts)
     return tuple(name for name in wanted_names if not all(name in names for names in announced_names))

@@ -1,7 +1,8 @@
-"""The ledger's own lists of members, by key.
+"""Query the ledger for its own member lists, which identify members by key.
 
-The records know what deployments have done. Only the ledger knows what its administrators have done since, such as a vote
-for a validator. Its nodes may be out of reach. The answer is then `NoAnswer`, and the rules count from the records.
+The records only reflect what deployments have done. Later actions by administrators, such as voting in a validator, are
+only visible on the ledger. If its nodes are unreachable, the query raises `NoAnswer` and the rules fall back to the
+records.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ from bevel_tui.platforms.registry import platform
 
 @dataclass(frozen=True, slots=True)
 class LedgerMembers(Question[Mapping[str, Mapping[str, str]]]):
-    """The value of `LedgerLists.members`, from the nodes of `plan`."""
+    """Query the nodes in `plan` for the ledger's member lists (`LedgerLists.members`)."""
 
     name: str
     network: Network = field(compare=False, repr=False)
@@ -30,7 +31,7 @@ class LedgerMembers(Question[Mapping[str, Mapping[str, str]]]):
 
 
 def find_ledger_lists(running: Running, past: PermanentFacts, former_plan: Plan) -> LedgerLists:
-    """Return the ledger's answer, with the keys of the network's nodes. Raises NoAnswer."""
+    """Return the ledger's member lists and the keys of the network's nodes. Raise NoAnswer if no node responds."""
     members = running.answer(LedgerMembers(running.network, past.applied, former_plan))
     owners = [(network, each) for network in (past.deployed, past.applied) for each in network.organizations]
     keys = apply_to_each(lambda owner: find_node_keys(running, *owner), owners)
@@ -38,7 +39,7 @@ def find_ledger_lists(running: Running, past: PermanentFacts, former_plan: Plan)
 
 
 def find_node_keys(running: Running, network: Network, organization: Organization) -> dict[tuple[str, str], str]:
-    """Return the key of each node by (organization, release), from the list of Secrets that a deployment reads anyway."""
+    """Return each node's key by (organization, release), using the Secrets that a deployment reads anyway."""
     module = platform(network.platform.type).members()
     namespace = namespace_of(network, organization)
     if module is None or "member_reader" not in platform(network.platform.type).modules:

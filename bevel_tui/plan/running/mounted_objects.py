@@ -1,6 +1,6 @@
-"""Deleted Secrets and ConfigMaps whose files running pods still have.
+"""Find deleted Secrets and ConfigMaps whose files are still mounted in running pods.
 
-After the deletion of such an object, the kubelet leaves its files in running pods as they are. Their copy ends with the pod.
+When such an object is deleted, the kubelet leaves its files in place until the pod terminates.
 [kubernetes: pkg/volume/secret/secret.go, pkg/volume/configmap/configmap.go]
 """
 
@@ -16,7 +16,7 @@ from bevel_tui.records.steps import ObjectRef, Produced
 
 @dataclass(frozen=True, slots=True)
 class MountedObject:
-    """A deleted object, and a container that still has it. `paths` are the files of its data keys."""
+    """A deleted object that is still mounted in a container. `paths` maps its data keys to their files."""
 
     cluster: str
     ref: ObjectRef
@@ -27,7 +27,7 @@ class MountedObject:
 
 
 def list_necessary_keys(product: Produced) -> Collection[str]:
-    """The data keys without which a copy is useless. Empty if the object is not recovered."""
+    """Return the data keys that are needed to recover an object, or none if the object is never recovered."""
     if product.ref.kind == "Secret":
         return product.private
     return product.keys if product.ref.kind == "ConfigMap" and product.keep else ()
@@ -46,7 +46,7 @@ def find_mounted(cluster: str, pods: Iterable[Object], product: Produced) -> Mou
 
 
 def _find_paths(pod: Pod, container: ContainerSpec, product: Produced) -> Iterator[tuple[str, str]]:
-    """Yield the data keys of the object that a container mounts, with their paths."""
+    """Yield each of the object's data keys that a container mounts, with its file path."""
     field, name_field = ("secret", "secretName") if product.ref.kind == "Secret" else ("configMap", "name")
     sources = {volume["name"]: volume.part(field) for volume in pod.pod_spec.volumes}
     for mount in container.mounts:
@@ -61,7 +61,7 @@ def _find_paths(pod: Pod, container: ContainerSpec, product: Produced) -> Iterat
 
 
 def read_secret_data(secrets: Iterable[Object]) -> dict[str, dict[str, bytes]]:
-    """Return the data of Secrets by their names."""
+    """Return the decoded data of each Secret, by name."""
     return {
         secret.name: {key: base64.b64decode(text) for key, text in secret.data.items()}
         for secret in map(KubeObject, secrets)

@@ -1,4 +1,4 @@
-"""The containers and StatefulSets of a release that take part in consensus, and the nodes that therefore take turns."""
+"""Find the containers and StatefulSets that take part in consensus, and the nodes that must be stopped one at a time."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 @cache
 def _list_containers(chart: str) -> tuple[Behaviour, ...]:
-    """The containers of a chart. Empty for a chart that no platform describes."""
+    """Return a chart's containers, or none if no platform describes the chart."""
     from bevel_tui.plan.chart_manifests import find_behaviour
 
     behaviour = find_behaviour(chart)
@@ -23,17 +23,17 @@ def _list_containers(chart: str) -> tuple[Behaviour, ...]:
 
 
 def find_consensus_container(chart: str) -> Behaviour | None:
-    """The container of a chart that takes part in consensus."""
+    """Return the chart's container that takes part in consensus, or None."""
     return next((container for container in _list_containers(chart) if container.consensus is not None), None)
 
 
 def find_endorser(chart: str) -> Behaviour | None:
-    """The container of a chart that signs transactions for its organization."""
+    """Return the chart's container that endorses transactions for its organization, or None."""
     return next((container for container in _list_containers(chart) if container.endorser_line), None)
 
 
 def list_consensus_sets(step: ReleaseStep) -> list[ObjectRef]:
-    """The StatefulSets of a release whose pods take part in consensus."""
+    """Return the release's StatefulSets whose pods take part in consensus."""
     node = find_consensus_container(step.chart)
     if node is None:
         return []
@@ -43,10 +43,10 @@ def list_consensus_sets(step: ReleaseStep) -> list[ObjectRef]:
 def plan_stop_lanes(
     services: Iterable[Service], nodes: Sequence[LedgerNode], releases: Mapping[str, ReleaseStep]
 ) -> list[list[LedgerNode]]:
-    """Divide nodes into lanes, as `stop_rule.plan_lanes` does. `releases` has the step of each node, by its id.
+    """Divide the nodes into lanes, like `stop_rule.plan_lanes`. `releases` maps each node's ID to its step.
 
-    All nodes with the voters' program share one lane, so that a bad change reaches only one of them.
+    All nodes that run the consensus container share one lane, so that a bad change only reaches one of them.
     """
-    alike = [node for node in nodes if find_consensus_container(releases[node.id].chart)]
-    lanes = (alike, *(lane for lane in plan_lanes(services, nodes) if lane[0] not in alike))
+    consensus_nodes = [node for node in nodes if find_consensus_container(releases[node.id].chart)]
+    lanes = (consensus_nodes, *(lane for lane in plan_lanes(services, nodes) if lane[0] not in consensus_nodes))
     return [lane for lane in lanes if lane]

@@ -1,4 +1,4 @@
-"""The volumes of nodes, with what their marks (`volume_marks`) and their pods say about the images that have opened them."""
+"""List the nodes' volumes and the images that have opened them, based on their pods and `volume_marks`."""
 
 from __future__ import annotations
 
@@ -18,7 +18,10 @@ from bevel_tui.records.steps import ReleaseStep, Step
 
 @dataclass(frozen=True, slots=True)
 class NodeVolume:
-    """A claim of one of the release's StatefulSets. `mark` is None if neither the claim nor a pod tells who has opened it."""
+    """A claim that belongs to one of a release's StatefulSets.
+
+    `mark` is None if neither the claim nor a pod shows which images have opened the volume.
+    """
 
     step: ReleaseStep
     workload: str
@@ -35,7 +38,7 @@ def list_volumes(running: Running, steps: Iterable[Step]) -> list[NodeVolume]:
 def _list_volumes_of(running: Running, step: ReleaseStep) -> list[NodeVolume]:
     namespace = running.namespace(step.cluster, step.namespace)
     volumes = []
-    with contextlib.suppress(Forbidden):  # the review of permissions reports all that the user lacks
+    with contextlib.suppress(Forbidden):  # the permission check reports all missing permissions later
         for workload in list_rendered(step, "StatefulSet"):
             for claim in map(KubeObject, namespace.claims):
                 if is_claim_of(claim.name, workload.name):
@@ -45,18 +48,21 @@ def _list_volumes_of(running: Running, step: ReleaseStep) -> list[NodeVolume]:
 
 
 def plan_images(step: ReleaseStep) -> Mapping[str, Images]:
-    """Return the images of a release's StatefulSets, by their names."""
+    """Return the planned images of each StatefulSet in a release, by name."""
     sets = (workload for workload in map(Workload, manifests(step)) if workload.kind == "StatefulSet")
     return {stateful_set.name: volume_marks.list_images(stateful_set.pod_spec) for stateful_set in sets}
 
 
 def presume_mark(volume: NodeVolume, former_step: Step | None) -> VolumeMark:
-    """Return the mark of a volume that has none: the images of the recorded plan may have opened it, unless its pod waits."""
+    """Infer the mark for a volume that has none.
+
+    The images in the recorded plan may have opened the volume, except for those that its pod is still waiting to start.
+    """
     if not isinstance(former_step, ReleaseStep):
         return VolumeMark()
     return VolumeMark(possible=plan_images(former_step).get(volume.workload, frozenset()) - list_pod_images(volume))
 
 
 def list_pod_images(volume: NodeVolume) -> Images:
-    """Return the images of the volume's pod; none without a pod."""
+    """Return the images of the pod that uses the volume, or an empty set if there is no pod."""
     return volume_marks.list_images(Pod(volume.pod).pod_spec)

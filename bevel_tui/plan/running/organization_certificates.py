@@ -1,4 +1,4 @@
-"""An organization with a CA: its certificates as its Secrets have them, and those of them that are due."""
+"""Read the certificates of an organization with a CA from its Secrets, and track which are due for renewal."""
 
 from __future__ import annotations
 
@@ -23,29 +23,32 @@ from bevel_tui.records.renewal import Renewal, State
 from bevel_tui.records.steps import ObjectRef
 
 REMEDY = "Fix the problem shown, then run the same command again to continue."
-#: annotation of the CA's Secret: seconds that a new certificate of the CA lasts. The certificate itself does not contain
-#: them, because a renewed one keeps the first day of the old one
+#: annotation on the CA's Secret with the lifetime of a new CA certificate, in seconds. It cannot be derived from the
+#: certificate, because a renewed certificate keeps the start date of the old one
 CA_PERIOD = "bevel-tui.dev/ca-period"
-#: annotation of the CA's Secret while the run that renewed the CA is not finished: time of the renewal (ISO 8601)
+#: annotation on the CA's Secret with the time of its renewal (ISO 8601), present until the renewing run finishes
 UNFINISHED = "bevel-tui.dev/ca-renewed"
 
 
 @dataclass
 class OrganizationCertificates:
-    """An organization that this operator runs. `own` is its platform's module, and `known` are its identities."""
+    """The certificates of an organization that this operator runs.
+
+    `own` is the platform's renewal module, and `known` holds the organization's identities.
+    """
 
     network: Network
     organization: Organization
     namespace: str
     own: RenewalModule
     known: Identities
-    #: the time that a new certificate of the CA lasts. None: as long as the present one, which is the first
+    #: the lifetime of a new CA certificate. None means the same as the current certificate, which was never renewed
     ca_period: timedelta | None = None
-    #: whether an unfinished run has renewed the CA already
+    #: whether an unfinished run has already renewed the CA
     ca_renewed: bool = False
-    #: whether the CA's certificate is due
+    #: whether the CA's certificate is due for renewal
     ca_due: bool = False
-    #: why the CA's certificate is not renewed although it would be due
+    #: why the CA's certificate is not renewed even though it is due
     ca_left: str = ""
     due: tuple[EnrolledIdentity, ...] = ()
     #: identities that cannot be renewed, each with the reason
@@ -54,12 +57,12 @@ class OrganizationCertificates:
     new: dict[tuple[str, str], bytes] = field(default_factory=dict)
 
     def report(self, state: State, one: EnrolledIdentity, text: str = "") -> Renewal:
-        """Report the state of an identity."""
+        """Return a renewal report for an identity."""
         ends = min(read_expiry(self.new.get((entry.secret, entry.certificate)) or entry.pem) for entry in one.held)
         return self._report(state, one.name, one.role, ends if state in {"enrolled", "renewed"} else one.ends, text)
 
     def report_ca(self, state: State, text: str = "") -> Renewal:
-        """Report the state of the CA."""
+        """Return a renewal report for the CA."""
         name = self.own.authority(self.network, self.organization)
         return self._report(state, name, "ca", read_expiry(self.known.ca), text)
 
@@ -71,38 +74,38 @@ class OrganizationCertificates:
         )
 
     def list_reports(self) -> Iterator[Renewal]:
-        """Report the planned renewals, and the identities that cannot be renewed."""
+        """Yield a report for each planned renewal, and for each identity that cannot be renewed."""
         if self.ca_due:
-            yield self.report_ca("due", _CUT_OFF if self.known.ca_before else "")
+            yield self.report_ca("due", _INTERRUPTED if self.known.ca_before else "")
         if self.ca_left:
             yield self.report_ca("left", self.ca_left)
         for identity in self.due:
             reason = "its CA has a new certificate" if identity.outdated else ""
-            yield self.report("due", identity, _CUT_OFF if identity.cut_off else reason)
+            yield self.report("due", identity, _INTERRUPTED if identity.cut_off else reason)
         for identity, reason in self.left:
             yield self.report("left", identity, reason)
 
 
-_CUT_OFF = "resuming an interrupted renewal"
+_INTERRUPTED = "resuming an interrupted renewal"
 
 
 def read_expiry(pem: bytes) -> float:
-    """When a certificate expires, in seconds since the epoch."""
+    """Return a certificate's expiry time, in seconds since the epoch."""
     return parse_certificate(pem).not_valid_after_utc.timestamp()
 
 
 def renewal_error(words: str, *details: str) -> BevelError:
-    """The error of a renewal that failed and can be run again."""
+    """Return the error for a renewal that failed but can be retried."""
     return BevelError(Code.STEP_FAILED, words, remedy=REMEDY, details=details)
 
 
 def read_identities(module: RenewalModule, secrets: Iterable[Object]) -> Identities:
-    """The identities in a namespace's Secrets. The platform's module erases the values that it has read, so it gets copies."""
+    """Return the identities in a namespace's Secrets. The module gets copies, because it erases what it reads."""
     return module.identities({**secret, "data": dict(secret.data)} for secret in map(KubeObject, secrets))
 
 
 def read_organization(network: Network, organization: Organization, running: Running) -> OrganizationCertificates:
-    """An organization of a platform with CAs, in which nothing is due yet."""
+    """Read an organization's certificates, with nothing marked as due yet. The platform must use CAs."""
     module = cast("RenewalModule", platform(network.platform.type).renewal())
     namespace = namespace_of(network, organization)
     secrets = running.namespace(organization.cluster, namespace).secrets
@@ -110,7 +113,7 @@ def read_organization(network: Network, organization: Organization, running: Run
 
 
 def list_own_organizations(network: Network, running: Running) -> list[OrganizationCertificates]:
-    """This operator's organizations that have a CA in the observed clusters."""
+    """Return the certificates of this operator's organizations that have a CA in the observed clusters."""
     if platform(network.platform.type).renewal() is None:
         return []
     own = running.select_own(network)
@@ -119,7 +122,10 @@ def list_own_organizations(network: Network, running: Running) -> list[Organizat
 
 
 def find_preparing_container(org: OrganizationCertificates, running: Running) -> tuple[Object, Object]:
-    """The init container in which a node gets its certificates, and its pod's spec. Raises BevelError without nodes."""
+    """Return the init container in which a node gets its certificates, and the pod spec.
+
+    Raise BevelError if the organization has no nodes.
+    """
     for identity in org.known.of("orderer", "peer"):
         ref = ObjectRef("apps/v1", "StatefulSet", org.own.workload(identity), org.namespace)
         spec = Workload(running.get(org.organization.cluster, ref)).pod_spec
@@ -129,5 +135,5 @@ def find_preparing_container(org: OrganizationCertificates, running: Running) ->
     raise BevelError(
         Code.STEP_FAILED,
         f"{org.organization.name} is stopped: namespace {org.namespace} has its keys, but none of its nodes.",
-        remedy=f"New certificates need its CA and its nodes. Resume the network first: bevel-tui deploy {org.network.name}",
+        remedy=f"Issuing certificates requires its CA and nodes. Resume the network first: bevel-tui deploy {org.network.name}",
     )

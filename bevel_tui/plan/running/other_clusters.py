@@ -1,4 +1,7 @@
-"""Looks at a network's clusters that a run does not change, as with ``--as``. They count only with their recorded UID."""
+"""Observe a network's clusters that a run does not change, for example because of ``--as``.
+
+Such a cluster is only trusted if it has the recorded UID.
+"""
 
 from __future__ import annotations
 
@@ -15,18 +18,22 @@ from bevel_tui.records.errors import BevelError
 def observe_other_cluster(
     running: Running, network: Network, cluster: str, namespaces: tuple[str, ...] = ()
 ) -> Running | None:
-    """Return what the cluster behind the network's context shows. None if it is not the recorded one. Raises BevelError."""
+    """Return the observed state of a cluster that the run does not change, or None if its UID is not the recorded one.
+
+    Raise BevelError if the cluster cannot be read.
+    """
     uid = running.placement.uids.get(cluster)
-    if uid is None:  # another operator's
+    if uid is None:  # the cluster belongs to another operator
         return None
     other = running.answer(OtherCluster(cluster, namespaces, network))
     return other if other.identity(cluster) == uid else None
 
 
 def find_newer_records(preset: Network, running: Running) -> list[StoredHistory]:
-    """Return the records of other clusters that supersede those of a backup, if the connected clusters have no others.
+    """Return newer records from unconnected clusters if the connected clusters only have records from a backup.
 
-    The ledger may have changed since the backup, for example by a fork, and nodes must not start without that change.
+    The ledger may have changed since the backup, for example through a fork, and nodes must not start without that
+    change.
     """
     sites = [each.site for each in running.placement.standings.values()]
     backup_time = max((site.history.founding_backup for site in sites), default="")

@@ -1,7 +1,7 @@
-"""The permanent facts of a network, from its records or, without them, from what else the clusters show.
+"""Load a network's recorded state from its records, or infer it from the clusters if the records are missing.
 
-This is the edge at which the stored format (`network.history.Past`) is read. The functions raise BevelError for unreadable
-records, and as `Running` does.
+This is where the stored format (`network.history.Past`) is read. The functions raise BevelError for unreadable records,
+and propagate errors from the observed state.
 """
 
 from __future__ import annotations
@@ -32,15 +32,15 @@ from bevel_tui.records.objects import Object, Workload
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
-#: roles of nodes in the genesis, or known to all others; these nodes cannot be added by the first deployment
+#: roles whose nodes are in the genesis or known to all other nodes, so the first deployment cannot add them
 _KNOWN_BY_ALL = frozenset({"validator", "orderer", "steward", "notary"})
 _UNKNOWN = Installed("begun")
 
 
 def recall_past(network: Network, running: Running, newer: Iterable[stored_records.StoredHistory] = ()) -> Past | None:
-    """Return the past of a network; None if the ledger has not been founded yet.
+    """Return a network's recorded state, or None if its ledger has not been founded yet.
 
-    A ledger that was founded stays founded, although its genesis may be lost. `newer` are records of unconnected clusters.
+    A ledger counts as founded even if its genesis was later lost. `newer` holds records from unconnected clusters.
     """
     histories = [*running.records.values(), *newer]
     applied = stored_records.find_applied_network(network.name, histories)
@@ -49,7 +49,7 @@ def recall_past(network: Network, running: Running, newer: Iterable[stored_recor
         return None
     if applied is None:
         past = stored_records.add_joined(past, network)
-    created = past.created if past.has_created else _presume_created(past, running, applied)
+    created = past.created if past.has_created else _infer_created(past, running, applied)
     is_founded = founder(past.founding).name in created or has_genesis(past.founding, running)
     return replace(past, created=created, has_created=True) if is_founded else None
 
@@ -57,23 +57,29 @@ def recall_past(network: Network, running: Running, newer: Iterable[stored_recor
 def _read_past(
     network: Network, applied: Network | None, histories: list[stored_records.StoredHistory], running: Running
 ) -> Past | None:
-    """Take the best source that exists: a founding record, an inventory, a bundle, or the releases of another program."""
+    """Read the recorded state from the best available source.
+
+    In order of preference, that is a founding record, an inventory, a bundle, or the releases of another tool.
+    """
     founding = stored_records.select_founding(histories)
     if founding:
         try:
-            # All clusters get the same data before any change. After an interruption, some have an older version. The
-            # missing parts are then determined again, with the same result.
+            # The same data is written to all clusters before any change. After an interruption, some may have an older
+            # version, in which case the missing parts are recomputed with the same result.
             return stored_records.parse_founding(founding, network.name, stored_records.select_inventory(histories))
         except stored_records.UNREADABLE as error:
             raise stored_records.describe_unreadable(network.name, error) from None
     if applied is not None:
         return presume_exposure(replace(Past.of(applied), has_created=False), running)
     bundled = running.answer(ImportedBundles(network.name)).founding
-    return read_bundled_past(bundled, network) or _presume_adopted(network, running)
+    return read_bundled_past(bundled, network) or _infer_adopted_state(network, running)
 
 
 def correct_by_nodes(past: Past, running: Running) -> Past:
-    """Return the past with what the nodes show, if its record is lost or older than they are; otherwise `past` itself."""
+    """Update the recorded state from the live nodes if the record is lost or outdated.
+
+    Otherwise return `past` itself.
+    """
     network = past.applied
     is_recorded = any(stored.founding for stored in running.records.values())
     own = [each for each in network.organizations if each.state == "new" and each.cluster in running.clusters]
@@ -87,7 +93,9 @@ def correct_by_nodes(past: Past, running: Running) -> Past:
             objects += running.namespace(cluster, namespace).secrets
             config_map = None if is_recorded else running.get(cluster, genesis)
             return (*objects, config_map) if config_map else objects
-        except Forbidden:  # another operator's namespace, or a right whose lack the review of permissions reports
+        except (
+            Forbidden
+        ):  # another operator's namespace, or a missing permission that the permission check reports later
             return None
 
     def read_objects() -> dict[str, tuple[Object, ...]]:
@@ -99,7 +107,10 @@ def correct_by_nodes(past: Past, running: Running) -> Past:
 
 
 def resolve_recorded(network: Network, past: PermanentFacts | None, running: Running) -> Network:
-    """Return the network with the defaults of its past, or of a first deployment that did not reach the genesis."""
+    """Fill in the network's defaults from its recorded state.
+
+    If there is none, use the defaults of a first deployment that stopped before the genesis.
+    """
     if past is not None:
         return resolve_defaults(network, past.deployed, past.founding)
     applied = stored_records.find_applied_network(network.name, running.records.values())
@@ -107,12 +118,12 @@ def resolve_recorded(network: Network, past: PermanentFacts | None, running: Run
 
 
 def _keep_installed_names(network: Network, running: Running) -> Network:
-    """Return a network without records with full names if it has releases that were not installed with short ones."""
+    """Keep full names for a network without records if its releases were not installed with short names."""
     if not is_naming_omitted(network):
         return network
     try:
         newest = list_newest_revisions(network, running)
-    except Forbidden:  # the review of permissions reports it
+    except Forbidden:  # the permission check reports this later
         return network
     planned = {(org.name, release.name) for org in network.organizations for release in releases(network, org)}
     installed = [revision for name in newest for revision in newest[name] if (name, revision.release) in planned]
@@ -121,7 +132,7 @@ def _keep_installed_names(network: Network, running: Running) -> Network:
 
 
 def list_other_pasts(running: Running, cluster: str) -> list[PermanentFacts]:
-    """Return the other networks that have a founding record in a cluster, also after `destroy`."""
+    """Return the recorded state of each other network with a founding record in the cluster, even a destroyed one."""
     pasts: list[PermanentFacts] = []
     for name, stored in stored_records.group_records(running.list(cluster, "v1", "ConfigMap", HOME)).items():
         if name != running.network and stored.founding:
@@ -138,7 +149,7 @@ def list_genesis_names(network: Network) -> tuple[str, ...]:
 
 
 def has_genesis(founding: Network, running: Running) -> bool:
-    """Whether the ledger may have a genesis: one has been created, or the Job of its release may still create one."""
+    """Return whether the ledger may have a genesis, because one was created or a genesis Job may still create one."""
     if has_created_genesis(founding, running):
         return True
     first = founder(founding)
@@ -149,10 +160,11 @@ def has_genesis(founding: Network, running: Running) -> bool:
 
 
 def has_created_genesis(founding: Network, running: Running) -> bool:
-    """Whether a genesis has existed: its objects do, or something that needs it, beside its release.
+    """Return whether a genesis was ever created.
 
-    A release alone proves nothing, because Bevel's Jobs also complete after errors. A platform without a genesis release is
-    founded with its first release.
+    This is the case if its ConfigMaps exist, or if both its release and something that depends on it exist. The release
+    alone proves nothing, because Bevel's Jobs complete even after errors. A platform without a genesis release is
+    founded by its first release.
     """
     first = founder(founding)
     if first.cluster not in running.clusters:
@@ -180,7 +192,7 @@ def _has_genesis_release(founding: Network, running: Running) -> bool:
 
 
 def list_newest_revisions(network: Network, running: Running) -> dict[str, list[Record]]:
-    """Return the newest revision of each release in the namespaces of this operator, by organization."""
+    """Return the latest revision of each release in this operator's namespaces, by organization."""
 
     def list_newest(organization: Organization) -> list[Record]:
         installed = running.namespace(organization.cluster, namespace_of(network, organization)).releases
@@ -190,14 +202,14 @@ def list_newest_revisions(network: Network, running: Running) -> dict[str, list[
 
 
 def presume_defaults(network: Network, running: Running) -> Network:
-    """Return a running network without records, resolved with the defaults that Helm's records show."""
+    """Fill in the defaults of a running network that has no records, based on its Helm release records."""
     newest = list_newest_revisions(network, running).values()
     is_current = any(revision.has_current_defaults for revisions in newest for revision in revisions)
     return resolve_defaults(_keep_installed_names(network, running)) if is_current else assume_running(network)
 
 
 def presume_exposure(past: Past, running: Running) -> Past:
-    """Return a past that was not recorded, with the exposure that Helm's records show."""
+    """Set each organization's exposure in an inferred recorded state, based on its Helm release records."""
     open_names = {
         name
         for name, revisions in list_newest_revisions(past.applied, running).items()
@@ -206,10 +218,11 @@ def presume_exposure(past: Past, running: Running) -> Past:
     return past.with_exposure(open_names, None)
 
 
-def _presume_created(past: Past, running: Running, applied: Network | None) -> frozenset[str]:
-    """Return the organizations that had their keys according to the records of an earlier version, which did not name them.
+def _infer_created(past: Past, running: Running, applied: Network | None) -> frozenset[str]:
+    """Infer which organizations already had their keys, for records from an earlier version that did not list them.
 
-    These are all, unless its last run was interrupted. Then those that this run added may not exist yet.
+    All of them did, unless the last run was interrupted. In that case, the organizations that it added may not exist
+    yet.
     """
     first = founder(past.founding)
     is_without_genesis = not has_genesis(past.founding, running)
@@ -218,16 +231,16 @@ def _presume_created(past: Past, running: Running, applied: Network | None) -> f
     marks = set(running.pending_checks.values())
     if applied is None or not marks:
         return frozenset(organization.name for organization in past.applied.organizations)
-    if stored_records.TRANSACTION in marks:  # the first deployment
+    if stored_records.TRANSACTION in marks:  # the first deployment was interrupted
         return frozenset()
     return frozenset(organization.name for organization in past.founding.organizations)
 
 
-def _presume_adopted(network: Network, running: Running) -> Past | None:
-    """Return the past of a network that another program deployed: its existing organizations.
+def _infer_adopted_state(network: Network, running: Running) -> Past | None:
+    """Infer the recorded state of a network that another tool deployed, from the preset's existing organizations.
 
-    Raises BevelError(PRESET_INVALID) if the preset has more validators or orderers than are running, because it is then
-    unknown which of them the genesis contains.
+    Raise BevelError(PRESET_INVALID) if the preset has more validators or orderers than are running, because it is then
+    unclear which of them are in the genesis.
     """
     existing = tuple(organization for organization in network.organizations if organization.state == "existing")
     if not existing or existing[0] != founder(network):
@@ -251,7 +264,7 @@ def _list_missing_nodes(founding: Network, organization: Organization, running: 
     names = platform(founding.platform.type).names()
     installed = running.namespace(organization.cluster, namespace).releases
     absent = [r for r in releases(founding, organization) if r.role in _KNOWN_BY_ALL and r.name not in installed]
-    # Argo CD applies releases without Helm's records
+    # Argo CD applies releases without creating Helm records
     sets = running.list(organization.cluster, "apps/v1", "StatefulSet", namespace) if absent else ()
     workloads = {("StatefulSet", stateful_set.name) for stateful_set in map(Workload, sets)}
     return [
@@ -262,14 +275,15 @@ def _list_missing_nodes(founding: Network, organization: Organization, running: 
 
 
 def read_bundled_past(memory: Mapping[str, str], network: Network) -> Past | None:
-    """Return the past from a bundle. The preset determines which organizations this operator manages.
+    """Return the recorded state from a bundle, or None if the bundle has none.
 
-    None if the bundle contains no past. Raises BevelError if it is unreadable or belongs to another network.
+    The preset determines which organizations this operator manages. Raise BevelError if the state is unreadable or
+    belongs to another network.
     """
     if not memory:
         return None
     try:
-        if "running.yaml" in memory:  # the others may have upgraded since the founding
+        if "running.yaml" in memory:  # the other operators may have upgraded since the network was founded
             network = resolve_defaults(network, parse_stored(memory["running.yaml"], source="the bundle"))
         past = of_data(memory, network)
     except stored_records.UNREADABLE as error:
@@ -283,8 +297,8 @@ def read_bundled_past(memory: Mapping[str, str], network: Network) -> Past | Non
         )
     own_organizations = {organization.name for organization in network.organizations if organization.managed}
     organizations = tuple(o.model_copy(update={"managed": o.name in own_organizations}) for o in founding.organizations)
-    created = past.created - own_organizations  # only their clusters know whether these have keys
-    # the operator has no records of its own yet, so its organizations are new, whatever version the founder runs
+    created = past.created - own_organizations  # only their own clusters can show whether these organizations have keys
+    # this operator has no records yet, so its organizations are new, regardless of the founder's version
     past = past.with_exposure({o.name for o in network.organizations if o.managed and o.is_closed}, "closed")
     return replace(
         past, founding=founding.model_copy(update={"organizations": organizations}), created=created, has_created=True
@@ -292,12 +306,15 @@ def read_bundled_past(memory: Mapping[str, str], network: Network) -> Past | Non
 
 
 def settle_past(past: Past, steps: Iterable[Step], running: Running, stage: Stage = "settled") -> Past:
-    """Return `past` with what has happened of its `steps`. This is needed while the records call a deployment incomplete."""
+    """Update `past` with the actual progress of its `steps`.
+
+    This is needed while a deployment is recorded as incomplete.
+    """
     if platform(past.founding.platform.type).history() is None:
         return past.settle({}, stage)
     own_steps = [step for step in select_releases(steps) if step.organization is not None]
-    states = pair_each(lambda step: _judge_progress(step, running, stage), own_steps)
-    # the releases of an organization that had its keys were removed or lost, and no longer tell what they did
+    states = pair_each(lambda step: _read_progress(step, running, stage), own_steps)
+    # if an organization had keys but its releases were removed or lost, their progress is unknown
     vanished = {org.name for org in past.applied.organizations}
     if past.has_created:
         vanished &= past.created
@@ -305,7 +322,7 @@ def settle_past(past: Past, steps: Iterable[Step], running: Running, stage: Stag
     return past.settle({step.id: _UNKNOWN if step.organization in vanished else state for step, state in states}, stage)
 
 
-def _judge_progress(step: ReleaseStep, running: Running, stage: Stage) -> Installed:
+def _read_progress(step: ReleaseStep, running: Running, stage: Stage) -> Installed:
     if not running.is_own(step):
         return _UNKNOWN
     revisions = running.revisions(step)

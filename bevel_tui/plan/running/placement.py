@@ -1,8 +1,11 @@
-"""Which clusters a network lives in, by UID. Every command resolves a preset, a name or a watch through this module.
+"""Determine which clusters belong to a network, by UID.
 
-A restore copies a network's records into another cluster, and a move leaves them behind in the old one, so records can
-disagree. They are never merged. A cluster is a member only if the other clusters that it lists agree, and it is retired only
-if one of those, or a mark in the cluster itself, names a newer home. A restore drill can therefore never retire production.
+Every command resolves a preset, a network name or a watch through this module.
+
+Records can disagree, because a restore copies them into another cluster and a move leaves them behind in the old one.
+They are never merged. A cluster is only a member if the other clusters that it lists agree. It is only retired if one
+of those clusters, or an annotation in the cluster itself, points to a newer replacement. A restore drill can therefore
+never retire production.
 """
 
 from __future__ import annotations
@@ -20,51 +23,54 @@ from bevel_tui.records.errors import BevelError
 
 
 class Standing(Enum):
-    """What a cluster is to the network whose records it holds."""
+    """How a cluster relates to the network whose records it holds."""
 
     MEMBER = auto()
-    #: it has no records of the network
+    #: the cluster has no records of the network
     EMPTY = auto()
-    #: its records come from another cluster, and no deployment has adopted it
+    #: its records were copied from another cluster, and no deployment has adopted it
     COPY = auto()
-    #: a deployment has adopted it, but neither the other clusters nor the one that it replaces say so
+    #: a deployment has adopted it, but neither the other clusters nor the replaced one confirm this
     UNCONFIRMED = auto()
-    #: the other clusters name another home, and nothing shows which record is newer
+    #: the other clusters list a different UID for it, and it is unclear which record is newer
     DISPUTED = auto()
     #: it has been replaced
     RETIRED = auto()
     #: the network has continued without it (``--forget-cluster``)
     DROPPED = auto()
-    #: its records belong to another network of the same name
+    #: its records belong to another network with the same name
     NAMESAKE = auto()
 
 
-#: the standings that a deployment accepts, unless the cluster is a namesake
+#: the standings that a deployment accepts, unless the cluster belongs to another network with the same name
 _CANDIDATES = (Standing.MEMBER, Standing.COPY, Standing.UNCONFIRMED)
-#: ``--context CLUSTER=CONTEXT`` can put these in the place of a member
+#: ``--context CLUSTER=CONTEXT`` can substitute clusters with these standings for a member
 _ASSIGNABLE = (Standing.COPY, Standing.UNCONFIRMED, Standing.DISPUTED)
 
 
 @dataclass(frozen=True, eq=False)
 class NetworkSite:
-    """A network's records in one cluster, and the context that leads there. `uid` is empty if the user may not read it."""
+    """A network's records in one cluster, and the context that points to that cluster.
+
+    `uid` is empty if the user may not read it.
+    """
 
     network: str
     context: str
     uid: str
     history: StoredHistory
     kubeconfig: str | None = None
-    #: the API server's URL, which tells clusters apart if nothing else does
+    #: the API server's URL, used as a last resort to tell clusters apart
     server: str = ""
 
     @cached_property
     def cluster(self) -> str:
-        """The network's name for this cluster. Empty if the records don't tell."""
+        """The network's name for this cluster, or "" if the records don't include it."""
         return self.history.name_cluster(self.uid)
 
     @property
     def is_deployed(self) -> bool:
-        """Whether a deployment has written one of the records, rather than a restore."""
+        """Whether at least one of the records was written by a deployment rather than by a restore."""
         return bool(self._deployed_records)
 
     @property
@@ -75,31 +81,31 @@ class NetworkSite:
 
     @cached_property
     def homes(self) -> Mapping[str, Home]:
-        """Where the network lives according to these records."""
+        """The network's clusters according to these records, by name."""
         records = self._deployed_records or (self.history.inventory, self.history.founding)
         return next(filter(None, map(read_homes, records)), {})
 
     @property
     def identity(self) -> str:
-        """The UID or, if that cannot be read, the one that a deployment has recorded here, or else the server."""
+        """The cluster's UID. If that is unreadable, the UID that a deployment recorded here, or else the server URL."""
         own = self.homes.get(self.cluster)
         return self.uid or (own.uid if own and self.is_deployed else self.server)
 
     @cached_property
     def stored_contexts(self) -> Mapping[str, str]:
-        """The context of each cluster in the stored preset. Empty if there is none, or if it is unreadable."""
+        """The context of each cluster in the stored preset. Empty if the preset is missing or unreadable."""
         with contextlib.suppress(KeyError, BevelError):
             stored = parse_inventory(self.network, self.history.last_inventory[NETWORK_KEY])
             return {cluster.name: cluster.context for cluster in stored.clusters}
         return {}
 
     def lists(self, other: NetworkSite) -> bool:
-        """Whether these records name the other cluster as one of the network's."""
+        """Return whether these records list the other cluster as part of the network."""
         home = self.homes.get(other.cluster)
         return home is not None and home.uid == other.identity
 
     def has_ledger_of(self, other: NetworkSite) -> bool:
-        """Whether both have recorded the same keys for an organization."""
+        """Return whether both sites have recorded the same keys for at least one organization."""
         theirs = fingerprints.read_recorded(other.history.founding)
         ours = fingerprints.read_recorded(self.history.founding)
         return any(keys and keys == theirs.get(name) for name, keys in ours.items())
@@ -107,7 +113,10 @@ class NetworkSite:
 
 @dataclass(frozen=True, slots=True)
 class SiteStanding:
-    """A site's standing. If it is no member, `rival` is the home that the records of `witness` name instead."""
+    """A site and its standing.
+
+    If the site is not a member, `rival` is the cluster that the records in `witness` list in its place.
+    """
 
     site: NetworkSite
     standing: Standing
@@ -116,7 +125,10 @@ class SiteStanding:
 
 
 def find_standing(site: NetworkSite, sites: Iterable[NetworkSite]) -> SiteStanding:
-    """Return a site's standing among all the sites that were read. It is never `NAMESAKE`, which depends on a preset."""
+    """Return a site's standing, based on the records of all `sites`.
+
+    The result is never `NAMESAKE`, because that depends on a preset.
+    """
     if not (site.history.inventory or site.history.founding):
         return SiteStanding(site, Standing.EMPTY)
     others = [other for other in sites if other.is_deployed and other.identity != site.identity]
@@ -130,7 +142,7 @@ def find_standing(site: NetworkSite, sites: Iterable[NetworkSite]) -> SiteStandi
         return SiteStanding(site, Standing.RETIRED, site.history.successor, witness)
     if own is None:
         return SiteStanding(site, Standing.MEMBER)
-    if own.uid != site.identity:  # another program has cloned the cluster
+    if own.uid != site.identity:  # another tool has cloned the cluster
         return SiteStanding(site, Standing.COPY, own, site)
     if not claims:
         return _find_unwitnessed_standing(site, own, peers, others)
@@ -145,7 +157,7 @@ def find_standing(site: NetworkSite, sites: Iterable[NetworkSite]) -> SiteStandi
 
 
 def _find_restored_standing(site: NetworkSite, claims: Sequence[tuple[Home, NetworkSite]]) -> SiteStanding:
-    """A backup that was restored into the cluster's current home has repaired a member. Anywhere else, it is a copy."""
+    """Return the standing of a restored site: a member if it was restored in place, and a copy otherwise."""
     own_claims = [(home, site) for home in (site.history.successor, site.homes.get(site.cluster)) if home]
     rival, witness = max((*claims, *own_claims), key=lambda claim: claim[0].moves, default=(None, site))
     if rival is not None and site.uid:
@@ -158,7 +170,10 @@ def _find_restored_standing(site: NetworkSite, claims: Sequence[tuple[Home, Netw
 def _find_unwitnessed_standing(
     site: NetworkSite, own: Home, peers: Sequence[NetworkSite], others: Sequence[NetworkSite]
 ) -> SiteStanding:
-    """No other cluster names a home for this one, as in a network with a single cluster or with separate operators."""
+    """Return the standing of a site that no other cluster has recorded a UID for.
+
+    This is normal in a network with a single cluster or with separate operators.
+    """
     for peer in peers:
         if peer.stored_contexts and site.cluster not in peer.stored_contexts:
             return SiteStanding(site, Standing.DROPPED, witness=peer)
@@ -171,38 +186,44 @@ def _find_unwitnessed_standing(
 
 
 def _are_namesakes(first: NetworkSite, second: NetworkSite) -> bool:
-    """Whether one of two sites has recorded another cluster in the other's place, and neither knows the other."""
-    opinions = []
+    """Return whether two sites belong to different networks with the same name.
+
+    This is the case if neither lists the other, and at least one has recorded a different cluster in the other's place.
+    """
+    matches = []
     for site, other in ((first, second), (second, first)):
         own = other.homes.get(other.cluster)
         identities = {other.uid, own.uid if own else ""} - {""}
         if other.cluster in site.homes and identities:
-            opinions.append(site.homes[other.cluster].uid in identities)
-    return bool(opinions) and not any(opinions)
+            matches.append(site.homes[other.cluster].uid in identities)
+    return bool(matches) and not any(matches)
 
 
-# ---------------------------------------------------------------- the clusters of a preset
+# ---------------------------------------------------------------- resolving a preset
 
 
 @dataclass(frozen=True)
 class NetworkPlacement:
-    """The standing of each cluster that a command has connected to, by its name in the preset."""
+    """The standing of each connected cluster, by its name in the preset."""
 
     standings: Mapping[str, SiteStanding]
 
     def select(self, *standings: Standing) -> list[str]:
-        """Return the clusters that have one of these standings."""
+        """Return the names of the clusters that have one of the given standings."""
         return [name for name, each in self.standings.items() if each.standing in standings]
 
     @cached_property
     def ignored(self) -> Sequence[str]:
-        """The clusters whose records don't count: those of namesakes, and outdated ones if a member has better ones."""
+        """The clusters whose records are ignored.
+
+        These are clusters of another network with the same name, and outdated clusters if a member is connected.
+        """
         outdated = (Standing.RETIRED, Standing.DISPUTED, Standing.DROPPED) if self.select(Standing.MEMBER) else ()
         return self.select(Standing.NAMESAKE, *outdated)
 
     @cached_property
     def homes(self) -> Mapping[str, Home]:
-        """The newest recorded home of each cluster. Its UID is empty if records of the same age disagree."""
+        """The latest recorded `Home` of each cluster. Its UID is empty if equally recent records disagree."""
         claims: dict[str, dict[tuple[int, bool, str], set[str]]] = {}
         for site in (each.site for name, each in self.standings.items() if name not in self.ignored):
             successor = {site.cluster: site.history.successor} if site.history.successor else {}
@@ -218,25 +239,28 @@ class NetworkPlacement:
 
     @property
     def uids(self) -> dict[str, str]:
-        """The recorded UID of each cluster that has an undisputed one."""
+        """The recorded UID of each cluster, omitting disputed ones."""
         return {name: home.uid for name, home in self.homes.items() if home.uid}
 
     def predict_homes(self) -> dict[str, Home]:
-        """Return the homes after a deployment to the connected clusters. Those of other operators stay as recorded."""
+        """Return each cluster's `Home` after a deployment to the connected clusters.
+
+        Other operators' stay as recorded.
+        """
         homes = dict(self.homes)
         for name, each in self.standings.items():
-            former = homes.get(name)
-            if each.site.uid and (former is None or former.uid != each.site.uid):
-                homes[name] = Home(each.site.uid, 0 if former is None else former.moves + 1)
+            previous = homes.get(name)
+            if each.site.uid and (previous is None or previous.uid != each.site.uid):
+                homes[name] = Home(each.site.uid, 0 if previous is None else previous.moves + 1)
         return homes
 
 
 def resolve_placement(sites: Mapping[str, NetworkSite]) -> NetworkPlacement:
-    """Return the placement that the clusters of a preset record. Of two networks with one name, the first one counts."""
+    """Return the standing of each of a preset's clusters. If two networks have the same name, the first one wins."""
     standings = {name: find_standing(site, sites.values()) for name, site in sites.items()}
     candidates = [name for name, each in standings.items() if each.standing in _CANDIDATES and each.site.is_deployed]
     trusted: list[NetworkSite] = []
-    for name in sorted(candidates, key=lambda name: not sites[name].homes):  # early versions recorded no identities
+    for name in sorted(candidates, key=lambda name: not sites[name].homes):  # early versions did not record UIDs
         if any(_are_namesakes(sites[name], other) for other in trusted):
             standings[name] = SiteStanding(sites[name], Standing.NAMESAKE)
         else:
@@ -246,7 +270,7 @@ def resolve_placement(sites: Mapping[str, NetworkSite]) -> NetworkPlacement:
 
 
 def _compare_with_backups(standing: SiteStanding, sites: Iterable[NetworkSite]) -> SiteStanding:
-    """A backup that was restored into another cluster of the preset may know of a later move."""
+    """Mark a site as retired if a backup restored into another of the preset's clusters records a later move."""
     site = standing.site
     own = site.homes.get(site.cluster)
     for other in sites:
@@ -256,21 +280,21 @@ def _compare_with_backups(standing: SiteStanding, sites: Iterable[NetworkSite]) 
     return standing
 
 
-# ---------------------------------------------------------------- the clusters of a name
+# ---------------------------------------------------------------- resolving a network name
 
 
 @dataclass(frozen=True, slots=True)
 class SiteGroup:
-    """The clusters of one network, and `outsiders`: copies and former members that the records link to it."""
+    """The clusters of one network. `outsiders` are the copies and former members that its records are linked to."""
 
     sites: tuple[NetworkSite, ...]
     outsiders: tuple[SiteStanding, ...] = ()
 
 
 def select_sites(sites: Sequence[NetworkSite]) -> list[SiteGroup]:
-    """Return the networks of one name for a command that names no context.
+    """Group sites with the same network name into networks, for a command that does not specify a context.
 
-    The outsiders are those that may be the real home of their cluster, so that the user has to choose.
+    Each group only lists the outsiders that could be the live cluster, because the user has to choose in that case.
     """
     groups = []
     for group in _group_sites(sites):
@@ -287,10 +311,10 @@ def _may_be_home(outsider: SiteStanding, members: Iterable[NetworkSite]) -> bool
 def select_named_sites(
     named: Sequence[NetworkSite], others: Sequence[NetworkSite], assigned: Collection[str]
 ) -> list[SiteGroup]:
-    """Return the networks in the `named` sites, each with those `others` that are its members and that its records list.
+    """Return the networks in the sites that the user `named`, completed with the members that they list from `others`.
 
-    The outsiders are the named ones. A context that the user has `assigned` to a cluster takes that place as in a preset,
-    and the rules of the command then decide whether it may.
+    Only named sites are reported as outsiders. A context that the user `assigned` to a cluster takes that cluster's
+    place, as it would in a preset, and the command's rules then decide whether that is allowed.
     """
     groups = []
     for group in _group_sites((*named, *others)):
@@ -300,7 +324,7 @@ def select_named_sites(
         taken = {site.cluster for site in chosen}
         listed = [site for site in group.sites if site.cluster not in taken and any(one.lists(site) for one in chosen)]
         refused = [each for each in outsiders if each not in replacements]
-        if not _has_all_homes((*chosen, *listed)):  # the stored contexts of a copy may still lead to the live network
+        if not _has_all_homes((*chosen, *listed)):  # the contexts stored in a copy may still point to the live network
             standings = [find_standing(site, (*named, *others)) for site in chosen if site.context not in assigned]
             refused += [each for each in standings if each.standing is not Standing.MEMBER]
         if chosen or refused:
@@ -309,7 +333,7 @@ def select_named_sites(
 
 
 def is_self_contained(sites: Sequence[NetworkSite]) -> bool:
-    """Whether the sites are all the clusters that they list and have never moved, so that no other context matters."""
+    """Return whether other contexts can be ignored, because the sites include every listed cluster and none has moved."""
     return _has_all_homes(sites) and all(map(_is_original, sites))
 
 
@@ -323,9 +347,9 @@ def _has_all_homes(sites: Sequence[NetworkSite]) -> bool:
 
 
 def _group_sites(sites: Sequence[NetworkSite]) -> list[SiteGroup]:
-    """Split the sites with one network name into networks, because one preset can serve staging and production.
+    """Split sites with the same network name into networks, as one preset can be used for staging and production.
 
-    A copy or former member counts as a network of its own only if none of its network's members is among the sites.
+    A copy or former member only counts as a separate network if none of its network's members is among the sites.
     """
     standings = [find_standing(site, sites) for site in sites]
     members = [each.site for each in standings if each.standing is Standing.MEMBER]
@@ -350,13 +374,13 @@ def _is_linked(outsider: SiteStanding, members: Iterable[NetworkSite]) -> bool:
 
 def _fits_group(site: NetworkSite, group: Sequence[NetworkSite]) -> bool:
     if site.identity and any(site.identity == other.identity for other in group):
-        return True  # another context of the same cluster
+        return True  # another context for the same cluster
     return not any(_is_separate(site, other) for other in group)
 
 
 def _is_separate(site: NetworkSite, other: NetworkSite) -> bool:
     if site.cluster and site.cluster == other.cluster and site.identity and other.identity:
         return True
-    # operators of one network record only their own clusters, so only a name that both have recorded tells
+    # each operator only records its own clusters, so only cluster names that both sites recorded can be compared
     shared = site.homes.keys() & other.homes.keys()
     return bool(shared) and all(site.homes[name].uid != other.homes[name].uid for name in shared)

@@ -1,4 +1,4 @@
-"""The questions of `decide` that are no plain read of Kubernetes objects. `operations.deploy.plan_readers` has their readers."""
+"""Queries that `decide` needs beyond plain reads of Kubernetes objects. `operations.deploy.plan_readers` runs them."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from bevel_tui.records.steps import AddressStep, DnsStep, Step
 
 
 class BundleReports(NamedTuple):
-    """What other operators have reported: the ids of their completed steps, and their founding record."""
+    """The IDs of the completed steps and the founding record that other operators have reported in their bundles."""
 
     done: frozenset[str]
     founding: Mapping[str, str]
@@ -20,14 +20,14 @@ class BundleReports(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class ImportedBundles(Question[BundleReports]):
-    """The bundles that this operator has imported for a network."""
+    """Query for the bundles that this operator has imported for a network."""
 
     network: str
 
 
 @dataclass(frozen=True, slots=True)
 class ReleaseValues(Question[Mapping[str, object]]):
-    """The values in the Secret with a record of Helm. Empty if it is absent or damaged."""
+    """Query for the values in a Helm release Secret. The result is empty if the Secret is missing or corrupt."""
 
     cluster: str
     namespace: str
@@ -36,7 +36,7 @@ class ReleaseValues(Question[Mapping[str, object]]):
 
 @dataclass(frozen=True, slots=True)
 class FormerCluster(Question[None]):
-    """A connection to a cluster that only an earlier preset uses. `Running.clusters` then has it."""
+    """Request to connect to a cluster that only an earlier preset uses, which adds it to `Running.clusters`."""
 
     cluster: str
     network: Network = field(compare=False, repr=False)
@@ -44,7 +44,7 @@ class FormerCluster(Question[None]):
 
 @dataclass(frozen=True, slots=True)
 class OtherCluster(Question[Running]):
-    """A look at the identity, the records and these namespaces of a cluster that the run does not change or connect."""
+    """Query for the UID, the records and the given namespaces of a cluster that is not part of the run."""
 
     name: str
     namespaces: tuple[str, ...]
@@ -53,7 +53,7 @@ class OtherCluster(Question[Running]):
 
 @dataclass(frozen=True, slots=True)
 class NewestBlocks(Question[Mapping[str, int]]):
-    """The newest block of each of the `nodes` that answers, by the id of its step."""
+    """Query for the latest block of each of the `nodes`, by step ID. Nodes that don't respond are omitted."""
 
     nodes: tuple[str, ...]
     network: Network = field(compare=False, repr=False)
@@ -62,7 +62,7 @@ class NewestBlocks(Question[Mapping[str, int]]):
 
 @dataclass(frozen=True, slots=True)
 class ChainHeight(Question[int | None]):
-    """The number of the newest block of the chain whose nodes are among `steps`. None if no node has a recent one."""
+    """Query the nodes among `steps` for the latest block number. The result is None if no node has a recent block."""
 
     network: Network = field(compare=False, repr=False)
     steps: tuple[Step, ...] = field(compare=False, repr=False)
@@ -70,7 +70,7 @@ class ChainHeight(Question[int | None]):
 
 @dataclass(frozen=True, slots=True)
 class HasDnsRecords(Question[bool]):
-    """Whether a domain has records that a removal must withdraw."""
+    """Query whether a domain has DNS records that a removal must delete."""
 
     step_id: str
     step: DnsStep = field(compare=False, repr=False)

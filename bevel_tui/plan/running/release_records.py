@@ -1,7 +1,8 @@
-"""Helm's release records: the content of the Secrets ``sh.helm.release.v1.<name>.v<revision>``, without the values.
+"""Parse Helm's release records from the ``sh.helm.release.v1.<name>.v<revision>`` Secrets, without their values.
 
-A record is gzipped JSON in base64, which a Secret encodes in base64 again. With ``HELM_DRIVER=configmap``, ConfigMaps
-hold the records [helm: pkg/storage/driver/util.go, cfgmaps.go]. Values may hold secrets and are never kept.
+A record is gzipped JSON in base64, which the Secret encodes in base64 again. With ``HELM_DRIVER=configmap``, the
+records are stored in ConfigMaps [helm: pkg/storage/driver/util.go, cfgmaps.go]. Values may contain secrets, so they are
+never retained.
 """
 
 from __future__ import annotations
@@ -19,17 +20,17 @@ from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Objec
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.text_files import decompress
 
-#: maximum bytes of a decompressed record; the 1 MiB of a Secret can hold several MiB of manifests
+#: maximum size of a decompressed record in bytes; a 1 MiB Secret can hold several MiB of manifests
 RECORD_SIZE = 64 << 20
 SECRET_PREFIX = "sh.helm.release.v1."  # noqa: S105 - a name
 
-#: value of the label `DIGEST` for a release that keeps its values
+#: the value of the `DIGEST` label for an adopted release that keeps its values
 KEPT = "kept"
 
-#: statuses of a running operation, or of one whose process died
+#: the statuses of an operation that is still running or whose process died
 PENDING = frozenset({"pending-install", "pending-upgrade", "pending-rollback", "uninstalling"})
 
-#: labels that Helm sets itself; all others were given with ``--labels``
+#: labels that Helm sets itself; all others come from ``--labels``
 _OWN_LABELS = frozenset({"name", "owner", "status", "version", "createdAt", "modifiedAt"})
 
 YAML_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
@@ -39,7 +40,8 @@ YAML_LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 class Hook:
     """One hook of a release.
 
-    `events` are names such as ``pre-install``, `weight` is its order, `phase` its last result.
+    `events` holds names such as ``pre-install``, `weight` sets the execution order, and `phase` is the result of the
+    last run.
     """
 
     kind: str
@@ -53,7 +55,7 @@ class Hook:
 
 @dataclass(frozen=True, slots=True)
 class ReleaseRecord:
-    """One revision of a release. `objects` are those of its manifest; `hooks` are separate, as in Helm."""
+    """One revision of a release. `objects` comes from its manifest, and `hooks` are kept separately, as in Helm."""
 
     name: str
     namespace: str
@@ -70,20 +72,20 @@ class ReleaseRecord:
 
     @property
     def pending(self) -> bool:
-        """Whether an operation is running, or its process died before the end."""
+        """Whether an operation is still running, or its process died before finishing."""
         return self.status in PENDING
 
     def refs(self) -> tuple[ObjectRef, ...]:
-        """Return references to the objects, with the namespace that the manifest has.
+        """Return references to the objects, with the namespaces exactly as they appear in the manifest.
 
-        A namespaced object without a namespace belongs to that of the release. Only the cluster's discovery shows which
-        kinds are namespaced.
+        A namespaced object without a namespace belongs to the release's namespace. That is not filled in here, because
+        only the cluster's discovery API shows which kinds are namespaced.
         """
         return tuple(KubeObject(obj).ref for obj in self.objects)
 
 
 def objects(text: str | bytes) -> tuple[MutableObject, ...]:
-    """Return the Kubernetes objects in a stream of YAML documents, including the items of lists. Raises ValueError."""
+    """Return the Kubernetes objects in a YAML stream, expanding lists. Raise ValueError if the YAML is invalid."""
     kubernetes_objects: list[MutableObject] = []
     try:
         for document in yaml.load_all(text, YAML_LOADER):
@@ -100,10 +102,9 @@ def objects(text: str | bytes) -> tuple[MutableObject, ...]:
 
 
 def unpacked(secret: Object) -> dict[str, Any]:
-    """Return the record in a Secret or ConfigMap as Helm wrote it. It includes the values, which must not be shown or
-    stored.
+    """Return the raw Helm record from a Secret or ConfigMap.
 
-    Raises ValueError if the object holds no record, or a damaged one.
+    It includes the values, which must never be shown or stored. Raise ValueError if the record is missing or corrupt.
     """
     try:
         text = KubeObject(secret).data["release"]
@@ -120,7 +121,7 @@ def unpacked(secret: Object) -> dict[str, Any]:
 
 
 def list_chart_files(release: JsonView) -> dict[str, bytes]:
-    """Return the templates and files in Helm's record by their paths. It has no subcharts."""
+    """Return the templates and files in a Helm record, by path. The record does not include subcharts."""
     entries = release.parts("chart", "templates") + release.parts("chart", "files")
     return {entry["name"]: base64.b64decode(entry.text("data")) for entry in entries}
 
@@ -132,14 +133,14 @@ def unreadable_record(secret: Object, error: Exception) -> ValueError:
 
 
 def decode(secret: Object) -> ReleaseRecord:
-    """Return the release record in a Secret of Helm. Raises ValueError if the Secret holds none, or a damaged one."""
+    """Parse the release record in a Helm Secret. Raise ValueError if the record is missing or corrupt."""
     secret, release = KubeObject(secret), JsonView(unpacked(secret))
     try:
         return ReleaseRecord(
             name=release["name"],
             namespace=release.text("namespace") or secret.namespace or "",
             revision=int(release["version"]),
-            # Helm selects records by the label, and writes it together with the record.
+            # Helm selects records by this label, and always writes it together with the record.
             status=release.text("info", "status") or secret.labels.get("status") or "unknown",
             chart=release.text("chart", "metadata", "name"),
             chart_version=release.text("chart", "metadata", "version"),
@@ -155,9 +156,9 @@ def decode(secret: Object) -> ReleaseRecord:
 
 
 def newest(secrets: Iterable[Object]) -> dict[tuple[str, str], ReleaseRecord]:
-    """Return the newest revision of every release in a list of Secrets, by (namespace, name). Only these are decoded.
+    """Return the latest revision of each release in a list of Secrets, by (namespace, name).
 
-    Raises ValueError if a newest record is damaged.
+    Older revisions are not decoded. Raise ValueError if one of the latest records is corrupt.
     """
     best: dict[tuple[str, str], tuple[int, Object]] = {}
     for secret in map(KubeObject, secrets):

@@ -1,4 +1,4 @@
-"""The rights that a command needs in a cluster, and the question which of them the user lacks."""
+"""Describe the permissions that a command needs in a cluster, and query which of them the user is missing."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from bevel_tui.platforms.common.organizations import namespace_of
 
 @dataclass(frozen=True, slots=True, order=True)
 class Permission:
-    """One permission: `verb` on `resource` (plural) of `group` in `namespace` (None: cluster-wide)."""
+    """An RBAC permission. `resource` is the plural name, and `namespace` is None for a cluster-wide permission."""
 
     namespace: str | None
     group: str
@@ -22,23 +22,24 @@ class Permission:
 
 @dataclass(frozen=True, slots=True)
 class MissingRights(Question[tuple[Permission, ...]]):
-    """Those of `needs` that the user lacks."""
+    """Query for the permissions in `needs` that the user does not have."""
 
     cluster: str
     needs: frozenset[Permission]
 
 
 def describe_needs(needs: Iterable[Permission]) -> tuple[str, ...]:
-    """Return one line for each namespace and resource: ``namespace x: create, patch deployments.apps``."""
-    return tuple(
-        f"{f'namespace {namespace}' if namespace else 'cluster-wide'}: {', '.join(verbs)} "
-        f"{resource}{f'.{group}' if group else ''}"
-        for (namespace, group, resource), verbs in _group_verbs(needs).items()
-    )
+    """Format permissions as one line per namespace and resource: ``namespace x: create, patch deployments.apps``."""
+    lines = []
+    for (namespace, group, resource), verbs in _group_verbs(needs).items():
+        scope = f"namespace {namespace}" if namespace else "cluster-wide"
+        qualified_resource = f"{resource}.{group}" if group else resource
+        lines.append(f"{scope}: {', '.join(verbs)} {qualified_resource}")
+    return tuple(lines)
 
 
 def _group_verbs(needs: Iterable[Permission]) -> dict[tuple[str, str, str], list[str]]:
-    """Return the verbs by namespace (empty: cluster-wide), group and resource."""
+    """Group the verbs by namespace, API group and resource. The namespace is empty for cluster-wide permissions."""
     verbs: dict[tuple[str, str, str], list[str]] = {}
     for need in needs:
         verbs.setdefault((need.namespace or "", need.group, need.resource), []).append(need.verb)
@@ -46,7 +47,7 @@ def _group_verbs(needs: Iterable[Permission]) -> dict[tuple[str, str, str], list
 
 
 def render_roles(needs: Iterable[Permission], name: str) -> str:
-    """Return Roles and a ClusterRole that grant exactly these needs, as YAML for kubectl apply."""
+    """Return YAML for ``kubectl apply`` with the Roles and ClusterRole that grant exactly these permissions."""
     roles: dict[str, dict[tuple[str, str], list[str]]] = {}
     for (namespace, group, resource), verbs in _group_verbs(needs).items():
         roles.setdefault(namespace, {}).setdefault((group, ", ".join(verbs)), []).append(resource)
@@ -65,17 +66,22 @@ def render_roles(needs: Iterable[Permission], name: str) -> str:
 
 
 def list_job_rights(namespace: str) -> frozenset[Permission]:
-    """The rights to run a Job in this namespace."""
-    rights = {
+    """Return the permissions required to run a Job in the namespace."""
+    verbs_by_resource = {
         ("batch", "jobs"): ("create", "list", "delete"),
         ("", "pods"): ("list", "watch"),
         ("", "events"): ("list", "watch"),
         ("", "pods/log"): ("get",),
     }
-    return frozenset(Permission(namespace, *resource, verb) for resource, verbs in rights.items() for verb in verbs)
+    return frozenset(
+        Permission(namespace, *resource, verb) for resource, verbs in verbs_by_resource.items() for verb in verbs
+    )
 
 
 def find_probe_namespace(network: Network, cluster: str) -> str | None:
-    """The namespace for a cluster's probe pod: that of this operator's first organization. None if it has none there."""
+    """Return the namespace for a cluster's probe pod.
+
+    This is the namespace of this operator's first organization in the cluster, or None if it has none there.
+    """
     ours = [each for each in network.organizations if each.cluster == cluster and each.managed]
     return namespace_of(network, ours[0]) if ours else None

@@ -1,4 +1,4 @@
-"""One cluster of a `Running`, with the reads that the decisions for its releases have in common."""
+"""A view of one cluster in the observed state, with the lookups that release decisions have in common."""
 
 from __future__ import annotations
 
@@ -24,32 +24,32 @@ T = TypeVar("T")
 
 @dataclass(frozen=True, slots=True)
 class RunningCluster:
-    """The methods raise as those of `Running` do."""
+    """A view of one cluster in the observed state. Its methods raise the same errors as `Running.get`."""
 
     running: Running
     name: str
 
     def records(self, namespace: str, release: str) -> tuple[Record, ...]:
-        """All revisions of a release, the oldest first."""
+        """Return all revisions of a release, oldest first."""
         return self.running.namespace(self.name, namespace).releases.get(release, ())
 
     def get(self, ref: ObjectRef) -> Object | None:
-        """See `Running.get`."""
+        """Return an object, or None if it does not exist."""
         return self.running.get(self.name, ref)
 
     def find_all(self, refs: Iterable[ObjectRef]) -> dict[ObjectRef, Object | None]:
-        """Like `Running.find`, in one round of the observation."""
+        """Look up several objects with `Running.find`, in a single observation round."""
         return dict(pair_each(partial(self.running.find, self.name), refs))
 
     def unpack(self, step: ReleaseStep, record: Record, unpack: Callable[[Object], T]) -> T:
-        """The content of a revision. Raises ValueError if it is absent or damaged."""
+        """Decode a release revision with `unpack`. Raise ValueError if it is missing or corrupt."""
         secret = self.get(ObjectRef("v1", "Secret", record.secret, step.namespace))
         if secret is None:
             raise ValueError(f"Secret {record.secret} does not exist")
         return self.unpack_object(secret, unpack)
 
     def unpack_object(self, stored: Object, unpack: Callable[[Object], T]) -> T:
-        """The content of a Secret or ConfigMap with a record of Helm. Raises ValueError if it is damaged."""
+        """Decode the Helm record in a Secret or ConfigMap with `unpack`. Raise ValueError if it is corrupt."""
         stored = KubeObject(stored)
         key = (self.name, stored.kind, str(stored.namespace), stored.name)
         content = self.running.answer(UnpackedRecord(key, unpack, stored.json))
@@ -58,30 +58,31 @@ class RunningCluster:
         return content
 
     def applications(self) -> tuple[Object, ...]:
-        """Argo CD's Applications."""
+        """Return the Argo CD Applications in all namespaces."""
         return self.everywhere(API, KIND)
 
     def inventory(self, network: str) -> Network | None:
-        """The network that bevel-tui has applied to this cluster. None if there is none, or if it is unreadable."""
+        """Return the network that bevel-tui last applied to this cluster, or None if it is missing or unreadable."""
         text = self.running.view(self.name, stored_records.inventory_ref(network)).data.get(stored_records.NETWORK_KEY)
         try:
             return None if text is None else stored_records.parse_inventory(network, text)
-        except BevelError:  # of a newer version
+        except BevelError:  # written by a newer version
             return None
 
     def everywhere(self, api_version: str, kind: str, labels: str | None = None) -> tuple[Object, ...]:
-        """The objects of a kind in all namespaces; none if the user may not list them or the kind does not exist."""
+        """Return the objects of a kind in all namespaces, or none if listing is forbidden or the kind does not exist."""
         try:
             return self.running.list(self.name, api_version, kind, labels=labels)
         except (Forbidden, UnknownKind):
             return ()
 
     def stored_elsewhere(self, namespace: str, release: str) -> KubeObject | None:
-        """The newest record of a release that is not a Secret in the release's namespace. It may contain passwords.
+        """Return a release's latest Helm record that is stored anywhere other than a Secret in the release's namespace.
 
-        Flux keeps it in the namespace of the HelmRelease (``storageNamespace``), and ``HELM_DRIVER=configmap`` in a
-        ConfigMap. Only the record itself says which namespace its release has. None if there is none, or if the user
-        may not list these objects in all namespaces.
+        Flux stores records in the HelmRelease's namespace (``storageNamespace``), and ``HELM_DRIVER=configmap`` stores
+        them in ConfigMaps. Each candidate has to be decoded to find out which namespace its release is in. Return None
+        if there is no such record, or if the user may not list these objects in all namespaces. The record may contain
+        passwords.
         """
         labels = f"owner=helm,name={release}"
         candidates = collect_each(lambda kind: self.everywhere("v1", kind, labels), ("Secret", "ConfigMap"))

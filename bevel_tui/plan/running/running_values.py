@@ -1,6 +1,6 @@
-"""Values of an installed release, from Helm's release record.
+"""Read the values of an installed release from its Helm record.
 
-The values may contain passwords. Callers keep them in memory and neither show nor store them.
+The values may contain passwords, so callers must keep them in memory and never show or store them.
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ from bevel_tui.records.objects import JsonView, KubeObject, Object
 FLUX = "Flux"
 #: label with the name of the HelmRelease
 FLUX_NAME = "helm.toolkit.fluxcd.io/name"
-#: label or annotation that a GitOps program sets on the objects it applies -> name of the program
+#: maps the label or annotation that a GitOps tool sets on its objects to the tool's name
 #: [helm-controller: postrender/origin_labels.go; Argo CD: resource tracking]
 _MANAGERS = {FLUX_NAME: FLUX, TRACKING: MANAGER}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class RevisionValues:
-    """One revision of a release. `given` are the values that Helm got, `defaults` those of the chart."""
+    """One revision of a release. `given` holds the values passed to Helm, and `defaults` the chart's own values."""
 
     name: str
     namespace: str
@@ -32,19 +32,19 @@ class RevisionValues:
     chart_version: str
     given: Mapping[str, Any] = field(repr=False)
     defaults: Mapping[str, Any] = field(repr=False)
-    #: the program that applies the release from a Git repository; empty if none is known
+    #: the GitOps tool that manages the release; empty if none is known
     manager: str = ""
-    #: its objects and hooks as YAML; empty without a record of Helm
+    #: the release's objects and hooks as YAML; empty if there is no Helm record
     manifest: str = field(default="", repr=False)
 
     @property
     def values(self) -> dict[str, Any]:
-        """Return the values that templates read: `given` merged over `defaults`."""
+        """The values that the templates see: `given` merged over `defaults`."""
         return merge_values(self.defaults, self.given)
 
 
 def running(secret: Object) -> RevisionValues:
-    """Return the revision in a Secret of Helm. Raises ValueError if the Secret holds none, or a damaged one."""
+    """Parse the revision in a Helm Secret. Raise ValueError if the record is missing or corrupt."""
     release = JsonView(unpacked(secret))
     try:
         return RevisionValues(
@@ -62,7 +62,7 @@ def running(secret: Object) -> RevisionValues:
 
 
 def merge_values(under: Mapping[str, object], over: Mapping[str, object]) -> dict[str, Any]:
-    """Merge two trees of values as Helm does: mappings key by key, other values replaced. Null removes a default."""
+    """Merge two value trees like Helm: mappings are merged, other values are replaced, and null removes a key."""
     merged = dict(under)
     for key, value in over.items():
         below = merged.get(key)
@@ -76,7 +76,7 @@ def merge_values(under: Mapping[str, object], over: Mapping[str, object]) -> dic
 
 
 def nest_value(path: str, leaf: object) -> dict[str, object]:
-    """The value tree that has `leaf` at a dotted path and nothing else. A dot that belongs to a key follows a backslash."""
+    """Return a value tree that only contains `leaf` at a dotted path. Escape a dot within a key with a backslash."""
     first, *inner = (key.replace("\\.", ".") for key in re.split(r"(?<!\\)\.", path))
     for key in reversed(inner):
         leaf = {key: leaf}

@@ -1,4 +1,4 @@
-"""What the decision for a step needs beyond Kubernetes objects. `operations.deploy.step_readers` has the readers."""
+"""Queries that step decisions need beyond Kubernetes objects. `operations.deploy.step_readers` runs them."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ T = TypeVar("T")
 
 
 class SecretValues(Protocol):
-    """The values of the secret references of a plan."""
+    """The resolved values of a plan's secret references."""
 
     def fill(self, tree: object) -> Any: ...
     def data(self, step: SecretStep) -> dict[str, str]: ...
 
 
 class PinnedChart(NamedTuple):
-    """A chart of Bevel's release. `changed_templates` differ from those in Bevel's Helm repository."""
+    """A chart from the pinned Bevel release. `changed_templates` differ from those in Bevel's Helm repository."""
 
     version: str
     digest: str
@@ -33,12 +33,12 @@ class PinnedChart(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class GivenSecrets(Question[SecretValues]):
-    """The secrets that the preset refers to."""
+    """Query for the values of the secrets that the preset refers to."""
 
 
 @dataclass(frozen=True, slots=True)
 class UnpackedRecord(Question[T | ValueError]):
-    """What `unpack` makes of a record of Helm. That is slow, so it happens once. `key` names the record."""
+    """Query that decodes a Helm record with `unpack`. Decoding is slow, so the result is cached under `key`."""
 
     is_large = True
     key: tuple[str, ...]
@@ -48,7 +48,7 @@ class UnpackedRecord(Question[T | ValueError]):
 
 @dataclass(frozen=True, slots=True)
 class UncorrectedChart(Question[LocatedChart]):
-    """The chart of a release without the corrections that it lacks. A generated chart depends on the values."""
+    """Query for a release's chart without its missing corrections. Generated charts depend on the values."""
 
     step_id: str
     step: ReleaseStep = field(compare=False, repr=False)
@@ -56,7 +56,7 @@ class UncorrectedChart(Question[LocatedChart]):
 
 @dataclass(frozen=True, slots=True)
 class PatchedDigest(Question[str]):
-    """The value of the label `PATCHED` that a release would get."""
+    """Query for the value of the `PATCHED` label that a release would get."""
 
     step_id: str
     step: ReleaseStep = field(compare=False, repr=False)
@@ -64,14 +64,14 @@ class PatchedDigest(Question[str]):
 
 @dataclass(frozen=True, slots=True)
 class ChartPin(Question[PinnedChart | None]):
-    """A chart of Bevel's release that its Helm repository also has."""
+    """Query for a chart from the pinned Bevel release that is also published in Bevel's Helm repository."""
 
     chart: str
 
 
 @dataclass(frozen=True, slots=True)
 class ChartFiles(Question[Mapping[str, bytes]]):
-    """The files of a release's chart with these patches."""
+    """Query for the files of a release's chart with the given patches applied."""
 
     is_large = True
     step_id: str
@@ -81,9 +81,9 @@ class ChartFiles(Question[Mapping[str, bytes]]):
 
 @dataclass(frozen=True, slots=True)
 class RenderedUpgrade(Question[tuple[Object, ...] | None]):
-    """The objects that an upgrade with these chart files would apply. None if a value is only known during the run.
+    """Query for the objects that an upgrade with these chart files would apply.
 
-    `plan` tells where the addresses of gateways are.
+    The result is None if a value is not known until the run. `plan` is used to look up gateway addresses.
     """
 
     is_large = True
@@ -95,7 +95,7 @@ class RenderedUpgrade(Question[tuple[Object, ...] | None]):
 
 @dataclass(frozen=True, slots=True)
 class ImportedSource(Question[Object | None]):
-    """The source of a handoff in another operator's bundle."""
+    """Query for a handoff's source object in another operator's bundle."""
 
     step_id: str
     step: HandoffStep = field(compare=False, repr=False)
@@ -103,7 +103,10 @@ class ImportedSource(Question[Object | None]):
 
 @dataclass(frozen=True, slots=True)
 class ZoneChange(Question[tuple[str, str] | Problem]):
-    """The outcome and the description of the change that a domain's zone needs, or why that is unknown."""
+    """Query for the change that a domain's DNS zone needs.
+
+    The result is an (outcome, description) pair, or the problem that prevented the check.
+    """
 
     step_id: str
     addresses: tuple[str, ...]
@@ -113,7 +116,10 @@ class ZoneChange(Question[tuple[str, str] | Problem]):
 
 @dataclass(frozen=True, slots=True)
 class LastLogLines(Question[tuple[str, ...]]):
-    """The last lines of a container's present run and of the one before. Empty if there are none."""
+    """Query for the last log lines of a container's current and previous runs.
+
+    The result is empty if there are none.
+    """
 
     cluster: str
     namespace: str

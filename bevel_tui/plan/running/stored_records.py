@@ -1,8 +1,9 @@
-"""The two ConfigMaps in which each cluster stores a network: its inventory and its founding record.
+"""Read the two ConfigMaps that store a network in each cluster: its inventory and its founding record.
 
-The inventory has the last preset, and exists while the network runs. The founding record has the permanent facts
-(`network.history`), and stays as long as the data. The records of several clusters can differ after an interruption or a
-restore. `placement` decides which clusters belong to the network, and the functions here select among their records.
+The inventory holds the last deployed preset, and exists while the network is running. The founding record holds the
+permanent facts (`network.history`), and is kept for as long as the data. After an interruption or a restore, the
+records can differ between clusters. `placement` decides which clusters belong to the network, and the functions here
+choose among their records.
 """
 
 from __future__ import annotations
@@ -23,72 +24,72 @@ from bevel_tui.records.network_record import founding_name
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef
 
-#: what a record of a newer version, or an edited one, raises when it is read
+#: the exceptions raised by reading a record that was edited or written by a newer version
 UNREADABLE = (ValueError, LookupError, TypeError, AttributeError, BevelError)
 
 
 NETWORK_KEY = "network.yaml"
 
 
-#: annotation of an inventory while the checks from inside the clusters are still pending (`interrupted_checks`)
+#: annotation on an inventory while the in-cluster checks are still pending (`interrupted_checks`)
 OWED = "bevel-tui.dev/owed"
 
 
-#: its text: only these checks are pending, or also the transaction at the end of a network's first deployment
+#: values of `OWED`: only those checks are pending, or also the transaction that ends a network's first deployment
 MATRIX = "matrix"
 TRANSACTION = "transaction"
 
 
 def inventory_ref(network: str) -> ObjectRef:
-    """Return the reference of a network's inventory."""
+    """Return a reference to a network's inventory."""
     return ObjectRef("v1", "ConfigMap", object_name(network), HOME)
 
 
 def read_backup_time(record: Object | None) -> str:
-    """Return the time of the backup that a record comes from; empty for a record of a deployment."""
+    """Return the time of the backup that a record was restored from, or "" if a deployment wrote the record."""
     return KubeObject(record).annotations.get(RESTORED) or ""
 
 
-#: key in an inventory while releases are removed that its Network no longer contains; the value is the previous Network
+#: inventory key that holds the previous network while releases that were dropped from it are being removed
 LEAVING_KEY = "leaving.yaml"
 
 
-#: prefix of the entries of a stopped network's last inventory in its founding record
+#: prefix under which the founding record stores the last inventory of a stopped network
 STOPPED_PREFIX = "stopped."
 
 
 def founding_ref(network: str) -> ObjectRef:
-    """Return the reference of a network's founding record."""
+    """Return a reference to a network's founding record."""
     return ObjectRef("v1", "ConfigMap", founding_name(network), HOME)
 
 
 @dataclass(frozen=True, slots=True)
 class StoredHistory:
-    """The data of a network's two ConfigMaps in one cluster. Empty if a ConfigMap is missing.
+    """The data of a network's two ConfigMaps in one cluster. A missing ConfigMap has empty data.
 
-    `inventory_backup` and `founding_backup` are the times of the backups that they were restored from (RFC 3339); empty
-    if a deployment wrote them.
+    `inventory_backup` and `founding_backup` are the times of the backups that they were restored from (RFC 3339). They
+    are empty if a deployment wrote the records.
     """
 
     inventory: Mapping[str, str] = field(default_factory=dict)
     founding: Mapping[str, str] = field(default_factory=dict)
     inventory_backup: str = ""
     founding_backup: str = ""
-    #: the mark of the inventory while checks are pending (`MATRIX` or `TRANSACTION`)
+    #: the inventory's annotation while checks are pending (`MATRIX` or `TRANSACTION`)
     pending_checks: str | None = None
-    #: the cluster that has replaced this one, if the deployment that moved it could reach this one
+    #: the cluster that replaced this one, if this one was reachable during the move
     successor: cluster_identities.Home | None = None
-    #: when the founding record was last changed (RFC 3339); empty if the API server does not tell
+    #: when the founding record was last changed (RFC 3339); empty if the API server does not report it
     written: str = field(default="", compare=False)
 
     @property
     def is_restored(self) -> bool:
-        """Whether a backup has brought one of the records, so that the cluster may replace a lost one."""
+        """Whether either record was restored from a backup, which means that the cluster may replace a lost one."""
         return bool(self.inventory_backup or self.founding_backup)
 
     @property
     def kept_inventory(self) -> Mapping[str, str]:
-        """The inventory that `destroy` has kept in the founding record. Empty unless the network is stopped."""
+        """The inventory that `destroy` saved in the founding record. Empty unless the network is stopped."""
         return {
             key.removeprefix(STOPPED_PREFIX): text
             for key, text in self.founding.items()
@@ -97,17 +98,17 @@ class StoredHistory:
 
     @property
     def last_inventory(self) -> Mapping[str, str]:
-        """The inventory of the running or stopped network."""
+        """The network's latest inventory, whether it is running or stopped."""
         return self.inventory or self.kept_inventory
 
     def name_cluster(self, uid: str) -> str:
-        """Return the network's name for the cluster with these records and this identity. Empty if they do not tell."""
+        """Return the network's name for the cluster that has these records and this UID, or "" if it is unknown."""
         names = {home.uid: name for name, home in cluster_identities.read_homes(self.founding).items()}
         return self.last_inventory.get("cluster") or names.get(uid, "")
 
 
 def group_records(config_maps: Iterable[Object]) -> dict[str, StoredHistory]:
-    """Return the records among the ConfigMaps of bevel-tui's namespace in one cluster, by network."""
+    """Group the records among the ConfigMaps in one cluster's bevel-tui namespace by network name."""
     by_name = {config_map.name: config_map for config_map in map(KubeObject, config_maps)}
     names = {record.labels.get(NETWORK) or record.labels.get(PART_OF, "") for record in by_name.values()}
     histories = {
@@ -118,9 +119,10 @@ def group_records(config_maps: Iterable[Object]) -> dict[str, StoredHistory]:
 
 
 def recall_network(name: str, histories: Collection[StoredHistory]) -> Network:
-    """Return the preset that was last deployed. Raises BevelError for unreadable records.
+    """Return the last deployed preset. Raise BevelError if the records are unreadable.
 
-    If only founding records are left, it is the first preset, with the organizations that joined later in its clusters.
+    If only founding records remain, return the original preset plus the organizations that later joined in its
+    clusters.
     """
     text = select_inventory(histories).get(NETWORK_KEY)
     if text:
@@ -133,7 +135,7 @@ def recall_network(name: str, histories: Collection[StoredHistory]) -> Network:
 
 
 def list_stopped_presets(records: Mapping[str, Mapping[str, str]]) -> dict[str, str]:
-    """Return the presets that founding records give, as text by network. Unreadable records are left out."""
+    """Return the preset text from each founding record, by network. Unreadable records are skipped."""
     from bevel_tui.network.save import dump_record
 
     presets = {}
@@ -144,10 +146,10 @@ def list_stopped_presets(records: Mapping[str, Mapping[str, str]]) -> dict[str, 
 
 
 def select_inventory(histories: Collection[StoredHistory]) -> Mapping[str, str]:
-    """Return the inventory that counts among those of a network's clusters, or an empty mapping.
+    """Return the authoritative inventory among a network's clusters, or an empty mapping.
 
-    Those of a running network come first, then those that `destroy` has kept, then those of backups. After an interruption they
-    differ: one that still names the removed parts comes first, then the most frequent one.
+    Inventories of a running network are preferred, then those that `destroy` saved, then those from backups. If they
+    differ after an interruption, one that still lists the removed parts wins, followed by the most common one.
     """
     records = [(history.inventory, history.inventory_backup) for history in histories]
     if not any(data and not backup for data, backup in records):
@@ -162,14 +164,14 @@ def select_inventory(histories: Collection[StoredHistory]) -> Mapping[str, str]:
 
 
 def select_founding(histories: Iterable[StoredHistory]) -> Mapping[str, str]:
-    """Return the founding record that counts among those of a network's clusters, or an empty mapping."""
+    """Return the authoritative founding record among a network's clusters, or an empty mapping."""
     return next(iter(select_latest((history.founding, history.founding_backup) for history in histories)), {})
 
 
 def recall_fingerprints(stored: Mapping[str, StoredHistory]) -> dict[str, fingerprints.Fingerprint]:
     """Return the recorded fingerprint of each organization.
 
-    Records from backups do not count, because another organization may have got new keys since.
+    Records from backups are ignored, because another organization may have received new keys since the backup.
     """
     recorded: dict[str, fingerprints.Fingerprint] = {}
     for history in stored.values():
@@ -179,9 +181,9 @@ def recall_fingerprints(stored: Mapping[str, StoredHistory]) -> dict[str, finger
 
 
 def select_latest(records: Iterable[tuple[Mapping[str, str], str]]) -> list[Mapping[str, str]]:
-    """Return the records that deployments wrote or, if there are none, those of the latest backup.
+    """Return the records written by deployments or, if there are none, the records from the latest backup.
 
-    Each record comes with the time of its backup. Clusters without a record are left out.
+    `records` holds (data, backup time) pairs. Empty records are skipped.
     """
     present = [(data, backup) for data, backup in records if data]
     if all(backup for _, backup in present):
@@ -191,8 +193,11 @@ def select_latest(records: Iterable[tuple[Mapping[str, str], str]]) -> list[Mapp
 
 
 def add_joined(past: Past, network: Network) -> Past:
-    """Return the past with the organizations that joined later, if the last inventory is lost or version 0.3 or earlier has
-    deleted it. Only the record of each of them is left, and the preset has their clusters."""
+    """Add the organizations that joined later to a recorded state that has no inventory.
+
+    The inventory may have been lost, or deleted by version 0.3 or earlier. Only the organizations' own entries remain,
+    so their clusters are taken from the preset.
+    """
     applied = past.applied
     present = {organization.name for organization in applied.organizations}
     places = {cluster.name for cluster in (*applied.clusters, *network.clusters)}
@@ -206,9 +211,9 @@ def add_joined(past: Past, network: Network) -> Past:
 
 
 def find_applied_network(name: str, histories: Collection[StoredHistory]) -> Network | None:
-    """Return the last applied Network.
+    """Return the last applied network, or None if there is no inventory.
 
-    After an interrupted removal, this is the one that still contains the removed parts.
+    After an interrupted removal, this is the network that still contains the removed parts.
     """
     data = select_inventory(histories)
     if not data:
@@ -232,7 +237,7 @@ def describe_unreadable(name: str, error: Exception) -> BevelError:
 
 
 def make_history(applied: Object | None, founding: Object | None) -> StoredHistory:
-    """Return the data of an inventory and of a founding record. Either may be missing."""
+    """Build a `StoredHistory` from the inventory and founding record ConfigMaps. Either may be None."""
     applied = KubeObject(applied)
     founding = KubeObject(founding)
     backups = read_backup_time(applied), read_backup_time(founding)
@@ -243,27 +248,36 @@ def make_history(applied: Object | None, founding: Object | None) -> StoredHisto
 
 @functools.lru_cache(maxsize=16)
 def parse_inventory(name: str, text: str) -> Network:
-    """Return the preset in an inventory. Raises BevelError."""
+    """Parse the preset in an inventory. Raise BevelError if it is invalid."""
     return parse_stored(text, source=f"the inventory of {name}")
 
 
 def read_facts(founding: Mapping[str, str], applied: Network | None = None) -> PermanentFacts:
-    """Return the facts in a founding record, for a reader that writes none. Raises one of `UNREADABLE`."""
+    """Parse a founding record for read-only use. Raise one of the `UNREADABLE` exceptions if that fails."""
     return of_data(founding, applied)
 
 
 def is_unfinished(founding: Mapping[str, str]) -> bool:
-    """Whether a founding record says that the last deployment has not completed. Those of earlier versions never do."""
+    """Return whether a founding record shows the last deployment as incomplete.
+
+    Earlier versions never recorded this.
+    """
     return founding.get(STAGE_KEY, "complete") != "complete"
 
 
 def find_completed_network(name: str, founding: Mapping[str, str]) -> Network | None:
-    """Return the preset of the last complete deployment while a later one is unfinished. Raises BevelError."""
+    """Return the preset of the last complete deployment if a later one is unfinished, otherwise None.
+
+    Raise BevelError if the preset is unreadable.
+    """
     return parse_inventory(name, founding[COMPLETED_KEY]) if COMPLETED_KEY in founding else None
 
 
 def parse_founding(founding: Mapping[str, str], name: str = "", inventory: Mapping[str, str] | None = None) -> Past:
-    """Return the past in a founding record, with the applied preset of `inventory`. Raises one of `UNREADABLE`."""
+    """Parse the recorded state in a founding record, taking the applied preset from `inventory`.
+
+    Raise one of the `UNREADABLE` exceptions if that fails.
+    """
     text = inventory.get(LEAVING_KEY) or inventory[NETWORK_KEY] if inventory else None
     return _parse_founding(tuple(founding.items()), name, text)
 

@@ -1,4 +1,4 @@
-"""The users of an organization as its Secrets and its record of revocations show them."""
+"""Read the state of an organization's users from its Secrets and its revocation record."""
 
 from __future__ import annotations
 
@@ -24,9 +24,11 @@ from bevel_tui.records.steps import ObjectRef
 
 @dataclass(slots=True)
 class RevocationRecord:
-    """`lists` are PEM in Base64, and `identities` are names at the CA that have no valid certificate.
+    """An organization's record of revocations.
 
-    `channels` are known to have all lists. None: the organization has no record.
+    `lists` holds base64-encoded PEM revocation lists, and `identities` the names registered with the CA that have no
+    valid certificate. `channels` holds the channels that are known to have all lists, and is None if the organization
+    has no record.
     """
 
     lists: set[str] = field(default_factory=set)
@@ -40,7 +42,7 @@ class RevocationRecord:
 
 
 def find_record(org: OrganizationCertificates, running: Running) -> RevocationRecord:
-    """The organization's record; an empty one if it has none."""
+    """Return the organization's revocation record, or an empty one if it has none."""
     config_map = running.view(org.organization.cluster, ObjectRef("v1", "ConfigMap", REVOCATIONS, org.namespace))
     if not config_map:
         return RevocationRecord()
@@ -53,19 +55,22 @@ def find_record(org: OrganizationCertificates, running: Running) -> RevocationRe
 
 
 def is_published(org: OrganizationCertificates, record: RevocationRecord) -> bool:
-    """Whether no channel of the organization may lack a list."""
+    """Return whether all revocation lists are known to be published in all of the organization's channels."""
     return record.channels in (None, set(org.own.changeable_channels(org.network, org.organization)))
 
 
 def find_users(org: OrganizationCertificates) -> dict[str, EnrolledIdentity]:
-    """The users in the Secrets that a preset has enrolled, by name. An adopted organization has none."""
+    """Return the users in the Secrets that were enrolled from a preset, by name. An adopted organization has none."""
     users = org.known.of("user") if org.organization.state == "new" else ()
     return {user.name: user for user in users if user.enrolment == org.own.name_user(user.name, org.namespace)}
 
 
 def list_unfinished(org: OrganizationCertificates, record: RevocationRecord) -> set[str]:
-    """The users who need no further consent: a run has begun to revoke them, or their Secrets have a revoked certificate.
-    These have returned to the preset, or come from an older backup."""
+    """Return the users whose revocation can be completed without further confirmation.
+
+    Either a run has started to revoke them, or their Secrets contain a revoked certificate because they were re-added
+    to the preset or restored from an older backup.
+    """
     wanted = org.own.list_users(org.organization)
     revoked = record.serials
     return {
@@ -76,28 +81,28 @@ def list_unfinished(org: OrganizationCertificates, record: RevocationRecord) -> 
 
 
 def list_deviations(org: OrganizationCertificates) -> dict[str, str]:
-    """The users whose certificates the preset does not describe, each with the difference."""
+    """Map each user whose certificate does not match the preset to a description of the difference."""
     wanted = org.own.list_users(org.organization)
     deviations = {}
     for name, user in find_users(org).items():
         if user.state == REVOKED:
             continue
         if name not in wanted:
-            deviations[name] = "has left the preset, and keeps access without a revocation"
+            deviations[name] = "was removed from the preset, but keeps access until it is revoked"
         elif (attributes := org.own.read_attributes(user)) != wanted[name]:
             listed = ", ".join(f"{key}={value}" for key, value in attributes.items())
-            deviations[name] = f"has a certificate with other attributes than in the preset ({listed or 'none'})"
+            deviations[name] = f"has certificate attributes that differ from the preset ({listed or 'none'})"
     return deviations
 
 
 def list_own_identities(org: OrganizationCertificates) -> list[EnrolledIdentity]:
-    """The identities of the preset. Removed nodes and users can still have Secrets."""
+    """Return the identities that are in the preset, excluding removed nodes and users that still have Secrets."""
     names = {*org.own.list_users(org.organization), *(one.name for one in releases(org.network, org.organization))}
     return [one for one in org.known.all if one.name in names or one.role == "administrator"]
 
 
 def refuse_own(org: OrganizationCertificates, identities: Collection[str], serials: Collection[int]) -> None:
-    """Raises BevelError(USAGE) if a supposed stranger is one of the organization's own identities."""
+    """Raise BevelError(USAGE) if an identity or serial number to revoke is one of the organization's own."""
     own_names = [
         one.enrolment for one in list_own_identities(org) if one.enrolment in identities or one.serials & {*serials}
     ]
@@ -105,6 +110,6 @@ def refuse_own(org: OrganizationCertificates, identities: Collection[str], seria
     if own_names:
         raise BevelError(
             Code.USAGE,
-            f"{', '.join(own_names)} belongs to {org.organization.name} itself, and cannot be revoked in this way.",
-            remedy="Omit that consent. To revoke a user, remove it from the preset, or run: bevel-tui renew --new-key USER",
+            f"{', '.join(own_names)} belongs to {org.organization.name} itself and cannot be revoked this way.",
+            remedy="Omit that --allow-destructive value. To revoke a user, remove it from the preset, or run: bevel-tui renew --new-key USER",
         )

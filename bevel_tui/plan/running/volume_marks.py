@@ -1,7 +1,8 @@
-"""Which images have opened a node's volumes. The pod shows this while it exists; an annotation keeps it on the claims.
+"""Track which images have opened a node's volumes.
 
-So the fact lives as long as the data: it outlasts `destroy`, and a restored volume brings its own. Before a run changes a
-node, it adds the images that may open the volume. The pod later shows whether they did.
+The pod shows this while it exists, and an annotation on the claims preserves it afterwards. The information therefore
+lives as long as the data: it survives `destroy`, and a restored volume brings its own. Before a run changes a node, it
+records the images that may open the volume, and the pod later shows whether they did.
 """
 
 from __future__ import annotations
@@ -15,19 +16,19 @@ from bevel_tui.records.objects import ContainerStatus, KubeObject, Object, Pod, 
 
 ANNOTATION = "bevel-tui.dev/opened-by"
 
-#: pairs (name of a container, image)
+#: (container name, image) pairs
 Images = frozenset[tuple[str, str]]
 
 
 @dataclass(frozen=True, slots=True)
 class VolumeMark:
-    """`opened` have started with the volume. Of `possible`, this is unknown."""
+    """The images that are known to have started with a volume (`opened`), and those that may have (`possible`)."""
 
     opened: Images = frozenset()
     possible: Images = frozenset()
 
     def expect(self, planned: Images) -> VolumeMark:
-        """The mark before a change to these images."""
+        """Return the mark to store before switching to the `planned` images."""
         return VolumeMark(self.opened, (self.possible | planned) - self.opened)
 
 
@@ -37,7 +38,7 @@ def list_images(pod_spec: Object) -> Images:
 
 
 def read_mark(claim: Object, pod: Object | None) -> VolumeMark | None:
-    """Return what the claim and its pod show together. None if neither tells anything."""
+    """Return the mark that results from a claim's annotation and its pod, or None if neither has any information."""
     stored = _parse(KubeObject(claim).annotations.get(ANNOTATION))
     if pod is None:
         return stored
@@ -46,18 +47,19 @@ def read_mark(claim: Object, pod: Object | None) -> VolumeMark | None:
     started = frozenset((name, image) for name, image in list_images(pod.pod_spec) if name in started_names)
     if stored is None:
         return VolumeMark(started) if started else None
-    # A ready container can read the data, whichever image wrote it. A possible image has started in the pod, or not yet.
+    # A ready container can read the data, whichever image wrote it. The pod also shows whether a possible image has
+    # started.
     ready_names = {status.name for status in pod.statuses if status.is_ready}
     return VolumeMark(started.union((name, image) for name, image in stored.opened if name not in ready_names))
 
 
 def format_mark(mark: VolumeMark) -> str:
-    """Return the value of the annotation."""
+    """Format a mark as the value of `ANNOTATION`."""
     return json.dumps({"opened": sorted(mark.opened), "possible": sorted(mark.possible)}, separators=(",", ":"))
 
 
 def find_pod(claim: Object, pods: Iterable[Object]) -> Object | None:
-    """Return the pod of a StatefulSet that uses the claim. Jobs, such as those of a backup, do not count."""
+    """Return the StatefulSet pod that uses the claim. Job pods, such as those of a backup, are ignored."""
     name = claim["metadata"]["name"]
     return next((pod for pod in pods if name.endswith(f"-{pod['metadata']['name']}")), None)
 
@@ -80,5 +82,5 @@ def _parse(text: str | None) -> VolumeMark | None:
 
 
 def is_claim_of(claim: str, stateful_set: str) -> bool:
-    """Whether Kubernetes would give this name to a claim of the StatefulSet."""
+    """Return whether `claim` is a name that Kubernetes would give to one of the StatefulSet's claims."""
     return re.fullmatch(rf".+-{re.escape(stateful_set)}-\d+", claim) is not None

@@ -1,5 +1,6 @@
-"""Effects derived from Kubernetes objects: what a run will leave is compared with what is live, as in `terraform plan`.
+"""Derive effects by comparing the live Kubernetes objects with the result of a run, as `terraform plan` does.
 
-`applied_objects` and `removed_objects` list the changes of a proposal, and `object_effects` classifies them by kind and field.
-`step_effects` adds what that means for the nodes and the ledger. A list of preset fields could never be complete.
+`applied_objects` and `removed_objects` list the changes in a proposal, and `object_effects` classifies them by kind and
+field. `step_effects` adds the consequences for the nodes and the ledger. Objects are compared because a list of preset
+fields could never be complete.
 """

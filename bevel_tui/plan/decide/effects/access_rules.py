@@ -1,7 +1,7 @@
-"""How a changed Service, route or NetworkPolicy changes who can connect.
+"""Determine how a change to a Service, route or NetworkPolicy affects who can connect.
 
-Clouds and gateways give their own meaning to annotations and to the fields of routes. So every difference counts as wider
-access unless it is known to restrict it, or to have nothing to do with it.
+Cloud providers and gateways interpret annotations and route fields in their own ways. Every difference therefore counts
+as widening access, unless it is known to restrict access or to be unrelated.
 """
 
 from __future__ import annotations
@@ -21,15 +21,15 @@ _EXPOSED_TYPES = ("LoadBalancer", "NodePort")
 _UNRELATED_ANNOTATION = re.compile(
     r"(meta\.helm\.sh|helm\.sh|kubectl\.kubernetes\.io|external-dns(\.alpha)?\.kubernetes\.io|prometheus\.io)/|.*timeout"
 )
-#: matches ``name=value`` of an annotation that restricts access when it is added
+#: matches the ``name=value`` of annotations that restrict access when added
 _RESTRICTING_ANNOTATION = re.compile(r".*(-internal=true|=internal|(source-ranges?|allowlist)=.+)", re.IGNORECASE)
-#: fields of routes that only restrict them when they are added
+#: route fields that can only restrict access when added
 _RESTRICTING_FIELDS = frozenset({"sectionName", "tls", "host", "hostname", "hostnames"})
 
 
 @dataclass(frozen=True, slots=True)
 class AccessChange:
-    """`sentence` has the placeholders ``{objects}`` and ``{cluster}``."""
+    """A change in who can connect. `sentence` contains the placeholders ``{objects}`` and ``{cluster}``."""
 
     code: str
     kind: Announced
@@ -41,7 +41,7 @@ def _warn(reason: str) -> AccessChange:
 
 
 def compare_access(kind: str, before: Object | None, after: Object | None) -> Iterator[AccessChange]:
-    """Yield the changes of access through one object. None means that the object is absent."""
+    """Yield the access changes caused by changing one object. None means that the object does not exist."""
     if kind == "NetworkPolicy":
         yield from _compare_policies(before, after)
     elif kind not in ACCESS_KINDS or after is None:
@@ -62,7 +62,10 @@ def _is_exposed(service: KubeService) -> bool:
 
 
 def _compare_services(before: KubeService, after: KubeService) -> Iterator[AccessChange]:
-    """Inside a cluster, policies decide who connects, because pods are reachable without a Service."""
+    """Yield the changes in external access to a Service.
+
+    In-cluster access is ignored: pods are reachable without a Service, so only network policies control it.
+    """
     if not _is_exposed(after):
         if _is_exposed(before):
             yield AccessChange("gateways-narrow", "note", "only pods in {cluster} can connect to {objects}")
@@ -73,11 +76,11 @@ def _compare_services(before: KubeService, after: KubeService) -> Iterator[Acces
         yield _warn(f"the type changes from {old_type} to {new_type}")
     opened = _list_ports(after, before)
     if opened:
-        sentence = f"clients can also connect to {_name_ports(opened)} of {{objects}} in {{cluster}}"
+        sentence = f"clients can also connect to {_format_ports(opened)} of {{objects}} in {{cluster}}"
         yield AccessChange("access-widens", "note", sentence)
     closed = _list_ports(before, after)
     if closed:
-        sentence = f"clients can no longer connect to {_name_ports(closed)} of {{objects}} in {{cluster}}"
+        sentence = f"clients can no longer connect to {_format_ports(closed)} of {{objects}} in {{cluster}}"
         yield AccessChange("gateways-narrow", "note", sentence)
     for field in ("externalIPs", "loadBalancerClass", "loadBalancerIP"):
         if before.spec.get(field) != after.spec.get(field):
@@ -87,7 +90,10 @@ def _compare_services(before: KubeService, after: KubeService) -> Iterator[Acces
 
 
 def _list_ports(service: KubeService, other: KubeService) -> list[str]:
-    """The ports of a Service that the other one lacks. A node port counts if it replaces one, or is the only way in."""
+    """Return the ports that `service` has and `other` does not.
+
+    For a NodePort Service, a port with a different node port counts as well.
+    """
     other_ports = {(port.number("port"), port.text("protocol") or "TCP"): port for port in other.ports}
     names = []
     for port in service.ports:
@@ -98,7 +104,7 @@ def _list_ports(service: KubeService, other: KubeService) -> list[str]:
     return list(dict.fromkeys(names))
 
 
-def _name_ports(ports: list[str]) -> str:
+def _format_ports(ports: list[str]) -> str:
     return f"port{'s' if len(ports) > 1 else ''} {', '.join(ports)}"
 
 
@@ -107,22 +113,25 @@ def _compare_source_ranges(before: KubeService, after: KubeService) -> Iterator[
     new = _list_source_ranges(after)
     if not is_within(new, old):
         sentence = (
-            f"the gateway of cluster {{cluster}} accepts connections from more addresses: {', '.join(new) or 'all'}"
+            f"the gateway in cluster {{cluster}} accepts connections from more addresses: {', '.join(new) or 'all'}"
         )
         yield AccessChange("gateways-open", "warning", sentence)
     elif not is_within(old, new):
         yield AccessChange(
-            "gateways-narrow", "note", f"the gateway of cluster {{cluster}} accepts only {', '.join(new)}"
+            "gateways-narrow", "note", f"the gateway in cluster {{cluster}} accepts only {', '.join(new)}"
         )
 
 
 def _list_source_ranges(service: KubeService) -> tuple[str, ...]:
-    """Only a load balancer enforces them."""
+    """Return a Service's source ranges if it is a LoadBalancer, since no other type enforces them."""
     return service.spec.texts("loadBalancerSourceRanges") if service.type == "LoadBalancer" else ()
 
 
 def _compare_annotations(before: KubeObject, after: KubeObject) -> Iterator[AccessChange]:
-    """Values are never shown, because annotations can hold credentials."""
+    """Yield a warning for each annotation change that may widen access.
+
+    Values are never shown, because annotations can contain credentials.
+    """
     for name in sorted({**before.annotations, **after.annotations}):
         old = before.annotations.get(name)
         new = after.annotations.get(name)
@@ -135,7 +144,10 @@ def _compare_annotations(before: KubeObject, after: KubeObject) -> Iterator[Acce
 
 
 def _is_restriction(before: object, after: object) -> bool:
-    """Whether a part of a route only loses entries. An empty list would match everything."""
+    """Return whether a change to part of a route can only restrict it.
+
+    Emptying a list does not count, because an empty list matches everything.
+    """
     if isinstance(before, dict) and isinstance(after, dict):
         keys = before.keys() | (after.keys() - _RESTRICTING_FIELDS)
         return all(_is_restriction(before.get(key), after.get(key)) for key in keys if "timeout" not in key)
@@ -152,17 +164,16 @@ def _compare_policies(before: Object | None, after: Object | None) -> Iterator[A
         return
     old = KubeObject(before).spec
     new = KubeObject(after).spec
-    if old.part("podSelector") != new.part("podSelector") or set(old.texts("policyTypes")) - set(
-        new.texts("policyTypes")
-    ):
-        yield _warn("the policy applies to other pods or directions")
+    dropped_types = set(old.texts("policyTypes")) - set(new.texts("policyTypes"))
+    if old.part("podSelector") != new.part("podSelector") or dropped_types:
+        yield _warn("the policy applies to different pods or directions")
     for direction, peers in (("ingress", "from"), ("egress", "to")):
         if not all(_is_allowed_by(rule, old.parts(direction), peers) for rule in new.parts(direction)):
             yield _warn(f"the policy allows more {direction} traffic")
 
 
 def _is_allowed_by(rule: JsonView, old_rules: tuple[JsonView, ...], peers: str) -> bool:
-    """Whether the old rules allow each peer of a rule on each of its ports. An absent list stands for all."""
+    """Return whether the old rules already allow every peer and port in `rule`. A missing list means all."""
     return all(
         any(_has_peer(old.parts(peers), peer) and _has_port(old.parts("ports"), port) for old in old_rules)
         for peer in rule.parts(peers) or [None]
@@ -185,11 +196,11 @@ def _is_part_of(peer: JsonView, old: JsonView) -> bool:
         return True
     if peer.keys() != old.keys() or "ipBlock" in peer:
         return False
-    return all(_selects_less(peer.part(selector), old.part(selector)) for selector in peer)
+    return all(_is_as_strict(peer.part(selector), old.part(selector)) for selector in peer)
 
 
-def _selects_less(selector: JsonView, old: JsonView) -> bool:
-    """Whether a label selector has all conditions of the old one, or stricter ones."""
+def _is_as_strict(selector: JsonView, old: JsonView) -> bool:
+    """Return whether a label selector is at least as strict as the old one."""
 
     def is_implied(condition: JsonView) -> bool:
         return any(

@@ -1,6 +1,6 @@
-"""The objects that a deployment creates or changes: by Helm upgrades and repairs, by new releases, and by our own steps.
+"""List the objects that a deployment creates or changes through Helm installs, upgrades and repairs, or directly.
 
-Only installed releases that change are rendered, so a deployment without changes reads nothing for this.
+Only installed releases that change are rendered, so a deployment without changes causes no extra reads.
 """
 
 from __future__ import annotations
@@ -38,14 +38,14 @@ from bevel_tui.records.objects import JsonView, Object, Workload
 from bevel_tui.records.steps import HandoffStep, ObjectRef, PasswordsStep, ReleaseStep, SecretStep, Step
 from bevel_tui.records.text.quantities import number
 
-#: Charts render these only if the cluster serves them, which Helm doesn't know when it renders offline
+#: Charts render these only if the cluster serves the API, which Helm cannot know when it renders offline
 _OPTIONAL_API = "monitoring.coreos.com/"
-#: stands for the stamp of a Secret that the run has yet to write
+#: placeholder for the stamp of a Secret that the run has not written yet
 _NEW_STAMP = "new"
 
 
 def list_applied_changes(proposal: Proposal) -> list[ObjectChange]:
-    """Return what the decided steps do to objects. Raises NoAnswer."""
+    """Return the object changes that the decided steps will make. Raise NoAnswer if a cluster does not respond."""
     rebuilt_ids = {step.id.removeprefix(PREFIX) for step in proposal.removals.early}
     rules: list[Callable[[], Iterable[ObjectChange]]] = []
     new_releases = []
@@ -67,7 +67,7 @@ def _list_upgrade_changes(proposal: Proposal, step: ReleaseStep, decision: Decis
     pending = _list_pending_files(proposal, step)
     if any(map(replaces_pods, changes)) or (decision.changes and not pending):
         return changes
-    # The new content of a file is not known yet. Any other content shows which objects depend on it.
+    # The new file contents are not known yet, but any altered content reveals which objects depend on them.
     altered = {path: files.get(path, b"") + b"\n" for path in pending}
     possible = _compare_with_rendered(proposal, step, decision, files | altered)
     certain = {change.ref: change for change in changes}
@@ -80,7 +80,7 @@ def _list_upgrade_changes(proposal: Proposal, step: ReleaseStep, decision: Decis
 
 
 def _read_installed_files(running: Running, step: ReleaseStep, decision: Decision) -> dict[str, bytes]:
-    """The handed-off files of the installed release. Frozen ones, such as a genesis, stay as they are."""
+    """Return the installed release's handoff files. Frozen files, such as a genesis, keep this content."""
     stored = decision.records[-1].stored
     if not step.files or stored is None:
         return {}
@@ -92,7 +92,7 @@ def _read_installed_files(running: Running, step: ReleaseStep, decision: Decisio
 
 
 def _list_pending_files(proposal: Proposal, step: ReleaseStep) -> list[str]:
-    """The followed files of a release whose sources are missing, or change earlier in the run."""
+    """Return the release's ``follow`` handoff files whose source is missing or changes earlier in the run."""
     steps = proposal.plan.steps
     is_missing = proposal.decisions[step.id].files is None
     return [
@@ -110,7 +110,7 @@ def _compare_with_rendered(
     installed = read_manifest(RunningCluster(proposal.running, step.cluster), decision.records[-1])
     rendered = _render_upgrade(proposal, step, decision, files)
     wanted = installed if rendered is None else [obj for obj in rendered if is_compared(obj)]
-    # a chart chooses some API versions by the cluster, so the installed one wins
+    # charts pick some API versions based on the cluster, so the installed version takes precedence
     refs = {
         (ref.kind, ref.name): ref for ref in (locate_object(obj, str(step.namespace)) for obj in (*wanted, *installed))
     }
@@ -136,7 +136,7 @@ def _render_upgrade(
         applied = replace(applied, values=add_stamp(applied.values, step.env_secret.name, stamp))
     try:
         return proposal.running.answer(RenderedUpgrade(step.id, tuple(sorted(files.items())), applied, proposal.plan))
-    except BevelError:  # the admission trial reports a broken chart, with its secrets masked
+    except BevelError:  # the admission dry run reports a broken chart, with secrets masked
         return None
 
 
@@ -152,11 +152,11 @@ def _compare_object(
     live = change.before
     if wanted is None:
         return change if is_uninstalled(installed) else replace(change, after=live)
-    is_deployed = decision.records[-1].status == "deployed"  # otherwise only some objects have the installed form
+    is_deployed = decision.records[-1].status == "deployed"  # otherwise the manifest was only partly applied
     if live is None:
         return replace(change, after=wanted, installed=installed if is_deployed else None)
     is_reinstalled = decision.repair is not None and decision.repair.uninstall
-    # Kubernetes can't change the size in a claim template, so an expansion creates the StatefulSet again
+    # Kubernetes can't resize a claim template, so an expansion recreates the StatefulSet
     is_recreated = is_reinstalled or _list_claim_sizes(live) != _list_claim_sizes(wanted)
     return replace(
         change,
@@ -167,18 +167,18 @@ def _compare_object(
 
 
 def read_release_object(running: Running, step: ReleaseStep, ref: ObjectRef, installed: Object | None) -> ObjectChange:
-    """Return the deletion of a release's object, with its live form and its manual changes."""
+    """Return a change that deletes one of a release's objects, including its live state and any manual changes."""
     change = ObjectChange(step_id=step.id, cluster=step.cluster, ref=ref, installed=installed)
     try:
         live = running.find(step.cluster, ref)
-    except (Forbidden, NoAnswer):  # a broken conversion webhook must not prevent the removal of its gateway
+    except (Forbidden, NoAnswer):  # a broken conversion webhook must not block the removal of its gateway
         return replace(change, before=installed, gap="unreadable")
     manual = list_manual_fields(running.revisions(step)[-1], installed, live) if installed and live else ()
     return replace(change, before=live, manual=manual, is_data=ref.kind == "PersistentVolumeClaim")
 
 
 def is_uninstalled(installed: Object | None) -> bool:
-    """Whether Helm deletes an object that leaves its release."""
+    """Return whether Helm deletes the object when it is removed from its release."""
     return Workload(installed).annotations.get("helm.sh/resource-policy") != "keep"
 
 
@@ -187,19 +187,19 @@ def _list_claim_sizes(obj: Object) -> list[float | None]:
 
 
 def _list_new_access(proposal: Proposal, steps: Sequence[ReleaseStep]) -> Iterator[ObjectChange]:
-    """Compare the Services, routes and policies of releases that aren't installed with those of the last deployment.
+    """Compare the Services, routes and policies of releases that aren't installed yet with the last deployment's.
 
-    So a stop, or a move to another gateway, doesn't hide that the preset has lost a restriction.
+    This reveals a restriction that was dropped from the preset, even after a stop or a move to another gateway.
     """
     if proposal.former_state is None or not steps:
         return
     former = _plan_access_objects(select_releases(proposal.former_steps))
     for step in steps:
         gateway = find_gateway(proposal.plan.steps, step.cluster)
-        former_gateway = find_gateway(proposal.former_steps, step.cluster)
+        previous_gateway = find_gateway(proposal.former_steps, step.cluster)
         for (cluster, ref), planned in _plan_access_objects([step]).items():
-            former_ref = former_gateway.service if gateway and former_gateway and ref == gateway.service else ref
-            before = former.get((cluster, former_ref))
+            previous_ref = previous_gateway.service if gateway and previous_gateway and ref == gateway.service else ref
+            before = former.get((cluster, previous_ref))
             yield ObjectChange(step_id=step.id, cluster=cluster, ref=ref, before=before, after=planned)
 
 
@@ -214,7 +214,7 @@ def _plan_access_objects(steps: Iterable[ReleaseStep]) -> dict[tuple[str, Object
 
 
 def _list_secret_changes(proposal: Proposal, step: Step, ref: ObjectRef) -> Iterator[ObjectChange]:
-    """Yield the Secret that a step overwrites, and the workload whose pod it deletes so that the pod reads the Secret."""
+    """Yield changes for the Secret that a step overwrites, and for the workload that is restarted to pick it up."""
     running = proposal.running
     cluster = cluster_of(step)
     live = running.get(cluster, ref)
@@ -232,18 +232,18 @@ def _list_secret_changes(proposal: Proposal, step: Step, ref: ObjectRef) -> Iter
     for release in select_releases(proposal.plan.steps):
         for workload in list_rendered(release, "StatefulSet"):
             if (release.cluster, workload.namespace, f"{workload.name}-0") == (cluster, reader.namespace, reader.name):
-                yield _delete_pods(running, release, workload)
+                yield _describe_pod_deletion(running, release, workload)
 
 
 def _list_leader_resets(proposal: Proposal) -> list[ObjectChange]:
-    """The other Raft nodes restart before one returns that has lost its blocks."""
+    """Return the restarts of the other Raft nodes, which are needed before a node that lost its blocks rejoins."""
     nodes = proposal.returning.forgetful
     others = [node for node in nodes.others if proposal.running.is_own(node)] if nodes else []
     return collect_each(
-        lambda node: (_delete_pods(proposal.running, node, ref) for ref in list_consensus_sets(node)), others
+        lambda node: (_describe_pod_deletion(proposal.running, node, ref) for ref in list_consensus_sets(node)), others
     )
 
 
-def _delete_pods(running: Running, step: ReleaseStep, workload: ObjectRef) -> ObjectChange:
+def _describe_pod_deletion(running: Running, step: ReleaseStep, workload: ObjectRef) -> ObjectChange:
     change = read_release_object(running, step, workload, None)
     return replace(change, after=change.before, deletes_pods=True)

@@ -1,4 +1,4 @@
-"""One Kubernetes object before and after a run. Every way in which a run writes is expressed in this form."""
+"""Represent one Kubernetes object before and after a run. Every kind of write is expressed in this form."""
 
 from __future__ import annotations
 
@@ -15,35 +15,38 @@ from bevel_tui.records.steps import ObjectRef
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ObjectChange:
-    """`before` is the live object, and `after` what the run leaves. None means absent. They may contain secrets."""
+    """A change to one object, from its live state (`before`) to its state after the run (`after`).
+
+    None means that the object does not exist. Both states may contain secrets.
+    """
 
     step_id: str
     cluster: str
     ref: ObjectRef
     before: Object | None = field(default=None, repr=False)
     after: Object | None = field(default=None, repr=False)
-    #: its manifest in the installed release, and how people have changed it since
+    #: the object's manifest in the installed release, and the manual changes made since
     installed: Object | None = field(default=None, repr=False)
     manual: Sequence[FieldChange] = field(default=(), repr=False)
-    #: Helm applies the pod template that it has applied before, so other differences come from defaults and webhooks
+    #: Helm applies the same pod template as before, so any other differences come from defaults and webhooks
     has_same_template: bool = False
-    #: the run deletes the pods of this workload, whatever their template is
+    #: the run deletes this workload's pods even if the template is unchanged
     deletes_pods: bool = False
-    #: it holds keys or data that no deployment can create again
+    #: the object holds keys or data that no deployment can recreate
     is_data: bool = False
-    #: False if it depends on an earlier step or on a chart's hook whether the change happens
+    #: False if the change depends on the outcome of an earlier step or of a chart hook
     is_certain: bool = True
-    #: ``unreadable``: the read was forbidden or failed, so `before` is its manifest. ``unrendered``: `after` is a guess
+    #: ``unreadable``: the read was forbidden or failed, so `before` is the manifest. ``unrendered``: `after` is a guess
     gap: Literal["unreadable", "unrendered", ""] = ""
 
     @property
     def place(self) -> str:
-        """The name of the object in `Effect.objects`."""
+        """The object's name as it appears in `Effect.objects`."""
         return locate_in_cluster(self.cluster, self.ref)
 
 
 def list_lost_fields(change: ObjectChange) -> list[FieldChange]:
-    """Return the manual changes that the object no longer has afterwards."""
+    """Return the manual changes that this change overwrites."""
     if not change.manual or change.installed is None or change.after is None:
         return list(change.manual)
     remaining = [(each.path, each.new) for each in compare_object(change.installed, change.after)]
@@ -51,12 +54,12 @@ def list_lost_fields(change: ObjectChange) -> list[FieldChange]:
 
 
 def starts_pods(change: ObjectChange) -> bool:
-    """Whether a workload that has no pods gets some."""
+    """Return whether the change starts pods for a workload that currently has none."""
     return change.ref.kind in WORKLOADS and not _has_pods(change.before) and _has_pods(change.after)
 
 
 def replaces_pods(change: ObjectChange) -> bool:
-    """Whether the running pods of a workload are replaced."""
+    """Return whether the change replaces a workload's running pods."""
     if change.ref.kind not in WORKLOADS or not _has_pods(change.before) or change.after is None:
         return False
     if change.deletes_pods:
@@ -65,7 +68,7 @@ def replaces_pods(change: ObjectChange) -> bool:
     after = Workload(change.after).template
     if not change.has_same_template:
         return before != after
-    # the annotation of `kubectl rollout restart` is no manual change, but its loss restarts the pods too
+    # the `kubectl rollout restart` annotation is not a manual change, but removing it also restarts the pods
     loses_annotations = bool(before.annotations.keys() - after.annotations.keys())
     return loses_annotations or any(each.path[:2] == ("spec", "template") for each in list_lost_fields(change))
 

@@ -1,7 +1,7 @@
-"""Classify changes of objects by kind and field: deleted data, replaced Secrets, restarts, access and lost manual changes.
+"""Classify object changes as deleted data, replaced Secrets, restarts, access changes or lost manual changes.
 
-A run refuses effects that the user has not seen, so a sentence only depends on names and fields, never on times or on the order
-of responses.
+A run refuses effects that the user has not seen, so an effect's text must be stable. It depends only on names and
+fields, never on timestamps or on the order of responses.
 """
 
 from __future__ import annotations
@@ -19,13 +19,13 @@ from bevel_tui.records.snapshot import ChangedObject
 from bevel_tui.records.text.enumerations import join_names
 
 _DATA_KINDS = ("Namespace", "PersistentVolumeClaim", "Secret")
-#: maximum number of objects that a sentence names
-_NAMED = 3
+#: maximum number of objects listed in one effect
+_MAX_LISTED = 3
 
 
 @dataclass(frozen=True, slots=True)
 class _Outcome:
-    """What happens to an object. `sentence` has the placeholders ``{objects}`` and ``{cluster}``."""
+    """What happens to an object. `sentence` contains the placeholders ``{objects}`` and ``{cluster}``."""
 
     code: str
     kind: Announced
@@ -37,22 +37,22 @@ _GAPS = {
     "unreadable": _Outcome(
         "not-compared",
         "warning",
-        "the run has not compared {objects} in {cluster}, because the read was forbidden or failed",
+        "could not compare {objects} in {cluster}, because the read failed or was forbidden",
     ),
     "unrendered": _Outcome(
         "not-compared",
         "note",
-        "the run has not compared {objects} in {cluster}, because the chart can't be rendered yet",
+        "could not compare {objects} in {cluster}, because the chart can't be rendered yet",
     ),
 }
 _GATEWAY_RESTART = _Outcome(
-    "gateway-changes", "note", "the gateway of cluster {cluster} is updated; open connections may close"
+    "gateway-changes", "note", "the gateway in cluster {cluster} is updated; open connections may drop"
 )
 _RECREATED = _Outcome("access-widens", "warning", "access may widen: the run recreates {objects} in {cluster}")
 
 
 def list_object_effects(changes: Sequence[ObjectChange]) -> list[Effect]:
-    """Return all effects of the changes except restarts. Objects with the same outcome share an effect."""
+    """Return all effects of the changes except restarts. Objects with the same outcome are grouped into one effect."""
     deleted_namespaces = {(each.cluster, each.ref.name) for each in changes if each.ref.kind == "Namespace"}
     listed = [each for each in changes if (each.cluster, each.ref.namespace) not in deleted_namespaces]
     effects = _group_outcomes((change, outcome) for change in listed for outcome in _classify(change))
@@ -64,7 +64,10 @@ def list_object_effects(changes: Sequence[ObjectChange]) -> list[Effect]:
 
 
 def list_restart_effects(changes: Iterable[ObjectChange], gateway_ids: set[str]) -> list[Effect]:
-    """Return the restarts of workloads that are no nodes. `gateway_ids` are the steps that install a gateway."""
+    """Return the restart effects for workloads that are not ledger nodes.
+
+    `gateway_ids` holds the IDs of the steps that install a gateway.
+    """
     outcomes = []
     for change in filter(replaces_pods, changes):
         verb = "restart" if change.is_certain else "may restart"
@@ -74,7 +77,7 @@ def list_restart_effects(changes: Iterable[ObjectChange], gateway_ids: set[str])
 
 
 def find_lost_change(change: ObjectChange) -> ChangedObject | None:
-    """Return the manual changes that an object loses, with masked values. None if it loses none."""
+    """Return the manual changes that an object would lose, with masked values, or None if there are none."""
     lost = list_lost_fields(change)
     ref = change.ref
     return record_changes(ChangedObject(ref.kind, ref.namespace or "", ref.name, "", 0, ()), lost) if lost else None
@@ -104,7 +107,10 @@ def _classify_data(change: ObjectChange) -> Iterator[_Outcome]:
 
 
 def _group_outcomes(outcomes: Iterable[tuple[ObjectChange, _Outcome]]) -> list[Effect]:
-    """Clusters share an effect too, unless it is a loss, or its sentence is about the cluster itself."""
+    """Merge equal outcomes into one effect, even across clusters.
+
+    Losses, and outcomes that describe the cluster itself, get one effect per cluster.
+    """
     groups: dict[tuple[_Outcome, str], list[ObjectChange]] = {}
     for change, outcome in outcomes:
         is_per_cluster = outcome.is_loss or "{objects}" not in outcome.sentence
@@ -113,7 +119,7 @@ def _group_outcomes(outcomes: Iterable[tuple[ObjectChange, _Outcome]]) -> list[E
 
 
 def _describe_group(outcome: _Outcome, changes: Sequence[ObjectChange]) -> Effect:
-    names = join_names(sorted({name_object(change.ref) for change in changes}), most=_NAMED)
+    names = join_names(sorted({name_object(change.ref) for change in changes}), most=_MAX_LISTED)
     clusters = join_names(sorted({change.cluster for change in changes}))
     sentence = outcome.sentence.replace("{objects}", names).replace("{cluster}", clusters)
     effect = make_effect(outcome.code, clusters, sentence, outcome.kind)

@@ -1,4 +1,4 @@
-"""The objects that a run deletes: by uninstalling releases, by their delete hooks, and with their data."""
+"""List the objects that a run deletes by uninstalling releases, running their delete hooks, or purging their data."""
 
 from __future__ import annotations
 
@@ -23,28 +23,32 @@ from bevel_tui.records.labels import FOR_CONTRACTS, is_ours
 from bevel_tui.records.objects import JsonView, KubeObject, Object
 from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep, Step
 
-#: a command of a hook's script that deletes Secrets; the group has its arguments [besu-node/templates/node-hooks-pre-delete.yaml]
+#: matches a hook script command that deletes Secrets, and captures its arguments
+#: [besu-node/templates/node-hooks-pre-delete.yaml]
 _SECRET_DELETION = re.compile(r"delete ?secrets? (.*?)(?:\\n|$)", re.IGNORECASE | re.MULTILINE)
 
 
 def add_removal_effects(proposal: Proposal) -> Proposal:
-    """Add what `destroy` deletes, and the manual changes that a stopped network won't have again. Raises NoAnswer."""
+    """Add effects for the objects that `destroy` deletes and for the manual changes that are lost with them.
+
+    Raise NoAnswer if a cluster does not respond.
+    """
     running = proposal.running
     kept_ids = loss_gate.list_kept_steps(proposal.refusals)
     steps = [step for step in removal_order(proposal.all_steps) if cluster_of(step) in running.clusters]
     changes = _list_changes(proposal, [step for step in steps if step.id not in kept_ids], purge=proposal.command.purge)
-    # the pods go too, so the deletion of their policy lets nobody in
+    # the pods are deleted too, so deleting their policy does not widen access
     effects = list_object_effects([change for change in changes if change.ref.kind != "NetworkPolicy"])
     return replace(proposal, effects=(*proposal.effects, *effects))
 
 
 def list_removed_changes(proposal: Proposal) -> list[ObjectChange]:
-    """Return what the removals of a deployment delete. Raises NoAnswer."""
+    """Return the objects that a deployment's removal steps delete. Raise NoAnswer if a cluster does not respond."""
     return _list_changes(proposal, proposal.removed, purge=True)
 
 
 def _list_changes(proposal: Proposal, steps: Sequence[Step], *, purge: bool) -> list[ObjectChange]:
-    staying = select_each(partial(_is_staying, proposal), select_releases(steps))
+    staying = select_each(partial(_is_managed_externally, proposal), select_releases(steps))
     staying_places = {(step.cluster, step.namespace) for step in staying}
 
     def list_own_changes(step: Step) -> Iterator[ObjectChange]:
@@ -54,19 +58,19 @@ def _list_changes(proposal: Proposal, steps: Sequence[Step], *, purge: bool) -> 
             if purge and (step.cluster, step.namespace) not in staying_places:
                 yield from _list_namespace_changes(proposal, step)
         elif step in proposal.removed and (ref := step_object(step)) is not None:
-            yield _delete_object(step, ref, is_data=is_kept_with_data(step))
+            yield _describe_deletion(step, ref, is_data=is_kept_with_data(step))
 
     return collect_each(list_own_changes, steps)
 
 
-def _is_staying(proposal: Proposal, step: ReleaseStep) -> bool:
-    """Whether another program has installed the release, or applies it."""
+def _is_managed_externally(proposal: Proposal, step: ReleaseStep) -> bool:
+    """Return whether another tool installed or manages the release, so that it is not removed."""
     records = proposal.running.revisions(step)
     is_foreign = bool(records) and step not in proposal.removed
     return is_foreign or find_applying_program(proposal.running, step, records) is not None
 
 
-def _delete_object(step: Step, ref: ObjectRef, *, is_data: bool) -> ObjectChange:
+def _describe_deletion(step: Step, ref: ObjectRef, *, is_data: bool) -> ObjectChange:
     return ObjectChange(step_id=step.id, cluster=cluster_of(step), ref=ref, before={}, is_data=is_data)
 
 
@@ -84,15 +88,15 @@ def _list_release_changes(proposal: Proposal, step: ReleaseStep, *, purge: bool)
     products = [product.ref for product in step.produces if (step.cluster, product.ref) not in proposal.removals.kept]
     secrets = running.namespace(step.cluster, step.namespace).secret_names
     data = [*running.claims_of(step), *(ref for ref in products if ref.kind == "Secret" and ref.name in secrets)]
-    changes += [_delete_object(step, ref, is_data=True) for ref in data]
+    changes += [_describe_deletion(step, ref, is_data=True) for ref in data]
     for name in sorted((_list_hook_arguments(running, step) & secrets) - {ref.name for ref in data}):
-        deletion = _delete_object(step, ObjectRef("v1", "Secret", name, step.namespace), is_data=True)
+        deletion = _describe_deletion(step, ObjectRef("v1", "Secret", name, step.namespace), is_data=True)
         changes.append(replace(deletion, is_certain=False))
     return changes
 
 
 def _list_hook_arguments(running: Running, step: ReleaseStep) -> set[str]:
-    """The words with which the release's delete hooks call commands that delete Secrets."""
+    """Return the arguments of all commands in the release's delete hooks that delete Secrets."""
     records = running.revisions(step)
     if not records or records[-1].stored is None:
         return set()
@@ -106,15 +110,19 @@ def _list_hook_arguments(running: Running, step: ReleaseStep) -> set[str]:
 
 
 def _list_namespace_changes(proposal: Proposal, step: NamespaceStep) -> list[ObjectChange]:
-    """A namespace that others created stays, and only loses the account that signs transactions."""
+    """Return the deletion of a namespace.
+
+    A namespace that bevel-tui did not create is kept, and only loses the account that signs transactions.
+    """
     if step in proposal.removed:
         ref = ObjectRef("v1", "Namespace", str(step.namespace))
-        return [_delete_object(step, ref, is_data=step.organization is not None)]
+        return [_describe_deletion(step, ref, is_data=step.organization is not None)]
     try:
         secrets = map(KubeObject, proposal.running.namespace(step.cluster, step.namespace).secrets)
     except Forbidden:
         return []
     accounts = [each for each in secrets if FOR_CONTRACTS in each.labels and is_ours(each, proposal.network.name)]
     return [
-        _delete_object(step, ObjectRef("v1", "Secret", each.name, step.namespace), is_data=True) for each in accounts
+        _describe_deletion(step, ObjectRef("v1", "Secret", each.name, step.namespace), is_data=True)
+        for each in accounts
     ]

@@ -1,4 +1,4 @@
-"""The effects of a deployment's decided steps: what happens to objects, and what that means for nodes and for the ledger."""
+"""Derive the effects of a deployment's decided steps on Kubernetes objects, on nodes and on the ledger."""
 
 from __future__ import annotations
 
@@ -32,16 +32,20 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 
 def judge_step_effects(proposal: Proposal) -> Proposal:
-    """Add the effects of the decided steps, their refusals, and a notice for each manual change that stays."""
+    """Add the effects of the decided steps, any refusals, and a notice for each manual change that is kept."""
     manual_changes = _find_manual_changes(proposal)
     changes = collect_each(lambda rule: rule(proposal), (list_applied_changes, list_removed_changes))
     effects = list_step_effects(proposal, changes)
-    notices = _describe_staying_changes(manual_changes, changes)
+    notices = _describe_retained_changes(manual_changes, changes)
     return replace(proposal, effects=(*proposal.effects, *effects)).add_notices(notices).judge(effects)
 
 
 def _find_manual_changes(proposal: Proposal) -> list[tuple[ReleaseStep, list[ChangedObject]]]:
-    """Compare each release with its newest revision. A failed one may lack objects that nobody has deleted."""
+    """Return each release with the manual changes made since its latest revision.
+
+    If that revision failed, objects may be missing even though nobody deleted them, so only changes with a known author
+    count.
+    """
 
     def compare(step: ReleaseStep) -> list[ChangedObject]:
         newest = proposal.decisions[step.id].records[-1]
@@ -52,10 +56,10 @@ def _find_manual_changes(proposal: Proposal) -> list[tuple[ReleaseStep, list[Cha
     return pair_each(compare, steps)
 
 
-def _describe_staying_changes(
+def _describe_retained_changes(
     manual_changes: Sequence[tuple[ReleaseStep, Sequence[ChangedObject]]], changes: Sequence[ObjectChange]
 ) -> Iterator[Notice]:
-    lost_fields = {change.place: {DELETED} for change in changes}  # the run creates a deleted object again
+    lost_fields = {change.place: {DELETED} for change in changes}  # the run recreates deleted objects
     for change in changes:
         lost = find_lost_change(change)
         if lost is not None:
@@ -66,12 +70,12 @@ def _describe_staying_changes(
             fields = tuple(field for field in manual.fields if field not in lost_fields.get(place, ()))
             if fields:
                 described = describe_fields(replace(manual, fields=fields))
-                text = f"A manual change of {name_object(manual)} in {step.cluster} stays ({described})."
+                text = f"A manual change to {name_object(manual)} in {step.cluster} is kept ({described})."
                 yield Notice(level="warning", cluster=step.cluster, text=text, code="manual-change-stays")
 
 
 def list_step_effects(proposal: Proposal, changes: Sequence[ObjectChange]) -> list[Effect]:
-    """Return what these changes do to nodes and to other objects, and the pauses of the ledger that this causes."""
+    """Return the effects of the changes on nodes and other objects, including any ledger pauses that they cause."""
     past = proposal.former_state
     nodes = _list_changed_nodes(proposal, changes)
     restarting = {node.step for node in nodes if node.action in ("restart", "may-restart")}
@@ -88,7 +92,7 @@ def list_step_effects(proposal: Proposal, changes: Sequence[ObjectChange]) -> li
 
 
 def _list_changed_nodes(proposal: Proposal, changes: Sequence[ObjectChange]) -> list[NodeChange]:
-    """Return the nodes whose releases are installed, changed or removed, and the others whose pods start or restart."""
+    """Return the nodes whose releases are installed, changed or removed, plus any whose pods start or restart."""
     past = proposal.former_state
     roles = {**(find_roles(past.applied) if past else {}), **find_roles(proposal.network)}
     rebuilt_ids = {step.id.removeprefix(PREFIX) for step in proposal.removals.early}
@@ -113,7 +117,7 @@ def _list_changed_nodes(proposal: Proposal, changes: Sequence[ObjectChange]) -> 
             action = "resume" if own_volumes else "add"
         else:
             has_run = bool(own_volumes) or decision.records[-1].status == "deployed"
-            action = _name_pod_action([change for change in changes if change.place in workloads], has_run=has_run)
+            action = _classify_pod_action([change for change in changes if change.place in workloads], has_run=has_run)
         images = _collect_images(step, own_volumes, former_steps.get(step_id), decision)
         nodes.append(
             NodeChange(step_id, str(step.organization), step.release, roles[step_id], action, *images, workloads)
@@ -122,13 +126,13 @@ def _list_changed_nodes(proposal: Proposal, changes: Sequence[ObjectChange]) -> 
 
 
 def _list_node_workloads(step: ReleaseStep) -> tuple[str, ...]:
-    """Beside a StatefulSet, a Deployment is only a tool, such as Fabric's CLI."""
+    """Return a node's workloads. A Deployment next to a StatefulSet is skipped: it is a tool, such as Fabric's CLI."""
     refs = list_rendered(step, "StatefulSet") or list_rendered(step, "Deployment")
     return tuple(locate_in_cluster(step.cluster, ref) for ref in refs)
 
 
-def _name_pod_action(changes: Sequence[ObjectChange], *, has_run: bool) -> NodeAction:
-    """`changes` are those of the workloads of an installed node."""
+def _classify_pod_action(changes: Sequence[ObjectChange], *, has_run: bool) -> NodeAction:
+    """Return what happens to an installed node's pods, given the changes to its workloads."""
     restarts = list(filter(replaces_pods, changes))
     if restarts:
         return "restart" if any(change.is_certain for change in restarts) else "may-restart"
@@ -138,7 +142,10 @@ def _name_pod_action(changes: Sequence[ObjectChange], *, has_run: bool) -> NodeA
 
 
 def _list_timer_resets(proposal: Proposal, nodes: Sequence[NodeChange]) -> list[Effect]:
-    """Validators that have waited for a quorum restart together if they don't meet the returning ones in the same round."""
+    """Return an effect if all validators may have to restart together to reset their round timers.
+
+    This happens if validators that have been waiting for a quorum are not in the same round as the returning ones.
+    """
     returning_ids = {node.step for node in nodes if (node.role, node.action) == ("validator", "resume")}
     if not returning_ids:
         return []
@@ -155,14 +162,14 @@ def _list_timer_resets(proposal: Proposal, nodes: Sequence[NodeChange]) -> list[
 
 
 def _list_lanes(proposal: Proposal) -> list[set[str]]:
-    """Return the step ids of the nodes that the deployment stops in turn."""
+    """Return the step IDs of the nodes, grouped into lanes whose nodes are stopped one at a time."""
     releases = {step.id: step for step in select_releases(proposal.plan.steps) if step.id in proposal.decisions}
     nodes = [node for node in list_stoppable_nodes(proposal.network) if node.managed and node.id in releases]
     return [{node.id for node in lane} for lane in plan_stop_lanes(list_services(proposal.network), nodes, releases)]
 
 
 def list_changed_releases(proposal: Proposal, decisions: Mapping[str, Decision]) -> list[ReleaseStep]:
-    """Return the releases that get another chart or other values. A repair applies what is installed, and is left out."""
+    """Return the releases whose chart or values change. Repairs are excluded, as they reapply what is installed."""
     changed = []
     for step, decision in pair_releases(proposal.plan.steps, decisions):
         newest = decision.records[-1] if decision.records else None
@@ -172,19 +179,22 @@ def list_changed_releases(proposal: Proposal, decisions: Mapping[str, Decision])
 
 
 def _is_node(step: ReleaseStep, roles: Container[str]) -> bool:
-    """The Jobs that install or approve a chaincode have its role, too."""
+    """Return whether a release runs a node.
+
+    Having a role is not enough, because the Jobs that install or approve a chaincode have its role too.
+    """
     return bool(_list_node_workloads(step)) and step.id.removeprefix(PREFIX) in roles
 
 
 def _collect_images(
     step: ReleaseStep, volumes: Sequence[NodeVolume], former_step: Step | None, decision: Decision | None
 ) -> tuple[Images, Images, Images]:
-    """Return the planned images of the workloads with volumes, and those that have opened these, or may have."""
+    """Return three sets of images for a node's volumes: planned, known to have opened them, and possibly so."""
     images: Mapping[str, Images] = plan_images(step) if volumes and decision is not None else {}
     marks = [volume.mark or presume_mark(volume, former_step) for volume in volumes]
     planned = Images().union(*(images.get(volume.workload, ()) for volume in volumes))
     if decision is not None and decision.form is not None:
-        # an adopted release keeps the images that the preset does not change
+        # an adopted release keeps any image that the preset does not change
         kept = plan_images(former_step).values() if isinstance(former_step, ReleaseStep) else [planned]
         planned = planned.difference(*kept)
     opened = Images().union(*(mark.opened for mark in marks))
@@ -203,5 +213,5 @@ def _list_corrections(proposal: Proposal) -> list[Effect]:
         if decision.changes and decision.uncorrected is None
         for correction in decision.corrections
     }
-    sentence = f"the changed releases get these corrections: {', '.join(names)}"
+    sentence = f"the changed releases also get these corrections: {', '.join(names)}"
     return [make_effect("corrections", proposal.plan.network_name, sentence)] if names else []

@@ -1,1 +1,1 @@
-"""The rules of `decide` that say what each step of a deployment does, and whether the clusters would accept that."""
+"""Rules that choose the action for each step of a deployment, and check whether the clusters would accept it."""

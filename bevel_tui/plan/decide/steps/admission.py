@@ -1,4 +1,7 @@
-"""Whether the clusters would admit the changing releases. Only they know their policies, so their opinion is an observation."""
+"""Check whether the clusters would admit the changing releases.
+
+Admission policies can only be evaluated by the clusters, so the result is part of the observed state.
+"""
 
 from __future__ import annotations
 
@@ -14,20 +17,22 @@ from bevel_tui.records.events import Notice
 
 @dataclass(frozen=True, slots=True)
 class AdmissionTrial(Question[Sequence[Obstacle]]):
-    """What the clusters would refuse of the decided steps, found by dry runs of the rendered charts."""
+    """Query for what the clusters would reject, using dry runs of the decided steps' rendered charts."""
 
     is_large = True
     proposal: Proposal = field(compare=False, repr=False)
 
 
 def judge_obstacles(proposal: Proposal) -> Proposal:
-    """Add the obstacles. The certain ones reject the proposal, and the others are warnings."""
+    """Add the obstacles to the proposal. Definite obstacles reject it, and the others become warnings."""
     try:
         obstacles = proposal.running.answer(AdmissionTrial(proposal))
     except BevelError as error:
         if proposal.command.scope != "execution":
             raise
-        return replace(proposal, rejection=error)  # Helm may quote a password that only the decisions can mask
+        return replace(
+            proposal, rejection=error
+        )  # Helm's error may quote a password, which can only be masked using the decisions
     warnings = [
         Notice(level="warning", cluster=each.cluster, text=str(each)) for each in obstacles if not each.is_certain
     ]
@@ -37,7 +42,7 @@ def judge_obstacles(proposal: Proposal) -> Proposal:
         return proposal
     rejection = BevelError(
         Code.NOT_ADMITTED,
-        "The clusters would reject a part of this deployment. Nothing was changed.",
+        "The clusters would reject part of this deployment. Nothing was changed.",
         details=tuple(f"cluster {each.cluster}: {each.problem.cause} [{each.code}]" for each in certain),
         remedy=" ".join(dict.fromkeys(each.problem.remedy for each in certain)),
     )

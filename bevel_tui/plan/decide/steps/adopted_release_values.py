@@ -1,8 +1,8 @@
-"""Decisions on releases of existing organizations, which another program deployed.
+"""Decide what to do with the releases of adopted organizations, which another tool deployed.
 
-Such a release keeps the values that it runs with, except for those that the preset determines (`ReleaseStep.decided`).
-The release records have no digest of the values, because these may contain
-passwords. Instead, the label `DIGEST` has the value `KEPT` after bevel-tui has upgraded the release.
+An adopted release keeps its current values, except for those that the preset controls (`ReleaseStep.decided`). Its
+release records have no digest of the values, because the values may contain passwords. Instead, the `DIGEST` label is
+set to `KEPT` once bevel-tui has upgraded the release.
 """
 
 from __future__ import annotations
@@ -30,17 +30,17 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ReleaseStep
 
-#: paths of values that a new release takes from an installed one in its namespace; `Adoption.COMMON` has more
+#: paths of the values that a new release copies from an installed one in its namespace; `Adoption.COMMON` adds more
 _COMMON = ("global.serviceAccountName", "global.cluster", "global.vault", "image.pullSecret")
-#: values that every preset determines if it contains them
+#: values that the preset always controls if it sets them
 _PLACEMENT = "global.placement"
 
 
 @dataclass(frozen=True, slots=True)
 class KeptReleaseDecision:
-    """Decision on one release. `step` has the values that the release keeps.
+    """The decision for one adopted release. `step` contains the values that the release keeps.
 
-    If `repair` is None, the release must not be changed, for the reason in `cause`.
+    If `repair` is None, the release must not be changed, and `cause` explains why.
     """
 
     step: ReleaseStep = field(repr=False)
@@ -51,14 +51,20 @@ class KeptReleaseDecision:
 
 
 def keeps_values(step: ReleaseStep, records: tuple[Record, ...]) -> bool:
-    """Whether a release keeps its values. A release that was installed before the organization was adopted does not."""
+    """Return whether a release keeps its current values.
+
+    This is true for adopted releases, unless bevel-tui installed the release before the organization was adopted.
+    """
     return step.decided is not None and (not records or records[-1].digest in (None, KEPT))
 
 
 def decide_kept_release(
     proposal: Proposal, observed: RunningCluster, step: ReleaseStep, records: tuple[Record, ...], chart_version: str
 ) -> KeptReleaseDecision:
-    """Compare a release with the values that the preset determines. Raises BevelError."""
+    """Compare an adopted release with the values that the preset controls, and choose an action.
+
+    Raise BevelError if the release's values cannot be read.
+    """
     owner = proposal.shared.owner(step, proposal.plan.network_name)
     if not records:
         applied = applied_by(step, observed.get, recorded=False)
@@ -68,13 +74,13 @@ def decide_kept_release(
         return KeptReleaseDecision(_with_common_values(proposal, observed, step), repair, repair.cause)
     newest = records[-1]
     installed_here = newest.network == owner
-    # a failed upgrade by another program has left the previous revision running
+    # if another tool's upgrade failed, the previous revision is still running
     base = newest if installed_here else next((r for r in reversed(records) if r.status == "deployed"), newest)
     running_values = _read_running_values(observed, step, base)
     wanted_step = with_values(step, running_values)
     state = find_situation(records, digest=KEPT, network=owner, now=proposal.running.time)
     if not installed_here and newest.status not in ("deployed", "failed"):
-        cause = f"another program has an unfinished operation on it ({newest.status})"
+        cause = f"another tool has an unfinished operation on it ({newest.status})"
         return KeptReleaseDecision(wanted_step, TABLE["unknown", "none"], cause)
     if installed_here and newest.status != "deployed":
         repair = TABLE[state, hooks_of(wanted_step.expects)]
@@ -84,7 +90,10 @@ def decide_kept_release(
 
 
 def _compare_values(step: ReleaseStep, installed: RevisionValues, chart_version: str) -> tuple[Repair | None, str]:
-    """Return the action for a release without a pending operation, and its cause. None: it must not be changed."""
+    """Return the action for a release that has no pending operation, and the reason for it.
+
+    The action is None if the release must not be changed.
+    """
     paths = _list_changed_paths(step, installed)
     if not paths:
         return TABLE["same", "none"], "its values are unchanged"
@@ -92,14 +101,12 @@ def _compare_values(step: ReleaseStep, installed: RevisionValues, chart_version:
     if installed.manager:
         return None, _refer_to_git(installed.manager, changes)
     if value(installed.given, "global.podPolicy") is not None:
-        # Only the patched chart of an export fills in its passwords. Bevel's own would leave them empty.
-        cause = (
-            f"it was installed from an export of bevel-tui: export the preset again, and apply that to change {changes}"
-        )
+        # Only the patched chart in an export fills in the passwords. The upstream chart would leave them empty.
+        cause = f"it was installed from a bevel-tui export: to change {changes}, export the preset again and apply the result"
         return None, cause
     if installed.chart_version != chart_version:
         return None, (
-            f"it is running version {installed.chart_version} of its chart and {chart_version} would replace it, which changes more "
+            f"it uses chart version {installed.chart_version}, and replacing that with {chart_version} would change more "
             f"than {changes}; upgrade it with the charts that were used to install it"
         )
     cause = f"the preset changes {changes}"
@@ -107,37 +114,41 @@ def _compare_values(step: ReleaseStep, installed: RevisionValues, chart_version:
 
 
 def _list_changed_paths(step: ReleaseStep, installed: RevisionValues) -> list[str]:
-    """Templates may read different values as the same text. For example, a tag may be a number in one of the trees."""
+    """Return the paths of the preset-controlled values that differ from the installed ones.
+
+    Values that render as the same text count as equal, such as a tag that is a number on one side and a string on the
+    other.
+    """
     values = installed.values
     differing = [path for path in determined_paths(step) if value(step.values, path) != value(values, path)]
     return [path for path in differing if text(step.values, path) != text(values, path)]
 
 
 def _refer_to_git(manager: str, changes: str) -> str:
-    return f"{manager} applies it: change {changes} in the Git repository that {manager} syncs from"
+    return f"{manager} manages it: change {changes} in the Git repository that {manager} syncs from"
 
 
 def _decide_without_records(observed: RunningCluster, step: ReleaseStep, manager: str) -> KeptReleaseDecision:
-    """Compare a release that another program applies without Helm. Its objects show the running version."""
+    """Decide on a release that another tool applies without Helm, by comparing the image tags of its objects."""
     tags = running_tags(step, determined_paths(step), observed.get)
     changed_tags = {path: tag for path, tag in tags.items() if tag != text(step.values, path)}
     if not changed_tags:
-        return KeptReleaseDecision(step, TABLE["same", "none"], f"{manager} applies it")
+        return KeptReleaseDecision(step, TABLE["same", "none"], f"{manager} manages it")
     changes_text = ", ".join(f"{path} from {tag} to {text(step.values, path)}" for path, tag in changed_tags.items())
     if manager not in (FLUX, MANAGER):
-        return KeptReleaseDecision(step, None, f"{manager} installed it: change {changes_text} with that program")
+        return KeptReleaseDecision(step, None, f"{manager} installed it: change {changes_text} with that tool")
     return KeptReleaseDecision(step, None, _refer_to_git(manager, changes_text))
 
 
 def determined_paths(step: ReleaseStep) -> tuple[str, ...]:
-    """Return the paths that the preset determines and has a value for."""
+    """Return the paths of the values that the preset controls and sets."""
     return tuple(path for path in (*(step.decided or ()), _PLACEMENT) if value(step.values, path) is not None)
 
 
 def with_values(step: ReleaseStep, installed: RevisionValues) -> ReleaseStep:
-    """Return the step with the values of the installed release, and the preset's values for the determined paths.
+    """Return the step with the installed release's values, overlaid with the values that the preset controls.
 
-    Of all chart patches, only those that such a value needs are applied, so that nothing else changes.
+    Only the chart patches that those values require are applied, so that nothing else changes.
     """
     values = dict(installed.given)
     for path in _list_changed_paths(step, installed):
@@ -150,8 +161,8 @@ def with_values(step: ReleaseStep, installed: RevisionValues) -> ReleaseStep:
 
 
 def _with_common_values(proposal: Proposal, observed: RunningCluster, step: ReleaseStep) -> ReleaseStep:
-    """Return the step for a new release, with the common values of the organization's other releases in its namespace."""
-    installed_values = _values_of_others(proposal, observed, step)
+    """Return the step for a new release, with the shared values copied from other releases in its namespace."""
+    installed_values = _read_sibling_values(proposal, observed, step)
     adoption = platform(proposal.network.platform.type).adoption()
     values = dict(step.values)
     for path in (*_COMMON, *(adoption.COMMON if adoption else ())):
@@ -161,7 +172,7 @@ def _with_common_values(proposal: Proposal, observed: RunningCluster, step: Rele
     return replace(step, values=values)
 
 
-def _values_of_others(proposal: Proposal, observed: RunningCluster, step: ReleaseStep) -> Mapping[str, object]:
+def _read_sibling_values(proposal: Proposal, observed: RunningCluster, step: ReleaseStep) -> Mapping[str, object]:
     """Return the values of a running release in the same namespace, preferably one with the same chart."""
     namespace = str(step.namespace)
     others = [s for s in select_releases(proposal.plan.steps) if (s.cluster, s.namespace) == (step.cluster, namespace)]
@@ -179,10 +190,10 @@ def _values_of_others(proposal: Proposal, observed: RunningCluster, step: Releas
 
 def _read_argocd_values(observed: RunningCluster, step: ReleaseStep, names: Collection[str]) -> Mapping[str, object]:
     applied = map(application_release, observed.applications())
-    beside = [
+    siblings = [
         release for release in applied if release and release.namespace == step.namespace and release.name in names
     ]
-    return min(beside, key=lambda release: release.chart != step.chart).given if beside else {}
+    return min(siblings, key=lambda release: release.chart != step.chart).given if siblings else {}
 
 
 def _read_running_values(observed: RunningCluster, step: ReleaseStep, record: Record) -> RevisionValues:
@@ -197,13 +208,13 @@ def _read_running_values(observed: RunningCluster, step: ReleaseStep, record: Re
 
 
 def _has_parent_value(values: Mapping[str, object], path: str) -> bool:
-    """Whether a chart reads a value at `path`: its values contain the parent."""
+    """Return whether the parent of `path` exists in the values, which means that the chart reads that path."""
     parent = path.rpartition(".")[0]
     return not parent or value(values, parent) is not None
 
 
 def list_secret_texts(values: object, key: str = "") -> Iterator[str]:
-    """Yield the texts under keys that look secret. They must not appear in events."""
+    """Yield the strings stored under keys that look secret, so that they can be masked in events."""
     if isinstance(values, Mapping):
         for name, child in values.items():
             yield from list_secret_texts(child, str(name))
@@ -215,7 +226,7 @@ def list_secret_texts(values: object, key: str = "") -> Iterator[str]:
 
 
 def list_kept_secrets(decisions: Mapping[str, Decision]) -> Iterator[str]:
-    """Yield the passwords that adopted releases keep. Events must not contain them."""
+    """Yield the passwords in the values of adopted releases, so that they can be masked in events."""
     for decision in decisions.values():
         if decision.form is not None and decision.records:
             yield from list_secret_texts(decision.form.values)

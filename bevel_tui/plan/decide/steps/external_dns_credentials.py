@@ -1,6 +1,7 @@
-"""The Secret with the credentials of external-dns, checked before the first change.
+"""Check that the external-dns credentials Secret exists before anything is changed.
 
-The user creates it: no release does, and no backup contains it. Without it, the pod of external-dns does not start.
+The user has to create this Secret: it is not part of any release or backup. The external-dns pod cannot start without
+it.
 """
 
 from __future__ import annotations
@@ -21,7 +22,10 @@ from bevel_tui.records.text.shell import kubectl, use_kubeconfig
 
 @dataclass(frozen=True, slots=True)
 class MissingCredentials:
-    """The release of external-dns (`step`) lacks `key` of its Secret. `command` creates it from a file of that name."""
+    """A `key` that is missing from the Secret of an external-dns release (`step`).
+
+    `command` creates the entry from a file that is named after the key.
+    """
 
     step: str
     cause: str
@@ -30,7 +34,7 @@ class MissingCredentials:
 
 
 def find(proposal: Proposal) -> list[MissingCredentials]:
-    """Return the missing credentials of each external-dns that has to start. Pure."""
+    """Return the missing credentials of each external-dns instance that needs to start."""
     missing = []
     for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
         must_start = decision.action != "refuse" and (decision.changes or not decision.ready)
@@ -57,13 +61,13 @@ def _check_secret(running: Running, step: ReleaseStep, name: str, key: str) -> l
 
 
 def advise(missing: list[MissingCredentials]) -> str:
-    """Return the remedy for credentials of one provider."""
+    """Return the remedy for missing credentials, which must all be for the same DNS provider."""
     commands = " && ".join(credentials.command for credentials in missing)
-    return f"Write the credentials to a file named {missing[0].key}. Deploy again after this command: {commands}"
+    return f"Write the credentials to a file named {missing[0].key}. Run this command, then deploy again: {commands}"
 
 
 def judge_credentials(proposal: Proposal) -> Proposal:
-    """Reject the proposal if an external-dns could not start."""
+    """Reject the proposal if an external-dns instance cannot start because its credentials are missing."""
     missing = find(proposal)
     if not missing:
         return proposal

@@ -1,8 +1,8 @@
-"""Releases, gateways and definitions that another hand installed. They are used or left alone.
+"""Handle releases, gateways and CRDs that someone else installed, by reusing them or leaving them alone.
 
-A release belongs to bevel-tui if Helm's record has the label of this network, or of a network that shares it. Everything
-else that is in the way of a release is refused before the first change, together with the setting of the preset that
-uses it. Only ``--allow-destructive CLUSTER/NAMESPACE/RELEASE`` permits to replace exactly that release.
+A release belongs to bevel-tui if its Helm record is labelled with this network, or with a network that shares it.
+Anything else that conflicts with a planned release is refused before the first change, and the error shows the preset
+setting that would reuse it. Such a release can only be replaced with ``--allow-destructive CLUSTER/NAMESPACE/RELEASE``.
 """
 
 from __future__ import annotations
@@ -30,19 +30,20 @@ from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import quoted
 
-#: cluster-wide kinds whose objects are read one by one: all definitions of a cluster can have many megabytes
-_SINGLE = frozenset({"CustomResourceDefinition", "Namespace"})
+#: cluster-scoped kinds that are read one object at a time, because listing all CRDs can return many megabytes
+_READ_INDIVIDUALLY = frozenset({"CustomResourceDefinition", "Namespace"})
 
 
 def full_name(step: ReleaseStep) -> str:
-    """Return the only name for ``--allow-destructive`` that permits to replace a release of another program."""
+    """Return ``CLUSTER/NAMESPACE/RELEASE``, the only ``--allow-destructive`` value that replaces a foreign release."""
     return "/".join(locate_release(step))
 
 
 def choose_action(proposal: Proposal, step: ReleaseStep) -> Repair | None:
-    """Return the action for a release that bevel-tui did not install. None if it did, or if nothing is in the way.
+    """Return the action for a release that bevel-tui did not install.
 
-    Raises BevelError if the cluster does not respond.
+    Return None if bevel-tui did install it, or if nothing conflicts with it. Raise BevelError if the cluster does not
+    respond.
     """
     running = proposal.running
     network = proposal.plan.network_name
@@ -66,37 +67,37 @@ def choose_action(proposal: Proposal, step: ReleaseStep) -> Repair | None:
 
 
 def _choose_for_foreign(proposal: Proposal, step: ReleaseStep, newest: Record, *, is_adopted: bool) -> Repair:
-    """Take over a release of another program or network if that is permitted and possible. Otherwise refuse it."""
-    program = _name_program(_find_existing_objects(proposal.running, step))
+    """Take over a release from another tool or network if that is allowed and possible, and refuse otherwise."""
+    program = _find_gitops_tool(_find_existing_objects(proposal.running, step))
     replaceable = not program and not newest.status.startswith("pending-")
     if replaceable and (is_adopted or full_name(step) in proposal.command.allowed):
         return TAKE_OVER
-    installer = program or (f"network {newest.network}" if newest.network else "another program")
-    way = _how_to_use(proposal, step)
-    return Repair("refuse", f"{installer} installed it with Helm. {way}", replaceable=replaceable)
+    installer = program or (f"network {newest.network}" if newest.network else "another tool")
+    advice = _advise_reuse(proposal, step)
+    return Repair("refuse", f"{installer} installed it with Helm. {advice}", replaceable=replaceable)
 
 
 def _choose_for_unrecorded(proposal: Proposal, step: ReleaseStep) -> Repair | None:
-    """Return the action for a release without a record in its namespace, whose objects may exist all the same."""
+    """Return the action for a release that has no Helm record in its namespace, but whose objects may still exist."""
     existing = _find_existing_objects(proposal.running, step)
-    # an organization that moves leaves cluster-wide objects of its former releases, which this run removes
+    # a moving organization leaves behind cluster-scoped objects from its previous releases, which this run removes
     own_releases = {
         (s.namespace, s.release) for s in (step, *select_releases(proposal.removed)) if s.cluster == step.cluster
     }
     foreign = [obj for obj in existing if release_of(obj) not in own_releases]
     if _are_all_definitions(foreign, step):
-        return Repair("none", "another program installed its definitions; they are left unchanged")
+        return Repair("none", "another tool installed its CRDs; they are left unchanged")
     if foreign:
         reason = _describe_creation(foreign)
     elif existing:
         reason = _describe_unrecorded_workload(proposal, step, existing)
     else:
-        reason = _describe_rival_gateway(proposal, step)
-    return Repair("refuse", f"{reason}. {_how_to_use(proposal, step)}") if reason else None
+        reason = _describe_conflicting_gateway(proposal, step)
+    return Repair("refuse", f"{reason}. {_advise_reuse(proposal, step)}") if reason else None
 
 
 def _are_all_definitions(objects: Sequence[KubeObject], step: ReleaseStep) -> bool:
-    """Whether the objects are all that a release of definitions has."""
+    """Return whether the release installs CRDs and `objects` covers everything that it renders."""
     is_complete = len(objects) == len(list_rendered(step, with_hooks=False))
     return is_complete and any(obj.kind == "CustomResourceDefinition" for obj in objects)
 
@@ -106,10 +107,10 @@ def _describe_unrecorded_workload(proposal: Proposal, step: ReleaseStep, existin
         return ""
     observed = RunningCluster(proposal.running, step.cluster)
     stored = observed.stored_elsewhere(str(step.namespace), step.release)
-    program = _name_program(existing)
+    program = _find_gitops_tool(existing)
     if stored is not None:
         place = f"{stored.kind}s in namespace {stored.namespace}"
-        return f"{program or 'another program'} installed it with Helm, which stores the release record in {place}"
+        return f"{program or 'another tool'} installed it with Helm and stores the release record in {place}"
     if program:
         return f"{program} installed it with Helm"
     if not _inventory_contains(observed.inventory(proposal.plan.network_name), step):
@@ -117,32 +118,32 @@ def _describe_unrecorded_workload(proposal: Proposal, step: ReleaseStep, existin
     return ""
 
 
-def _describe_rival_gateway(proposal: Proposal, step: ReleaseStep) -> str:
+def _describe_conflicting_gateway(proposal: Proposal, step: ReleaseStep) -> str:
     if step.id == gateway_ready_id(step.cluster):
         for gateway in _find_running_gateways(proposal, step.cluster):
             if gateway.serves_default:
-                return f"another program is running a gateway in namespace {gateway.namespace}, which would serve the same routes"
+                return f"another gateway is running in namespace {gateway.namespace} and would serve the same routes"
     return ""
 
 
 def defer_to_gitops(running: Running, step: ReleaseStep, repair: Repair) -> Repair:
-    """Return the action for an own release, which a GitOps program may have taken over: then only that program acts.
+    """Adjust the action for one of bevel-tui's own releases if a GitOps tool has taken it over.
 
-    Raises BevelError if the cluster does not respond.
+    In that case, only the GitOps tool may change the release. Raise BevelError if the cluster does not respond.
     """
-    program = _name_program(_find_existing_objects(running, step)) if repair.action in ("upgrade", "repair") else ""
+    program = _find_gitops_tool(_find_existing_objects(running, step)) if repair.action in ("upgrade", "repair") else ""
     if not program:
         return repair
     if repair.action == "repair":
-        return Repair("none", f"{program} applies and repairs it")
-    return Repair("refuse", f"{program} applies it: make this change in the Git repository that {program} syncs from")
+        return Repair("none", f"{program} manages and repairs it")
+    return Repair("refuse", f"{program} manages it: make this change in the Git repository that {program} syncs from")
 
 
 def judge_replacements(proposal: Proposal) -> Proposal:
-    """Add the refusals of the releases of other programs that the steps would have to change."""
+    """Add a refusal for each release that the plan would change but that belongs to another tool."""
     effects = []
     for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
-        # an operation in progress ends the step, not the run
+        # an operation in progress only fails the step, not the whole run
         if decision.action == "refuse" and decision.repair is not TABLE["unknown", "none"]:
             permission = full_name(step) if decision.repair is not None and decision.repair.replaceable else ""
             subject = f"{full_name(step)}: {decision.cause}"
@@ -150,11 +151,11 @@ def judge_replacements(proposal: Proposal) -> Proposal:
     return proposal.judge(effects)
 
 
-# ---------------------------------------------------------------- what exists
+# ---------------------------------------------------------------- existing objects
 
 
 def _find_existing_objects(running: Running, step: ReleaseStep) -> list[KubeObject]:
-    """Return the existing objects of a release that bevel-tui did not create, without hooks."""
+    """Return the release's objects that already exist but were not created by bevel-tui, excluding hooks."""
     observed = RunningCluster(running, step.cluster)
     refs = list_rendered(step, with_hooks=False)
     if _get_if_allowed(observed, ObjectRef("v1", "Namespace", str(step.namespace))) is None:
@@ -164,7 +165,7 @@ def _find_existing_objects(running: Running, step: ReleaseStep) -> list[KubeObje
 
 
 def _get_if_allowed(observed: RunningCluster, ref: ObjectRef) -> Object | None:
-    is_listed = ref.namespace is None and ref.kind not in _SINGLE  # one list serves all releases
+    is_listed = ref.namespace is None and ref.kind not in _READ_INDIVIDUALLY  # one list request covers all releases
     if is_listed and (all_objects := observed.everywhere(ref.api_version, ref.kind)):
         return find_named(all_objects, ref.name)
     try:
@@ -175,32 +176,32 @@ def _get_if_allowed(observed: RunningCluster, ref: ObjectRef) -> Object | None:
         raise
 
 
-def _name_program(objects: Iterable[Object]) -> str:
-    """Return the GitOps program that applies one of the objects. Empty if there is none."""
+def _find_gitops_tool(objects: Iterable[Object]) -> str:
+    """Return the name of the GitOps tool that manages any of the objects, or "" if there is none."""
     return next((applied.program for obj in objects if (applied := program_of(obj))), "")
 
 
 def _describe_creation(objects: Sequence[KubeObject]) -> str:
-    """Return a sentence about the release or program that the objects belong to."""
+    """Return a clause that states which release or tool created the objects."""
     release = release_of(objects[0])
-    owner = _name_program(objects[:1]) or (f"Helm release {'/'.join(release)}" if release else "another program")
+    owner = _find_gitops_tool(objects[:1]) or (f"Helm release {'/'.join(release)}" if release else "another tool")
     names = ", ".join(f"{obj.kind} {obj.name}" for obj in objects[:3])
     more = f" and {len(objects) - 3} more objects" if len(objects) > 3 else ""
     return f"{owner} created {names}{more}"
 
 
 def _find_running_gateways(proposal: Proposal, cluster: str) -> Sequence[RunningGateway]:
-    """Return the gateways of the network's type that run in a cluster, whoever installed them."""
+    """Return the running gateways of the network's type in a cluster, regardless of who installed them."""
     observed = RunningCluster(proposal.running, cluster)
     workloads = [*observed.everywhere("apps/v1", "Deployment"), *observed.everywhere("apps/v1", "DaemonSet")]
     return running_gateways(proposal.network.gateway.type, workloads, observed.everywhere("v1", "Service"))
 
 
-# ---------------------------------------------------------------- the way to use it
+# ---------------------------------------------------------------- remedies
 
 
-def _how_to_use(proposal: Proposal, step: ReleaseStep) -> str:
-    """Return the setting of the preset that uses what exists, as a sentence without its full stop."""
+def _advise_reuse(proposal: Proposal, step: ReleaseStep) -> str:
+    """Explain how to use the existing release from the preset. The text has no final full stop."""
     if step.id == external_dns_id(step.cluster):
         return "To use that external-dns instance, remove dns.external_dns from the preset"
     if step.origin == "ledger" or step.organization is not None:
@@ -225,7 +226,7 @@ def _how_to_use(proposal: Proposal, step: ReleaseStep) -> str:
 
 
 def _inventory_contains(inventory: Network | None, step: ReleaseStep) -> bool:
-    """Whether the inventory has the release's organization, or the gateway of its cluster."""
+    """Return whether the inventory contains the release's organization, or the gateway in its cluster."""
     if inventory is None:
         return False
     if step.origin != "ledger":
@@ -235,14 +236,14 @@ def _inventory_contains(inventory: Network | None, step: ReleaseStep) -> bool:
 
 
 def _has_gateway(inventory: Network | None, step: ReleaseStep) -> bool:
-    """Whether the applied network installed a gateway in the release's cluster."""
+    """Return whether the last applied network installed a gateway in the release's cluster."""
     if inventory is None or step.origin == "ledger" or inventory.gateway.type == "none":
         return False
     return any(cluster.name == step.cluster and cluster.existing_gateway is None for cluster in inventory.clusters)
 
 
 def _was_adopted(inventory: Network | None, step: ReleaseStep) -> bool:
-    """Whether the release belongs to an organization that bevel-tui manages after `adopt`."""
+    """Return whether the release belongs to an organization that was adopted with `adopt`."""
     return inventory is not None and any(
         (organization.name, organization.cluster, organization.state) == (step.organization, step.cluster, "existing")
         for organization in inventory.organizations

@@ -1,4 +1,4 @@
-"""Releases that another program applies: Flux with Helm; Argo CD, or an unknown program, without records of Helm."""
+"""Detect releases that another tool manages: Flux through Helm, or Argo CD or an unknown tool without Helm records."""
 
 from __future__ import annotations
 
@@ -22,21 +22,26 @@ Get = Callable[[ObjectRef], Object | None]
 _KUSTOMIZATION = "kustomize.toolkit.fluxcd.io/name"
 #: kinds whose objects run pods
 WORKLOADS = frozenset({"Deployment", "DaemonSet", "StatefulSet"})
-#: stands for a tag that is looked for in a rendered chart
-_MARK = "bevel-tui-tag"
+#: a placeholder tag, used to find the matching container in a rendered chart
+_MARKER_TAG = "bevel-tui-tag"
 
 
 @dataclass(frozen=True, slots=True)
 class ApplyingProgram:
-    """The program that applies a release, and the object from which it does so: an Application or a HelmRelease. `source`
-    is empty if it is not known."""
+    """The tool that manages a release.
+
+    `source` is the Application or HelmRelease that defines the release, and is empty if unknown.
+    """
 
     program: str
     source: str = ""
 
 
 def program_of(obj: Object) -> ApplyingProgram | None:
-    """Return the GitOps program that applies an object, by its marks. None for objects of Helm, kubectl and others."""
+    """Return the GitOps tool that manages an object, based on its labels and annotations.
+
+    Return None for objects created with Helm, kubectl or other tools.
+    """
     obj = KubeObject(obj)
     if TRACKING in obj.annotations:
         return ApplyingProgram(MANAGER, application_of(obj))
@@ -47,10 +52,10 @@ def program_of(obj: Object) -> ApplyingProgram | None:
 
 
 def applied_by(step: ReleaseStep, get: Get, *, recorded: bool) -> ApplyingProgram | None:
-    """Return the program that applies a release. None if no object exists, or if it is an ordinary release of Helm.
+    """Return the tool that manages a release, or None if it is a plain Helm release or none of its objects exist.
 
-    `recorded` means that Helm's record is a Secret in the release's namespace. Without one, a running workload that
-    Helm installed belongs to a program that keeps its records in another place.
+    `recorded` means that the Helm record is a Secret in the release's namespace. Without such a record, a workload that
+    Helm installed must belong to a tool that stores its records elsewhere.
     """
     unknown = None
     for obj in apply_to_each(get, list_rendered(step, with_hooks=False)):
@@ -60,15 +65,15 @@ def applied_by(step: ReleaseStep, get: Get, *, recorded: bool) -> ApplyingProgra
         if program is not None:
             return program
         if not recorded and (release_of(obj) is None or obj["kind"] in WORKLOADS):
-            unknown = unknown or ApplyingProgram("another program")
+            unknown = unknown or ApplyingProgram("another tool")
     return unknown
 
 
 def staying_releases(found: Iterable[tuple[ReleaseStep, ApplyingProgram]], *, purge: bool) -> tuple[str, ...]:
-    """One sentence for each program whose releases a removal leaves alone, with the way to remove them there.
+    """Return a message for each tool whose releases bevel-tui does not remove, with instructions to remove them.
 
-    Hooks of Bevel's charts delete keys and genesis with a release. Without `purge`, the way therefore begins with the
-    settings that prevent this.
+    The hooks in Bevel's charts delete the keys and genesis along with a release. Unless `purge` is set, the
+    instructions therefore start with the settings that prevent this.
     """
     by_program: dict[str, list[tuple[ReleaseStep, ApplyingProgram]]] = {}
     for step, applied in found:
@@ -78,13 +83,13 @@ def staying_releases(found: Iterable[tuple[ReleaseStep, ApplyingProgram]], *, pu
         places = ", ".join(dict.fromkeys(f"{step.cluster}/{step.namespace}" for step, _ in releases))
         count = f"{len(releases)} release{'s' if len(releases) > 1 else ''}"
         sentences.append(
-            f"{program[0].upper()}{program[1:]} applies {count} in {places}. "
-            f"bevel-tui does not remove such releases. {_removal_steps(program, releases, purge)}"
+            f"{program[0].upper()}{program[1:]} manages {count} in {places}. "
+            f"bevel-tui does not remove such releases. {_describe_removal_steps(program, releases, purge)}"
         )
     return tuple(sentences)
 
 
-def _removal_steps(program: str, releases: Sequence[tuple[ReleaseStep, ApplyingProgram]], purge: bool) -> str:
+def _describe_removal_steps(program: str, releases: Sequence[tuple[ReleaseStep, ApplyingProgram]], purge: bool) -> str:
     sources = sorted({applied.source for _, applied in releases} - {""})
     if program == FLUX:
         removal = f"their HelmReleases from the Git repository: {', '.join(sources)}"
@@ -93,7 +98,7 @@ def _removal_steps(program: str, releases: Sequence[tuple[ReleaseStep, ApplyingP
             f"their Applications from the Git repository, or run: argocd app delete {' '.join(map(quoted, sources))}"
         )
     else:
-        removal = "the releases with that program."
+        removal = "the releases with that tool."
     if purge:
         return f"Remove {removal}"
     switch = _describe_hook_switch(program, [step for step, _ in releases])
@@ -108,7 +113,7 @@ def _describe_hook_switch(program: str, steps: Iterable[ReleaseStep]) -> str:
 
 
 def deleting_values(values: Mapping[str, object], path: str = "") -> Iterator[str]:
-    """Yield the dotted paths of the values that let a chart delete keys, certificates or genesis with its release."""
+    """Yield the dotted paths of the values that make a chart delete keys, certificates or the genesis on uninstall."""
     for key, value in values.items():
         place = f"{path}{key}"
         if re.fullmatch(r"remove\w+OnDelete", str(key)):
@@ -118,15 +123,20 @@ def deleting_values(values: Mapping[str, object], path: str = "") -> Iterator[st
 
 
 def running_tags(step: ReleaseStep, paths: Iterable[str], get: Get) -> dict[str, str]:
-    """The image tags that run, by the dotted path of the value that sets each. Paths that set no tag are left out."""
+    """Return the running image tags, keyed by the dotted path of the value that sets each one.
+
+    Paths that don't set a tag are omitted.
+    """
     tags = {path: _find_running_tag(step, path, get) for path in paths if path.endswith(".tag")}
     return {path: tag for path, tag in tags.items() if tag is not None}
 
 
 def _find_running_tag(step: ReleaseStep, path: str, get: Get) -> str | None:
-    marked_step = replace(step, values=merge_values(step.values, nest_value(path, _MARK)))
+    marked_step = replace(step, values=merge_values(step.values, nest_value(path, _MARKER_TAG)))
     for planned in map(Workload, manifests(marked_step)):
-        marked = {container.name for container in planned.pod_spec.containers if container.image.endswith(f":{_MARK}")}
+        marked = {
+            container.name for container in planned.pod_spec.containers if container.image.endswith(f":{_MARKER_TAG}")
+        }
         if not marked:
             continue
         live = Workload(get(replace(planned.ref, namespace=step.namespace)))

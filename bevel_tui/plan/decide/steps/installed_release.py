@@ -1,14 +1,15 @@
-"""Whether an installed release is as the preset wants it, and which corrections it lacks.
+"""Check whether an installed release matches the preset, and which corrections it is missing.
 
-These are two questions. The first is asked without the corrections that the release lacks, so that a later version of
+These are separate checks. The comparison with the preset ignores missing corrections, so that a newer version of
 bevel-tui changes nothing for an unchanged preset.
 
-A release with another digest than planned can still have to stay as it is, which the values in Helm's record show:
+Even if a release's digest differs from the planned one, the values in its Helm record may show that it must be left
+alone:
 
-- A chart of bevel-tui is generated from its values. If these are equal, a later version generates it differently. That is
-  a correction, which waits for its owner.
-- A finished Job must not run again for a new label or mirror: it has cast a vote or committed a chaincode. A Job that has
-  not finished may need exactly this change, because it cannot pull its image or finds no node.
+- bevel-tui's own charts are generated from their values. If the values are equal, a newer version simply generates the
+  chart differently. That counts as a correction, which is not applied until the operator opts in.
+- A finished Job must not run again because of a new label or mirror, since it has already cast a vote or committed a
+  chaincode. An unfinished Job may need exactly that change, because it cannot pull its image or cannot be scheduled.
 """
 
 from __future__ import annotations
@@ -40,18 +41,19 @@ from bevel_tui.records.objects import JsonView
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ClusterFact, Correction, EarlierForm, ObjectValue, ReleaseStep
 
-#: for a change of a patch or a script that no revision describes
-REVISED_CHART = Correction("revised-chart", "This version of bevel-tui has other templates or scripts for the release.")
-#: ``chart``: only the generated chart differs. ``policy``: only the pod policy of Jobs differs
+#: used when a patch or script has changed without a new revision
+REVISED_CHART = Correction("revised-chart", "This version of bevel-tui has updated the release's templates or scripts.")
+#: ``chart``: only the generated chart differs. ``policy``: only the pod policy of the Jobs differs
 Difference = Literal["chart", "policy", "other"]
 
 
 @dataclass(frozen=True, slots=True)
 class Comparison:
-    """`digest` is the one that the release should have; None if it is not deployed, or if its files do not exist yet.
+    """The result of comparing an installed release with the plan.
 
-    `uncorrected` and its chart `located` are the planned release without the `corrections`. `defect` is the reason to
-    upgrade an `EarlierForm`.
+    `digest` is the digest that the release should have. It is None if the release is not deployed or its handoff files
+    don't exist yet. `uncorrected` is the planned release without the missing `corrections`, and `located` is its chart.
+    `defect` is the reason to upgrade a release that was installed in an `EarlierForm`.
     """
 
     uncorrected: ReleaseStep
@@ -64,7 +66,10 @@ class Comparison:
 def compare_release(
     proposal: Proposal, step: ReleaseStep, located: LocatedChart, files: Mapping[str, bytes] | None
 ) -> Comparison:
-    """Compare the release's newest record with the plan. `files` are its followed files. Raises BevelError."""
+    """Compare the release's latest Helm record with the plan.
+
+    `files` holds its handoff files with policy ``follow``. Raise BevelError if a required read fails.
+    """
     running = proposal.running
     records = proposal.running.revisions(step)
     record = next((record for record in reversed(records) if record.status == "deployed"), None)
@@ -76,7 +81,7 @@ def compare_release(
     uncorrected = take_back_corrections(step, record.revisions)
     if uncorrected is not step:
         located = running.answer(UncorrectedChart(step.id, uncorrected))
-    # it is never upgraded after its Job has run, regardless of the plan
+    # such a release is never upgraded after its Job has run, regardless of the plan
     is_permanent = step.once and record.network == proposal.shared.owner(step, proposal.plan.network_name)
     if files is None:
         return Comparison(uncorrected, located, record.digest if is_permanent else None, corrections=corrections)
@@ -89,7 +94,7 @@ def compare_release(
 
 @dataclass(frozen=True, slots=True)
 class _DeployedRelease:
-    """Helm's newest record of a release, beside its planned step, chart and followed files."""
+    """A release's latest Helm record, together with its planned step, chart and ``follow`` handoff files."""
 
     running: Running
     record: Record
@@ -112,7 +117,7 @@ class _DeployedRelease:
         return digest, defect
 
     def is_revised(self) -> bool:
-        """Whether a release that the preset does not change would get another chart."""
+        """Return whether the release's chart has changed in this version, even though the preset has not."""
         step = self.step
         patched = self.record.patched_digest
         if not takes_corrections(step):
@@ -122,11 +127,12 @@ class _DeployedRelease:
         return patched is not None and patched != self.running.answer(PatchedDigest(step.id, step))
 
     def _find_repository_form(self) -> EarlierForm | None:
-        """Return the form that an earlier version installed from Bevel's Helm repository, or None. Raises BevelError.
+        """Return the form in which an earlier version installed the release from Bevel's Helm repository, or None.
 
-        The digest of such a release covers a packaged chart, which has the time of its packaging in a lock file. That digest
-        cannot be computed again. Helm's record is compared instead: the values, the followed files, and the templates, which
-        show the patches. The record has no subcharts, so this comparison is only for records without the label `CHART`.
+        The digest of such a release cannot be recomputed, because it covers a packaged chart whose lock file contains a
+        timestamp. The Helm record is compared instead: its values, its handoff files, and its templates, which reveal
+        the patches. The record does not include subcharts, so this fallback is only used for records without the
+        `CHART` label. Raise BevelError if a required read fails.
         """
         running = self.running
         step = self.step
@@ -144,7 +150,7 @@ class _DeployedRelease:
         return None
 
     def _find_difference(self) -> Difference:
-        """Return why the release has another digest than planned."""
+        """Return why the release's digest differs from the planned one."""
         running = self.running
         step = self.step
         release = self._read_release() if step.origin == "own" or has_only_jobs(step) else None
@@ -153,7 +159,7 @@ class _DeployedRelease:
         try:
             secrets = running.answer(GivenSecrets())
             planned = secrets.fill(put_object_values(step.values, partial(running.get, step.cluster)))
-        except BevelError:  # the step that creates the object has not run
+        except BevelError:  # the step that creates the object has not run yet
             return "other"
         recorded = release.mapping("config")
         if _has_values(recorded, planned):
@@ -162,7 +168,10 @@ class _DeployedRelease:
         return "policy" if is_policy else "other"
 
     def _read_release(self) -> JsonView | None:
-        """Return Helm's record with its values, which must not be shown. None if it is damaged, or has other followed files."""
+        """Return the decoded Helm record, or None if it is corrupt or has different handoff files.
+
+        The record includes the release's values, which must never be shown.
+        """
         try:
             release = JsonView(RunningCluster(self.running, self.step.cluster).unpack(self.step, self.record, unpacked))
         except ValueError:
@@ -175,7 +184,7 @@ def _select_templates(files: Mapping[str, bytes], pin: PinnedChart) -> dict[str,
 
 
 def _has_values(installed: object, planned: object) -> bool:
-    """Whether two trees of values are equal. As in the digest, values that only the cluster knows do not count."""
+    """Return whether two value trees are equal. Like the digest, this ignores values that come from the cluster."""
     if isinstance(planned, ClusterFact | ObjectValue):
         return True
     if isinstance(planned, Mapping) and isinstance(installed, Mapping | None):

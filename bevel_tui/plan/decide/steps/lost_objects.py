@@ -1,4 +1,4 @@
-"""What releases have lost although Helm calls them deployed: the results of Jobs, and objects that can be made again."""
+"""Find lost Job results and recoverable deleted objects in releases that Helm still reports as deployed."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 @dataclass(frozen=True, slots=True)
 class DerivedObject:
-    """A deleted object, its data as text, and the Secrets from which it follows, in words."""
+    """A deleted object that can be derived from other Secrets. `source` describes those Secrets for the user."""
 
     ref: ObjectRef
     data: Mapping[str, str]
@@ -27,7 +27,7 @@ class DerivedObject:
 
 
 def find_derived_objects(running: Running, platform_name: str, step: ReleaseStep) -> list[DerivedObject]:
-    """Return the missing objects of a release that the platform can derive."""
+    """Return a release's missing objects that the platform can derive from existing Secrets."""
     record = platform(platform_name)
     derive_secret = record.derived_secrets
     config_maps = record.derived_config_maps
@@ -43,7 +43,7 @@ def find_derived_objects(running: Running, platform_name: str, step: ReleaseStep
             return None
         source = config_maps.source(ref.name)
         if source in secrets and running.find(step.cluster, ref) is None:
-            with contextlib.suppress(ValueError):  # the release creates both, or fails with a reason
+            with contextlib.suppress(ValueError):  # the release either creates both objects or fails with a clear error
                 return DerivedObject(ref, config_maps.data(secrets[source]), f"Secret {source}")
         return None
 
@@ -51,7 +51,7 @@ def find_derived_objects(running: Running, platform_name: str, step: ReleaseStep
 
 
 def find_deleted(running: Running, step: ReleaseStep) -> tuple[MountedObject, ...]:
-    """Return the deleted objects of a release's Jobs that running pods still have."""
+    """Return the deleted objects that a release's Jobs created and that are still mounted in running pods."""
     produced = [product for product in step.produces if list_necessary_keys(product)]
     deleted = select_each(lambda product: running.get(step.cluster, product.ref) is None, produced)
     namespace = running.namespace(step.cluster, step.namespace)
@@ -60,15 +60,17 @@ def find_deleted(running: Running, step: ReleaseStep) -> tuple[MountedObject, ..
 
 
 def find_lost_results(proposal: Proposal, decisions: Mapping[str, Decision]) -> LostResults:
-    """Find the complete Jobs that are older than the volumes with their results (`ReleaseStep.stores_in`)."""
+    """Find completed Jobs that are older than the volumes that should hold their results (`ReleaseStep.stores_in`)."""
     steps = [step for step in _list_unchanged(proposal, decisions) if step.managed and step.stores_in]
     jobs_to_repeat: dict[str, tuple[str, ...]] = {}
     emptied: set[tuple[str, ObjectRef]] = set()
-    for step, ended in pair_each(lambda step: _list_job_ends(proposal.running, step), steps):
+    for step, completed in pair_each(lambda step: _read_completion_times(proposal.running, step), steps):
         claims = proposal.running.namespace(step.cluster, step.namespace).claims
-        newer = {ref for ref in step.stores_in if ended and _find_newest_claim(claims, ref) > min(ended.values())}
+        newer = {
+            ref for ref in step.stores_in if completed and _find_newest_claim(claims, ref) > min(completed.values())
+        }
         if newer:
-            jobs_to_repeat[step.id] = tuple(ended)
+            jobs_to_repeat[step.id] = tuple(completed)
             emptied |= {(step.cluster, ref) for ref in newer}
     return LostResults(jobs_to_repeat, frozenset(emptied))
 
@@ -77,21 +79,21 @@ def _list_unchanged(proposal: Proposal, decisions: Mapping[str, Decision]) -> li
     return [step for step, decision in pair_releases(proposal.plan.steps, decisions) if decision.action == "none"]
 
 
-def _list_job_ends(running: Running, step: ReleaseStep) -> dict[str, str]:
-    """Return the time at which each of a release's Jobs has completed, by name."""
+def _read_completion_times(running: Running, step: ReleaseStep) -> dict[str, str]:
+    """Return the completion time of each of a release's Jobs, by name."""
     names = {ref.name for ref in (*list_rendered(step, "Job"), *step.earlier_hooks)}
     jobs = map(Workload, running.list(step.cluster, "batch/v1", "Job", step.namespace))
     return {job.name: time for job in jobs if job.name in names and (time := job.status.text("completionTime"))}
 
 
 def _find_newest_claim(claims: Iterable[Object], stateful_set: ObjectRef) -> str:
-    """Return the time when the newest volume of a StatefulSet was claimed."""
+    """Return the creation time of a StatefulSet's newest PersistentVolumeClaim."""
     own_claims = (claim for claim in map(KubeObject, claims) if is_claim_of(claim.name, stateful_set.name))
     return max((claim.meta.text("creationTimestamp") for claim in own_claims), default="")
 
 
 def list_repairs(proposal: Proposal) -> dict[str, str]:
-    """Return the reason for each repair of a release that stays as it is, by step."""
+    """Return the reason why each otherwise unchanged release needs a repair, by step ID."""
     decisions = proposal.decisions
     lost = proposal.returning.lost
     repairs = {
@@ -105,7 +107,7 @@ def list_repairs(proposal: Proposal) -> dict[str, str]:
 
 def _describe_deleted(proposal: Proposal, step: ReleaseStep) -> str:
     for derived in find_derived_objects(proposal.running, proposal.network.platform.type, step):
-        return f"{derived.ref.kind} {derived.ref.name} was deleted, and can be derived from {derived.source}"
+        return f"{derived.ref.kind} {derived.ref.name} was deleted, but can be derived from {derived.source}"
     for copy in find_deleted(proposal.running, step):
-        return f"{copy.ref.kind} {copy.ref.name} was deleted, and pod {copy.pod} still has its files"
+        return f"{copy.ref.kind} {copy.ref.name} was deleted, but pod {copy.pod} still has its files"
     return ""

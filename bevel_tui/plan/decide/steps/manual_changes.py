@@ -1,7 +1,8 @@
-"""The objects of a release that somebody changed in the cluster. Helm and the digest of a release do not show that.
+"""Detect manual changes to a release's objects, which neither Helm nor the release digest reveals.
 
-`plan --diff`, `deploy`, `status`, `diagnose` and the dashboard all use `list_changes`. A deployment only repairs a workload
-that is scaled to 0 or runs another program. It names the other changes, and overwrites them when their release changes.
+`plan --diff`, `deploy`, `status`, `diagnose` and the dashboard all use `list_changes`. A deployment only repairs a
+workload that was scaled to 0 or whose containers, images or commands were changed. It reports other manual changes, and
+overwrites them when their release changes.
 """
 
 from __future__ import annotations
@@ -36,26 +37,28 @@ from bevel_tui.records.release_revision import HELM_RECORDS, Record, group_revis
 from bevel_tui.records.snapshot import ChangedObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
-#: the workloads that a deployment repairs
+#: the workload kinds that a deployment repairs
 KINDS = ("StatefulSet", "Deployment")
-#: the fields that decide which program runs: a container, or its image, command or arguments
-_PROGRAM = re.compile(r"template\.spec\.(initContainers|containers)\[[^]]+\](\.image|\.command|\.args)?( \(removed\))?")
-#: A Job cannot be edited, and may be deleted when it has ended. A gateway completes its own definitions
+#: the fields that determine what a pod runs: a container, or its image, command or arguments
+_CONTAINER_FIELD = re.compile(
+    r"template\.spec\.(initContainers|containers)\[[^]]+\](\.image|\.command|\.args)?( \(removed\))?"
+)
+#: A Job is immutable and may be deleted once it finishes. A gateway modifies its own CRDs
 _UNCOMPARED_KINDS = ("Job", "CustomResourceDefinition")
 _UNCOMPARED_DOCUMENT = re.compile(rf"^kind: ({'|'.join(_UNCOMPARED_KINDS)})$", re.MULTILINE)
 
 
 def list_changes(observed: RunningCluster, namespace: str, record: Record) -> tuple[ChangedObject, ...]:
-    """Return the objects that differ from a revision of their release.
+    """Return the objects that differ from the given revision of their release.
 
-    What the user may not read is not compared. Raises NoAnswer.
+    Objects that the user may not read are skipped. Raise NoAnswer if the cluster does not respond.
     """
     changes = apply_to_each(partial(_compare_with_live, observed, namespace, record), read_manifest(observed, record))
     return tuple(change for change in changes if change is not None)
 
 
 def read_manifest(observed: RunningCluster, record: Record) -> tuple[Object, ...]:
-    """Return the compared objects of a release's newest revision. Empty if its record is damaged."""
+    """Return the objects in a revision's manifest that are checked for changes, or none if its record is corrupt."""
     try:
         return observed.unpack_object(record.stored, _read_compared_objects) if record.stored else ()
     except ValueError:
@@ -63,7 +66,10 @@ def read_manifest(observed: RunningCluster, record: Record) -> tuple[Object, ...
 
 
 def list_namespace_changes(observed: RunningCluster, namespace: str) -> tuple[ChangedObject, ...]:
-    """Return the changes of all deployed releases of a namespace, and the policies that somebody added later. Raises NoAnswer."""
+    """Return the manual changes to all deployed releases in a namespace, and any NetworkPolicies added later.
+
+    Raise NoAnswer if the cluster does not respond.
+    """
     try:
         releases = observed.running.namespace(observed.name, namespace).releases
         if not releases:  # HELM_DRIVER=configmap
@@ -81,7 +87,10 @@ def list_namespace_changes(observed: RunningCluster, namespace: str) -> tuple[Ch
 def _list_added_policies(
     observed: RunningCluster, namespace: str, records: Sequence[Record]
 ) -> tuple[ChangedObject, ...]:
-    """Policies that are older than the releases belong to the namespace: the network has worked with them."""
+    """Return the NetworkPolicies that were added manually after the releases were installed.
+
+    Older policies are ignored, because the network has already worked with them.
+    """
     installed = min((record.modified for record in records if record.modified), default=math.inf)
     added = []
     policies = observed.running.list_if_allowed(observed.name, "networking.k8s.io/v1", "NetworkPolicy", namespace)
@@ -94,14 +103,14 @@ def _list_added_policies(
 
 
 def _read_compared_objects(stored: Object) -> tuple[Object, ...]:
-    """Parsing takes most of the comparison's time, so hooks and other kinds are left out before it."""
+    """Parse the manifest in a Helm record. Parsing is slow, so hooks and ignored kinds are filtered out first."""
     documents = str(unpacked(stored).get("manifest") or "").split("\n---\n")
     compared = "\n---\n".join(text for text in documents if not _UNCOMPARED_DOCUMENT.search(text))
     return tuple(obj.json for obj in map(KubeObject, objects(compared)) if is_compared(obj) and obj.name)
 
 
 def is_compared(deployed: Object) -> bool:
-    """Whether an object of a manifest is expected to stay as it was deployed."""
+    """Return whether an object in a manifest is expected to remain as it was deployed."""
     deployed = KubeObject(deployed)
     if deployed.kind == "ConfigMap":
         return not any(deployed.name in record.rewritten_config_maps for record in PLATFORMS.values())
@@ -124,15 +133,15 @@ def _compare_with_live(
 
 
 def list_manual_fields(record: Record, deployed: Object, live: Object) -> list[FieldChange]:
-    """Return how people have changed an object of a revision. The values are not masked."""
-    # A missing field is not always a removal: a failed revision may not have set it, and the API server drops the unknown
-    # fields of charts that we have not patched.
+    """Return the fields of a revision's object that were changed manually. The values are not masked."""
+    # A missing field was not necessarily removed: a failed revision may never have set it, and the API server drops
+    # unknown fields from charts that we have not patched.
     is_complete = record.status == "deployed" and record.digest not in (None, KEPT)
     return [change for change in compare_object(deployed, live) if change.manager or is_complete]
 
 
 def locate_object(deployed: Object, namespace: str) -> ObjectRef:
-    """Return the place of an object in the manifest of a release in `namespace`."""
+    """Return a reference to an object from the manifest of a release in `namespace`."""
     deployed = KubeObject(deployed)
     resource = known_resource(deployed.api_version, deployed.kind)
     place = (deployed.namespace or namespace) if resource is None or resource.namespaced else None
@@ -142,10 +151,10 @@ def locate_object(deployed: Object, namespace: str) -> ObjectRef:
 def changed_workload(
     observed: RunningCluster, step: ReleaseStep, records: Sequence[Record], *, adopted: bool = False
 ) -> str:
-    """Describe the first manual change that a deployment repairs. Empty if there is none.
+    """Describe the first manual change that a deployment would repair, or return "" if there is none.
 
-    The programs of an `adopted` release belong to whoever installed it, so only a stop counts there. Raises BevelError
-    if the cluster cannot be used.
+    For an `adopted` release, only scaling to 0 counts, because its containers are up to whoever installed it. Raise
+    BevelError if the cluster cannot be read.
     """
     workloads = map(Workload, observed.find_all(list_rendered(step, *KINDS, with_hooks=False)).values())
     if not records or not any(list_editors(live) or live.replicas == 0 for live in workloads):
@@ -153,26 +162,26 @@ def changed_workload(
     for change in list_changes(observed, str(step.namespace), records[-1]):
         if _is_stopped(change):
             return f"{change.kind} {change.name} is scaled to 0"
-        programs = list(filter(_PROGRAM.fullmatch, change.fields))
-        if programs and change.kind in KINDS and not adopted:
-            return f"{change.kind} {change.name} was changed ({describe_field(change, programs[0])})"
+        container_fields = list(filter(_CONTAINER_FIELD.fullmatch, change.fields))
+        if container_fields and change.kind in KINDS and not adopted:
+            return f"{change.kind} {change.name} was changed ({describe_field(change, container_fields[0])})"
     return ""
 
 
 def _is_stopped(change: ChangedObject) -> bool:
-    """Whether somebody scaled a workload to 0."""
+    """Return whether the change scales a workload to 0."""
     return change.kind in KINDS and change.values.get("replicas", ("", ""))[1] == "0"
 
 
 def restarts_pods(change: ChangedObject) -> bool:
-    """Whether undoing the change replaces running pods."""
+    """Return whether reverting the change would replace running pods."""
     return not _is_stopped(change) and any(is_in_pod_template(change, field) for field in change.fields)
 
 
 def describe_lost(cluster: str, change: ChangedObject, *, is_certain: bool = True) -> list[Effect]:
-    """Return an effect for each manual value that is lost when the change is undone."""
+    """Return an effect for each manually set value that is lost when the change is reverted."""
     place = locate_in_cluster(cluster, ObjectRef("", change.kind, change.name, change.namespace))
-    sentence = f"a manual change of {name_object(change)} in {cluster} {'is' if is_certain else 'may be'} lost"
+    sentence = f"a manual change to {name_object(change)} in {cluster} {'is' if is_certain else 'may be'} lost"
     return [
         replace(
             make_effect("value-overwritten", place, f"{sentence}: {describe_edit(change, field)}", "warning"),
@@ -184,7 +193,7 @@ def describe_lost(cluster: str, change: ChangedObject, *, is_certain: bool = Tru
 
 
 def is_in_manifest(observed: RunningCluster, step: ReleaseStep, records: Sequence[Record], ref: ObjectRef) -> bool:
-    """Whether the installed revision contains an object. True if its manifest cannot be read."""
+    """Return whether the installed revision contains an object. Assume that it does if the manifest is unreadable."""
     installed: Sequence[Object] = ()
     with contextlib.suppress(ValueError):
         installed = observed.unpack(step, records[-1], decode).objects if records else ()
@@ -192,5 +201,5 @@ def is_in_manifest(observed: RunningCluster, step: ReleaseStep, records: Sequenc
 
 
 def find_object(ref: ObjectRef, manifest: Iterable[Object]) -> Object | None:
-    """The object with this kind and name."""
+    """Return the object in `manifest` that has the same kind and name as `ref`, or None."""
     return next((obj.json for obj in map(KubeObject, manifest) if (obj.kind, obj.name) == (ref.kind, ref.name)), None)

@@ -1,4 +1,4 @@
-"""What the steps do that are no release: namespaces, Secrets, handoffs and DNS records."""
+"""Choose the action for steps that are not releases: namespaces, Secrets, handoffs and DNS records."""
 
 from __future__ import annotations
 
@@ -32,12 +32,13 @@ from bevel_tui.records.steps import (
 
 _ABSENT = Decision("create", "it does not exist", ready=False)
 _FAILURES = ("NamespaceDeletionDiscoveryFailure", "NamespaceDeletionGroupVersionParsingFailure")
-#: finalizers of Kubernetes' own controllers, which remove them (``foo.example.com/bar in 1 resource instances``)
-_OWN = re.compile(r"^(?:kubernetes\.io/|[a-z]+\.kubernetes\.io/|foregroundDeletion|orphan)")
+#: finalizers that Kubernetes' built-in controllers remove by themselves (``foo.example.com/bar in 1 resource
+#: instances``)
+_BUILTIN_FINALIZER = re.compile(r"^(?:kubernetes\.io/|[a-z]+\.kubernetes\.io/|foregroundDeletion|orphan)")
 
 
 def decide_object(running: Running, step: Step) -> Decision | None:
-    """Return the decision for a namespace or a Secret. None for other steps."""
+    """Return the decision for a namespace or Secret step, or None for any other step."""
     if isinstance(step, NamespaceStep):
         namespace = running.view(step.cluster, ObjectRef("v1", "Namespace", str(step.namespace)))
         if namespace.is_being_deleted:
@@ -50,7 +51,10 @@ def decide_object(running: Running, step: Step) -> Decision | None:
 
 
 def decide_after_releases(proposal: Proposal, decisions: Mapping[str, Decision], step: Step) -> Decision | None:
-    """Return the decision for a handoff or a domain, which depends on the `decisions` for releases. None for other steps."""
+    """Return the decision for a handoff or DNS step, or None for any other step.
+
+    These steps depend on the `decisions` for the releases, so they are decided afterwards.
+    """
     if isinstance(step, HandoffStep) and step.target_object is not None and step.crossing != "export":
         return _decide_handoff_object(proposal, step, step.target_object, decisions)
     if isinstance(step, DnsStep) and step.update is not None:
@@ -61,14 +65,14 @@ def decide_after_releases(proposal: Proposal, decisions: Mapping[str, Decision],
 
 
 def _decide_annotation(proposal: Proposal, step: DnsStep, decisions: Mapping[str, Decision]) -> Decision:
-    """Decide whether the annotation for external-dns must change on the gateway's Service."""
+    """Decide whether the external-dns annotation on the gateway's Service must change."""
     gateway = get_gateway_of(proposal.plan.steps, step)
     service = find_gateway_service(proposal.running, gateway)
     for release in select_releases(proposal.plan.steps):
         if release.namespace == gateway.service.namespace and will_change(release, decisions):
             return NOTHING  # Helm sets the annotation
     if service is None and not step.annotate:
-        return NOTHING  # likewise
+        return NOTHING  # Helm sets the annotation when it creates the Service
     missing_names = ", ".join(find_missing_names(step, service))
     if missing_names:
         return Decision("update", f"{gateway.title} is missing the names {missing_names} for external-dns", ready=False)
@@ -86,7 +90,7 @@ def _decide_records(proposal: Proposal, step: DnsStep) -> Decision:
     if isinstance(change, Problem):
         if change.is_final:
             return Decision("refuse", f"{change.cause} [{change.code}]", ready=False)
-        return Decision("update", f"the records in the zone are unknown: {change.cause}", ready=False)
+        return Decision("update", f"the zone's records could not be checked: {change.cause}", ready=False)
     outcome, description = change
     if outcome in {"unchanged", "found"}:
         return NOTHING
@@ -100,7 +104,7 @@ def _list_handoffs_into(proposal: Proposal, release: ReleaseStep) -> list[Handof
 def _compare_secret(running: Running, step: SecretStep | KeysStep, secret: KubeObject) -> Decision:
     if isinstance(step, PasswordsStep):
         missing = [password.key for password in step.passwords if password.key not in secret.data]
-        return Decision("update", f"it lacks {', '.join(missing)}", ready=False) if missing else NOTHING
+        return Decision("update", f"it is missing {', '.join(missing)}", ready=False) if missing else NOTHING
     if isinstance(step, KeysStep) or secret.data == running.answer(GivenSecrets()).data(step):
         return NOTHING
     if not is_ours(secret):
@@ -111,7 +115,7 @@ def _compare_secret(running: Running, step: SecretStep | KeysStep, secret: KubeO
 
 
 def read_followed_files(proposal: Proposal, step: ReleaseStep) -> dict[str, bytes] | None:
-    """Return the current contents of a release's followed files; None if a source is missing."""
+    """Return the current contents of a release's ``follow`` handoff files, or None if a source is missing."""
     files = {}
     for handoff in _list_handoffs_into(proposal, step):
         if handoff.policy != "follow" or handoff.target_file is None:
@@ -130,7 +134,7 @@ def read_followed_files(proposal: Proposal, step: ReleaseStep) -> dict[str, byte
 def defer_for_sources(
     proposal: Proposal, step: ReleaseStep, decision: Decision, decisions: Mapping[str, Decision]
 ) -> Decision:
-    """Return the decision for a release, which must still wait if the source of a followed file will change."""
+    """Return the release's decision, marked as not ready if the source of a ``follow`` handoff file will change."""
     if decision.action != "none" or step.once or decision.form is not None:
         return decision
     for handoff in _list_handoffs_into(proposal, step):
@@ -141,14 +145,17 @@ def defer_for_sources(
 
 
 def _read_source(running: Running, step: HandoffStep) -> Object | None:
-    """Return the current source object of a handoff: from its cluster, or from another operator's imported bundle."""
+    """Return a handoff's current source object, either from its cluster or from an imported bundle."""
     if step.crossing == "import":
         return running.answer(ImportedSource(step.id, step))
     return running.get_if_connected(step.cluster, step.source)
 
 
 def _is_done_without(proposal: Proposal, step: HandoffStep, decisions: Mapping[str, Decision]) -> bool:
-    """Whether only existing releases need the object, which were installed without it and do not change."""
+    """Return whether a handoff is unnecessary because only unchanged, adopted releases depend on it.
+
+    Those releases were installed without the handoff's object.
+    """
     dependants = [dependant for dependant in proposal.plan.steps if step.id in dependant.needs]
     return bool(dependants) and all(
         isinstance(dependant, ReleaseStep)
@@ -183,17 +190,20 @@ def _decide_handoff_object(
 
 
 def is_deletion_blocked(namespace: Object) -> bool:
-    """Whether the deletion of a namespace depends on a controller that may never act. The run does not wait for it."""
+    """Return whether a namespace's deletion depends on a controller that may never act, so waiting is pointless."""
     namespace = KubeObject(namespace)
     if any(namespace.condition(failure).is_true for failure in _FAILURES):
         return True
     finalizers = namespace.condition("NamespaceFinalizersRemaining")
     names = finalizers.message.partition("finalizers remaining: ")[2].split(",")
-    return finalizers.is_true and not all(_OWN.match(name.strip()) for name in names)
+    return finalizers.is_true and not all(_BUILTIN_FINALIZER.match(name.strip()) for name in names)
 
 
 def list_terminating(proposal: Proposal) -> list[NamespaceStep]:
-    """Return the plan's namespaces whose deletion is worth a wait. Objects that a run creates would go with them."""
+    """Return the plan's terminating namespaces that the run should wait for.
+
+    Any object created in such a namespace would be deleted along with it.
+    """
     running = proposal.running
     steps = [step for step in proposal.plan.steps if isinstance(step, NamespaceStep) and running.is_own(step)]
     namespaces = pair_each(lambda step: KubeObject(running.namespace(step.cluster, step.namespace).manifest), steps)

@@ -1,4 +1,7 @@
-"""Permissions that a run needs for the writes of bevel-tui and Helm, and for watches. Pure: `MissingRights` is an observation."""
+"""Determine the permissions that a run needs for its own writes, Helm's writes and its watches.
+
+This module performs no I/O. The denied permissions come from the observed state, through the `MissingRights` query.
+"""
 
 from __future__ import annotations
 
@@ -48,7 +51,7 @@ _VERSION = {"Job": "batch/v1", "StatefulSet": "apps/v1"}
 
 
 def needed_permissions(steps: Iterable[Step], decisions: Mapping[str, Decision]) -> dict[str, set[Permission]]:
-    """Return the permissions for the steps that change something, by cluster."""
+    """Return the permissions required by the steps that change something, by cluster."""
     steps = tuple(steps)
     changing = [step for step in steps if will_change(step, decisions)]
     permissions: dict[str, set[Permission]] = {}
@@ -61,7 +64,10 @@ def needed_permissions(steps: Iterable[Step], decisions: Mapping[str, Decision])
 
 
 def _permissions_on_gateway(gateway: AddressStep, changing: Iterable[Step]) -> Iterator[Permission]:
-    """The address of an existing gateway's Service is read too, and its annotation is changed for external-dns."""
+    """Yield the permissions to read the gateway Service's address and to update its external-dns annotation.
+
+    These are needed for an existing gateway too.
+    """
     if gateway.address is None:
         yield from _permissions_on(gateway.service, _WATCH)
     if any(isinstance(s, DnsStep) and (s.address_step, s.mode) == (gateway.id, "external-dns") for s in changing):
@@ -86,7 +92,7 @@ def _permissions_of(step: Step) -> Iterator[Permission]:
 
 
 def _permissions_in_roles(step: ReleaseStep) -> Iterator[Permission]:
-    """Yield what the release's Roles grant, because Kubernetes lets users grant only permissions that they have."""
+    """Yield the permissions that the release's Roles grant, since users can only grant permissions that they have."""
     if step.origin == "gateways" or not list_rendered(step, "Role"):
         return
     for manifest in manifests(step):
@@ -97,8 +103,8 @@ def _permissions_in_roles(step: ReleaseStep) -> Iterator[Permission]:
 
 def _permissions_on(ref: ObjectRef, verbs: Iterable[str]) -> Iterator[Permission]:
     resource = known_resource(ref.api_version, ref.kind)
-    # The plural of an unknown kind is nearly always its name in lower case with an "s". For a wrong guess, the review
-    # is only denied if the user lacks most permissions.
+    # The plural of an unknown kind is nearly always its lowercase name plus "s". If the guess is wrong, the access
+    # review is only denied for users who are missing most permissions anyway.
     plural = resource.plural if resource is not None else f"{ref.kind.lower()}s"
     group = ref.api_version.rpartition("/")[0]
     namespace = ref.namespace if resource is None or resource.namespaced else None
@@ -106,25 +112,26 @@ def _permissions_on(ref: ObjectRef, verbs: Iterable[str]) -> Iterator[Permission
 
 
 def judge_permissions(proposal: Proposal) -> Proposal:
-    """Reject the proposal with all permissions that the user lacks for the changes.
+    """Reject the proposal if the user is missing permissions for its changes, and list all of them.
 
-    Otherwise, add a notice for each cluster in which the final checks cannot start a pod. The network works without them.
+    Otherwise, add a notice for each cluster where the final checks cannot start a pod. The network works without those
+    checks.
     """
-    missing_rights: list[str] = []
+    missing_permissions: list[str] = []
     commands: list[str] = []
     alternatives: dict[str, None] = {}
     changing = needed_permissions(proposal.plan.steps, proposal.decisions)
     for cluster, denied in _find_denied(proposal.running, changing).items():
         if denied:
-            missing_rights += [f"cluster {cluster}: {line}" for line in describe_needs(denied)]
+            missing_permissions += [f"cluster {cluster}: {line}" for line in describe_needs(denied)]
             commands.append(f"bevel-tui doctor --preset FILE --roles {cluster} > {cluster}-roles.yaml")
             alternatives |= dict.fromkeys(_list_alternatives(proposal.network, cluster, denied))
-    if missing_rights:
-        remedy = f"Save the roles, and ask the cluster administrator to apply the file: {' && '.join(commands)}"
+    if missing_permissions:
+        remedy = f"Generate the roles and ask the cluster administrator to apply them: {' && '.join(commands)}"
         error = BevelError(
             Code.ACCESS_DENIED,
             "You do not have the permissions required for this deployment. Nothing was changed.",
-            details=tuple(missing_rights),
+            details=tuple(missing_permissions),
             remedy=" ".join((*alternatives, remedy)),
         )
         return replace(proposal, rejection=error)
@@ -140,9 +147,9 @@ def _find_denied(running: Running, needs: Mapping[str, Iterable[Permission]]) ->
 
 
 def _list_alternatives(network: Network, name: str, denied: Iterable[Permission]) -> Iterator[str]:
-    """Yield the settings with which the deployment needs fewer of the denied permissions."""
+    """Yield hints about preset settings that would avoid some of the denied permissions."""
     cluster = next((cluster for cluster in network.clusters if cluster.name == name), None)
-    if cluster is None:  # the network is leaving it
+    if cluster is None:  # the network is leaving this cluster
         return
     gateway = cluster.existing_gateway
     cluster_wide = {need.resource for need in denied if need.namespace is None}

@@ -1,10 +1,12 @@
-"""Validators that return without the ledger must take it from the other nodes first.
+"""Make validators that come back without the ledger sync it from the other nodes first.
 
-A cluster with all validators may be lost and restored without its volumes. As soon as enough of them run, they make new
-blocks from block 0. If they reach the other nodes too late, the new ledger can replace the old one.
+A cluster that hosts all validators may be lost and then restored without its volumes. As soon as enough validators are
+running, they produce new blocks starting from block 0. If they reach the other nodes too late, the new ledger can
+replace the old one.
 
-So fewer validators start at a time than can make blocks. The next ones start when these have the ledger. If a single
-validator can make blocks, the gate has refused the run (`lost_volumes`).
+Validators are therefore started in groups that are too small to produce blocks, and each group waits until the previous
+one has synced. If a single validator can produce blocks, the loss gate has already refused the run (see
+`lost_volumes`).
 """
 
 from __future__ import annotations
@@ -31,21 +33,21 @@ from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.readiness import judge_readiness
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
-#: what has become of the blocks of a node that orders transactions
-_Memory = Literal["absent", "emptied", "crashed", "uninstalled", "intact"]
-#: blocks that a node may be behind the others although it has the ledger
-_LAG = 3
-_UNKNOWN = (
+#: the state of an ordering node's blocks
+_BlockState = Literal["absent", "emptied", "crashed", "uninstalled", "intact"]
+#: how many blocks a node may lag behind the others and still count as having the ledger
+_MAX_LAG = 3
+_UNREACHABLE_WARNING = (
     "No node in the other clusters is reachable from this machine, so bevel-tui cannot determine whether they "
     "have the ledger. If they do, reconnect them soon, because the validators will create a new ledger."
 )
 
 
 def plan_returns(proposal: Proposal) -> Proposal:
-    """Add the nodes that return without their data, and the refusal if they would begin a new ledger."""
+    """Add the nodes that come back without their data, and refuse the run if they would start a new ledger."""
     decisions = _accept_lost_keys(proposal)
     lost = find_lost_results(proposal, decisions)
-    for step_id in lost.jobs:  # their steps must run
+    for step_id in lost.jobs:  # these steps must run
         decisions[step_id] = replace(decisions[step_id], ready=False)
     forgetful, new_ledgers = find_forgetful_nodes(proposal, lost.emptied)
     proposal = replace(proposal, decisions=decisions).judge(new_ledgers)
@@ -55,7 +57,7 @@ def plan_returns(proposal: Proposal) -> Proposal:
 
 
 def _accept_lost_keys(proposal: Proposal) -> dict[str, Decision]:
-    """Return decisions that do not wait for Secrets without which the user lets the network go on."""
+    """Return the decisions, changed to not wait for missing Secrets whose loss the user has accepted."""
     decisions = dict(proposal.decisions)
     allowed = proposal.command.allowed
     for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
@@ -66,7 +68,7 @@ def _accept_lost_keys(proposal: Proposal) -> dict[str, Decision]:
 
 
 def _order_validators(proposal: Proposal) -> Proposal:
-    """Group the validators that would begin a new ledger although other nodes have the old one."""
+    """Start validators in groups if they would otherwise create a new ledger while other nodes have the old one."""
     majority = platform(proposal.network.platform.type).checks().majority
     if majority is None or proposal.former_state is None or GENESIS in proposal.command.allowed:
         return proposal
@@ -76,9 +78,9 @@ def _order_validators(proposal: Proposal) -> Proposal:
     if newest is None:
         return proposal
     if not newest and len(absent) >= enough and any(step.cluster != absent[0].cluster for step in other_nodes):
-        return proposal.add_notices([Notice(level="warning", text=_UNKNOWN)])
+        return proposal.add_notices([Notice(level="warning", text=_UNREACHABLE_WARNING)])
     height = max(newest.values(), default=0)
-    holders = tuple(step for step in other_nodes if newest.get(step.id, 0) >= max(height - _LAG, 1))
+    holders = tuple(step for step in other_nodes if newest.get(step.id, 0) >= max(height - _MAX_LAG, 1))
     order = [*(step for step in validators if step not in (*absent, *holders)), *absent]
     if not holders or not 1 < enough <= len(order):
         return proposal
@@ -88,7 +90,7 @@ def _order_validators(proposal: Proposal) -> Proposal:
 def _divide_nodes(
     proposal: Proposal, applied: Network
 ) -> tuple[list[ReleaseStep], list[ReleaseStep], list[ReleaseStep]]:
-    """Return this operator's founding validators, those of them that will be installed, and the other existing nodes."""
+    """Return three lists: this operator's founding validators, those to be installed, and the other existing nodes."""
     nodes = lost_volumes.list_reachable_nodes(proposal.network, proposal.plan.steps)
     decisions = proposal.decisions
     validator_ids = list_founder_ids(applied, "validator")
@@ -101,7 +103,7 @@ def _divide_nodes(
 def _chain_groups(
     order: Sequence[ReleaseStep], absent: Container[ReleaseStep], size: int
 ) -> dict[str, tuple[ReleaseStep, ...]]:
-    """Cut `order` into groups of `size`, and return for each absent validator the group before its own."""
+    """Split `order` into groups of `size`, and map each absent validator to the group before its own."""
     groups = [tuple(order[start : start + size]) for start in range(0, len(order), size)]
     return {step.id: earlier for earlier, group in pairwise(groups) for step in group if step in absent}
 
@@ -113,29 +115,31 @@ def _will_install(decision: Decision) -> bool:
 def find_forgetful_nodes(
     proposal: Proposal, emptied: Container[tuple[str, ObjectRef]]
 ) -> tuple[ForgetfulNodes | None, list[Effect]]:
-    """Return these nodes, or else the effect if they would begin a new ledger while other nodes have the old one.
+    """Return the ordering nodes that have lost blocks and can safely rejoin, and a list of effects.
 
-    `emptied` are running StatefulSets with new volumes, each with its cluster.
+    If they would instead start a new ledger while other nodes have the old one, return None and the effect that
+    describes this. `emptied` holds the running StatefulSets that have new volumes, each with its cluster.
     """
     running = proposal.running
     orderers = lost_volumes.list_orderers(proposal)
     own_nodes = [step for step in orderers if step.managed]
-    nodes: defaultdict[_Memory, list[ReleaseStep]] = defaultdict(list)
-    for step, memory in pair_each(lambda step: _judge_memory(running, step, emptied), own_nodes):
-        nodes[memory].append(step)
+    nodes: defaultdict[_BlockState, list[ReleaseStep]] = defaultdict(list)
+    for step, block_state in pair_each(lambda step: _classify_blocks(running, step, emptied), own_nodes):
+        nodes[block_state].append(step)
     absent = nodes["absent"]
     returning = (*absent, *nodes["emptied"], *nodes["crashed"])
-    # Volumes without a release may come from a backup. Only a majority of running nodes can have kept a leader.
+    # Volumes without a release may have been restored from a backup. A leader can only have survived if a majority kept
+    # running.
     if (len(returning) + len(nodes["uninstalled"])) * 2 < len(orderers):
         returning = (*returning, *nodes["uninstalled"])
     others = tuple(step for step in orderers if step not in returning)
     if returning and len(others) * 2 > len(orderers):
         return ForgetfulNodes(returning, others, tuple(nodes["crashed"])), []
-    # together with nodes that run without their blocks, the absent ones are the majority
+    # the absent nodes and the nodes that are running without their blocks together form a majority
     return None, lost_volumes.list_lost_majority(proposal, absent, len(orderers)) if absent else []
 
 
-def _judge_memory(running: Running, step: ReleaseStep, emptied: Container[tuple[str, ObjectRef]]) -> _Memory:
+def _classify_blocks(running: Running, step: ReleaseStep, emptied: Container[tuple[str, ObjectRef]]) -> _BlockState:
     if not running.revisions(step) and not running.claims_of(step):
         return "absent"
     if any((step.cluster, ref) in emptied for ref in list_consensus_sets(step)):
@@ -146,7 +150,7 @@ def _judge_memory(running: Running, step: ReleaseStep, emptied: Container[tuple[
 
 
 def _has_lost_blocks(running: Running, step: ReleaseStep) -> bool:
-    """Whether a node ended with the error that follows from lost blocks."""
+    """Return whether a node exited with the error that indicates lost blocks."""
     node = find_consensus_container(step.chart)
     pattern = lost_volumes.find_loss_pattern(step)
     if node is None or pattern is None:

@@ -1,7 +1,7 @@
-"""Which certificates a deployment revokes.
+"""Determine which certificates a deployment revokes.
 
-The certificates in the Secrets decide, and not only the change of the preset: earlier versions revoked nothing, and a
-restore can bring back a revoked certificate.
+This is based on the certificates in the Secrets, not just on the preset change, because earlier versions did not revoke
+anything and a restore can bring back a revoked certificate.
 """
 
 from __future__ import annotations
@@ -21,26 +21,32 @@ from bevel_tui.records.errors import BevelError, Code
 
 
 def plan_revocations(proposal: Proposal) -> Proposal:
-    """Add the effects that only the Secrets show, and the organizations with work. Raises BevelError."""
+    """Add the revocation effects that only the Secrets reveal, and the organizations that have revocation work to do.
+
+    Raise BevelError if an ``--allow-destructive`` value requests an invalid revocation.
+    """
     running = proposal.running
     organizations = [] if proposal.former_state is None else list_own_organizations(proposal.network, running)
     organizations = [org for org in organizations if org.organization.state == "new"]
     records = pair_each(lambda org: user_states.find_record(org, running), organizations)
     _refuse_unusable_consents(proposal, [org.organization.name for org in organizations])
-    judged_names = {effect.name for effect in proposal.effects if effect.is_guarded}
+    guarded_names = {effect.name for effect in proposal.effects if effect.is_guarded}
     all_effects = list(proposal.effects)
     revoking = {}
     for org, record in records:
-        effects = [effect for effect in _list_effects(proposal, org, record) if effect.name not in judged_names]
+        effects = [effect for effect in _list_effects(proposal, org, record) if effect.name not in guarded_names]
         all_effects += effects
-        is_revoking = any(effect.code != USER_STAYS for effect in effects) or select_subjects(judged_names, USER, org)
-        if is_revoking or _may_lack_lists(proposal, org, record):
+        is_revoking = any(effect.code != USER_STAYS for effect in effects) or select_subjects(guarded_names, USER, org)
+        if is_revoking or _may_be_missing_lists(proposal, org, record):
             revoking[org.organization.name] = org.organization.cluster
     return replace(proposal, effects=tuple(all_effects), revoking=revoking)
 
 
 def _refuse_unusable_consents(proposal: Proposal, names: list[str]) -> None:
-    """These consents are also requests, so a mistyped one must not pass for a revocation."""
+    """Raise BevelError(USAGE) for a malformed certificate or identity in ``--allow-destructive``.
+
+    These values also request the revocation, so a typo must not look like a success.
+    """
     owner = f"(?:{'|'.join(names)})"
     for consent in proposal.command.allowed:
         is_usable = names and re.fullmatch(rf"{CERTIFICATE}{owner}/[0-9a-fA-F]{{1,40}}|{IDENTITY}{owner}/.+", consent)
@@ -50,8 +56,8 @@ def _refuse_unusable_consents(proposal: Proposal, names: list[str]) -> None:
         if consent.startswith((CERTIFICATE, IDENTITY)) and not is_usable and not is_release:
             raise BevelError(
                 Code.USAGE,
-                f"{consent!r} names nothing that bevel-tui can revoke for your organizations.",
-                remedy=f"Write {CERTIFICATE}ORGANIZATION/SERIAL-NUMBER (hexadecimal), or {IDENTITY}ORGANIZATION/NAME.",
+                f"{consent!r} does not match anything that bevel-tui can revoke for your organizations.",
+                remedy=f"Use {CERTIFICATE}ORGANIZATION/SERIAL-NUMBER (hexadecimal), or {IDENTITY}ORGANIZATION/NAME.",
             )
 
 
@@ -59,14 +65,14 @@ def _list_effects(proposal: Proposal, org: OrganizationCertificates, record: Rev
     name = org.organization.name
     unfinished = user_states.list_unfinished(org, record)
     for user in sorted(unfinished):
-        fate = "gets new keys" if user in org.own.list_users(org.organization) else "loses access"
-        sentence = f"user {user} of {name} {fate}, because an earlier run has revoked it or begun to"
+        outcome = "gets new keys" if user in org.own.list_users(org.organization) else "loses access"
+        sentence = f"user {name}/{user} {outcome}, because an earlier run started or completed its revocation"
         yield make_effect("user-revoked", f"{name}/{user}", sentence, "note", f"{USER}{name}/{user}")
     for user, deviation in user_states.list_deviations(org).items():
         consent = f"{USER}{name}/{user}"
-        sentence = f"user {user} of {name} {deviation}"
+        sentence = f"user {name}/{user} {deviation}"
         if consent in proposal.command.allowed:
-            yield make_effect("user-revoked", f"{name}/{user}", f"{sentence}: it is revoked now", "risk", consent)
+            yield make_effect("user-revoked", f"{name}/{user}", f"{sentence}; this run revokes it", "risk", consent)
         elif user not in unfinished:
             sentence += f". To revoke it, run: bevel-tui deploy {proposal.network.name} --allow-destructive {consent}"
             yield make_effect(USER_STAYS, f"{name}/{user}", sentence, "warning", consent)
@@ -77,8 +83,11 @@ def _list_effects(proposal: Proposal, org: OrganizationCertificates, record: Rev
         yield make_effect("strangers-revoked", name, sentence, "warning")
 
 
-def _may_lack_lists(proposal: Proposal, org: OrganizationCertificates, record: RevocationRecord) -> bool:
-    """Whether a channel may lack revocations. If the CA is installed again, the record or the ledger may be from a backup."""
+def _may_be_missing_lists(proposal: Proposal, org: OrganizationCertificates, record: RevocationRecord) -> bool:
+    """Return whether a channel may be missing revocation lists.
+
+    If the CA is being reinstalled, the record or the ledger may have been restored from a backup.
+    """
     if not is_published(org, record):
         return True
     if not record.lists and not user_states.find_users(org):
@@ -89,7 +98,7 @@ def _may_lack_lists(proposal: Proposal, org: OrganizationCertificates, record: R
 
 
 def select_subjects(consents: Iterable[str], kind: str, org: OrganizationCertificates) -> set[str]:
-    """The users, identities or serial numbers of an organization that the consents of this kind name."""
+    """Return the organization's users, identities or serial numbers from the `consents` with the prefix `kind`."""
     prefix = f"{kind}{org.organization.name}/"
     return {consent.removeprefix(prefix) for consent in consents if consent.startswith(prefix)}
 
@@ -97,7 +106,7 @@ def select_subjects(consents: Iterable[str], kind: str, org: OrganizationCertifi
 def list_strangers(
     proposal: Proposal, org: OrganizationCertificates, record: RevocationRecord
 ) -> tuple[list[str], list[int]]:
-    """The identities and serial numbers that the user has named, and that are not revoked yet."""
+    """Return the identities and serial numbers that the user asked to revoke and that are not revoked yet."""
     consents = proposal.command.allowed
     serials = {int(text, 16) for text in select_subjects(consents, CERTIFICATE, org)}
     identities = select_subjects(consents, IDENTITY, org) - record.identities

@@ -1,8 +1,9 @@
-"""Replace the pods of a release when the Secret with their variables changes. A container reads them only at its start.
+"""Restart a release's pods when the Secret with their environment variables changes.
 
-The release's record and its pods get a stamp of the Secret. So the change is an ordinary upgrade, in turn with other
-nodes, and a run that stops after the Secret leaves it to the next one. The stamp is a hash with the Secret's uid, so
-somebody who can only read pods cannot test guesses against it.
+Containers only read these variables at startup, so the release's record and its pods are stamped with a hash of the
+Secret. The change then becomes an ordinary upgrade that takes turns with other nodes, and if a run stops after writing
+the Secret, the next run completes it. The hash includes the Secret's UID, so someone who can only read pods cannot use
+it to test guesses.
 """
 
 from __future__ import annotations
@@ -25,14 +26,14 @@ STAMP_VARIABLE = "BEVEL_TUI_ENV_STAMP"
 
 
 def stamp_secret(secret: Object) -> str:
-    """Return a text that changes with the content of a Secret."""
+    """Return a hash that changes whenever the Secret's content changes."""
     secret = KubeObject(secret)
     text = json.dumps([secret.meta.value("uid"), secret.value("data")], sort_keys=True)
     return hashlib.sha256(text.encode()).hexdigest()[:LENGTH]
 
 
 def has_old_secrets(proposal: Proposal, step: ReleaseStep, installed: Record) -> bool:
-    """Whether a release was installed with other secret variables than its Secret has, or will have in this run."""
+    """Return whether a release's secret variables have changed since it was installed, or will change in this run."""
     if step.env_secret is None:
         return False
     secret = proposal.running.get(step.cluster, step.env_secret)
@@ -45,7 +46,7 @@ def has_old_secrets(proposal: Proposal, step: ReleaseStep, installed: Record) ->
 
 
 def add_stamp(values: Mapping[str, object], secret_name: str, stamp: str) -> dict[str, Any]:
-    """Return the values of a release with the stamp in each container that reads the Secret."""
+    """Return the release's values with the stamp added to each container that reads the Secret."""
     variables = dict(read_policy(values)["variables"])
     for container, own in variables.items():
         if any(variable.text("valueFrom", "secretKeyRef", "name") == secret_name for variable in map(JsonView, own)):

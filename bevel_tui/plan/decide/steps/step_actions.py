@@ -1,4 +1,4 @@
-"""What each step does, from a comparison of the plan with the clusters. `plan --diff` shows the result."""
+"""Choose each step's action by comparing the plan with the clusters. `plan --diff` shows the result."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 @dataclass(frozen=True, slots=True)
 class PlannedCharts(Question[Mapping[str, LocatedChart]]):
-    """The chart of each of these releases, by step. It is the first question that needs Helm, charts and passwords."""
+    """Query for the chart of each release, by step ID. This is the first query that needs Helm, charts and passwords."""
 
     is_large = True
     proposal: Proposal = field(compare=False, repr=False)
@@ -46,7 +46,11 @@ class PlannedCharts(Question[Mapping[str, LocatedChart]]):
 
 
 def add_decisions(proposal: Proposal, only: str | None = None) -> Proposal:
-    """Decide each step of this operator that can change something, or `only` one. Other decisions stay. Raises BevelError."""
+    """Choose an action for each of this operator's steps that can change something.
+
+    If `only` is given, decide just that step and keep the other decisions. Raise BevelError if a step cannot be
+    decided.
+    """
     wanted = [step for step in proposal.plan.steps if step.managed and only in (None, step.id)]
     steps = select_reachable(wanted, proposal.running.clusters)
     kept = {name: decision for name, decision in proposal.decisions.items() if only not in (None, name)}
@@ -61,11 +65,11 @@ def add_decisions(proposal: Proposal, only: str | None = None) -> Proposal:
 
 
 def _decide_steps(proposal: Proposal, steps: Sequence[Step], earlier: Mapping[str, Decision]) -> dict[str, Decision]:
-    """Return the `earlier` decisions with those for `steps`."""
+    """Return the `earlier` decisions together with new decisions for `steps`."""
     running = proposal.running
     decisions = dict(earlier)
     charts = running.answer(PlannedCharts(proposal, tuple(select_releases(steps))))
-    running.answer(GivenSecrets())  # asked early, so that it costs the rules below no round
+    running.answer(GivenSecrets())  # requested early to save the rules below an extra observation round
 
     def decide_alone(step: Step) -> Decision | None:
         if isinstance(step, ReleaseStep):
@@ -74,7 +78,7 @@ def _decide_steps(proposal: Proposal, steps: Sequence[Step], earlier: Mapping[st
 
     for decide_step in (decide_alone, partial(decide_after_releases, proposal, decisions)):
         for step, decision in pair_each(decide_step, steps):
-            # in the order of the plan, because a release waits if the source of a followed file will change
+            # in plan order, because a release has to wait if the source of one of its handoff files will change
             if decision is not None and isinstance(step, ReleaseStep):
                 decisions[step.id] = defer_for_sources(proposal, step, decision, decisions)
             elif decision is not None:
@@ -86,14 +90,16 @@ def _decide_release(proposal: Proposal, step: ReleaseStep, located: LocatedChart
     cluster = RunningCluster(proposal.running, step.cluster)
     records = proposal.running.revisions(step)
     if keeps_values(step, records):
-        return _decide_kept_release(proposal, cluster, step, records, located)
+        return _decide_adopted_release(proposal, cluster, step, records, located)
     foreign_repair = foreign_releases.choose_action(proposal, step)
     if foreign_repair is not None:
         return Decision(foreign_repair.action, foreign_repair.cause, True, foreign_repair, records, located)
     if records and records[-1].status == "deployed":
         if has_failed_to_found(proposal, step):
             return Decision(FOUND_AGAIN.action, FOUND_AGAIN.cause, False, FOUND_AGAIN, records, located)
-        with contextlib.suppress(BevelError):  # asked early, so that the digests are not computed for each round
+        with contextlib.suppress(
+            BevelError
+        ):  # requested early so that the digests are not recomputed in every observation round
             cluster.find_all(list_rendered(step, with_hooks=False))
     return _decide_own_release(proposal, cluster, step, records, located)
 
@@ -101,7 +107,7 @@ def _decide_release(proposal: Proposal, step: ReleaseStep, located: LocatedChart
 def _decide_own_release(
     proposal: Proposal, cluster: RunningCluster, step: ReleaseStep, records: tuple[Record, ...], located: LocatedChart
 ) -> Decision:
-    """Return the decision for a release that bevel-tui has installed, or will."""
+    """Return the decision for a release that bevel-tui has installed or is about to install."""
     files = read_followed_files(proposal, step) if records else None
     compared = compare_release(proposal, step, located, files)
     network = proposal.shared.owner(step, proposal.plan.network_name)
@@ -116,7 +122,7 @@ def _decide_own_release(
     if repair is not own_repair:
         return replace(decision, digest=records[-1].digest)
     decision = replace(decision, cause=cause or compared.defect or repair.cause, corrections=compared.corrections)
-    if compared.defect and not proposal.command.corrections:  # the preset is unchanged: the pods stay if they can
+    if compared.defect and not proposal.command.corrections:  # the preset is unchanged, so avoid restarting the pods
         return replace(decision, located=compared.located, uncorrected=compared.uncorrected)
     if situation == "different" and compared.digest == records[-1].digest:  # the pods change, but not the digest
         decision = replace(decision, digest=None)
@@ -126,7 +132,10 @@ def _decide_own_release(
 def _examine_unchanged(
     proposal: Proposal, cluster: RunningCluster, step: ReleaseStep, records: Sequence[Record], compared: Comparison
 ) -> tuple[Situation, str, bool]:
-    """Return the situation of a release that has the planned digest, its cause, and whether all objects are ready."""
+    """Check a release that has the planned digest.
+
+    Return its situation, the cause, and whether all objects are ready.
+    """
     damage, ready = inspect_objects(cluster, step, records)
     damage = damage or changed_workload(cluster, step, records)
     if damage:
@@ -134,7 +143,7 @@ def _examine_unchanged(
     if has_old_secrets(proposal, step, records[-1]):
         return "different", "a secret in its `env` has changed", False
     if compared.corrections and proposal.command.corrections:
-        return "different", "this version of bevel-tui corrects it", False
+        return "different", "this version of bevel-tui has corrections for it", False
     return "same", "", ready
 
 
@@ -146,37 +155,38 @@ def _announce_corrections(decision: Decision) -> Decision:
     return replace(decision, digest=None, cause=cause)
 
 
-def _decide_kept_release(
+def _decide_adopted_release(
     proposal: Proposal, observed: RunningCluster, step: ReleaseStep, records: tuple[Record, ...], located: LocatedChart
 ) -> Decision:
-    """Return the decision for a release of an existing organization, which another program deployed."""
-    kept_release = decide_kept_release(proposal, observed, step, records, located.version)
-    repair = kept_release.repair
-    cause = kept_release.cause
-    ready = not kept_release.installed_here
-    if repair is not None and repair.action == "none" and kept_release.installed_here:
-        damage, ready = inspect_objects(observed, kept_release.step, records)
-        damage = damage or changed_workload(observed, kept_release.step, records, adopted=True)
+    """Return the decision for a release of an adopted organization, which another tool deployed."""
+    adopted_release = decide_kept_release(proposal, observed, step, records, located.version)
+    repair = adopted_release.repair
+    cause = adopted_release.cause
+    ready = not adopted_release.installed_here
+    if repair is not None and repair.action == "none" and adopted_release.installed_here:
+        damage, ready = inspect_objects(observed, adopted_release.step, records)
+        damage = damage or changed_workload(observed, adopted_release.step, records, adopted=True)
         if damage:
             repair = TABLE["damaged", "none"]
             cause = f"it is installed, but {damage}"
     if repair is None:
-        return Decision("refuse", cause, True, None, records, located, KEPT, kept_release.step)
+        return Decision("refuse", cause, True, None, records, located, KEPT, adopted_release.step)
     ready = ready and repair.action == "none"
-    return Decision(repair.action, cause, ready, repair, records, located, KEPT, kept_release.step)
+    return Decision(repair.action, cause, ready, repair, records, located, KEPT, adopted_release.step)
 
 
 def inspect_objects(observed: RunningCluster, step: ReleaseStep, records: Sequence[Record] = ()) -> tuple[str, bool]:
-    """Return (damage, whether all objects are ready) of a release that Helm reports as deployed.
+    """Check a release that Helm reports as deployed. Return a description of any damage, and whether it is ready.
 
-    With its `records`, an object that the installed chart does not contain is no damage: an upgrade would not create it.
+    If `records` is given, a missing object does not count as damage unless the installed chart contains it, because an
+    upgrade would not create it.
     """
     rendered = list_rendered(step, with_hooks=False)
     live = observed.find_all((*(product.ref for product in step.produces), *rendered, *step.awaits))
     all_produced = all(is_complete(product, live[product.ref]) for product in step.produces)
     awaited = list(step.awaits)
     for ref in rendered:
-        # A completed Job may have been deleted. Another run could create a second genesis.
+        # A completed Job may have been deleted, and rerunning it could create a second genesis.
         if ref.kind == "Job" and all_produced and _is_gone(live[ref]):
             continue
         if live[ref] is None and not is_in_manifest(observed, step, records, ref):
