@@ -43,6 +43,7 @@ AccessState = Literal[
     "untrusted",
     "no-context",
     "broken",
+    "internal-error",
 ]
 
 

@@ -403,15 +403,17 @@ def order_findings(graph: DependencyGraph, findings_by_id: dict[str, Finding]) -
     def weight(finding: Finding) -> int:
         return 1 + sum(weight(consequence) for consequence in children.get(finding.id, ()))
 
-    def rank_root(finding: Finding) -> tuple[int, int, bool, int, int, str]:
+    def rank_root(finding: Finding) -> tuple[int, int, bool, bool, int, int, str]:
         """Sort roots by their position on a broken path, then by severity.
 
-        Within a severity, inaccessible clusters come first, followed by causes that have consequences.
+        Within a severity, inaccessible clusters come first, followed by causes that have consequences. A failed
+        run comes last, because a current problem is the likely reason for it.
         """
         position = on_paths.index(finding.id) if finding.id in on_paths else len(on_paths)
         depth = rank_as_cause(finding.code)
         size = weight(finding)
-        return position, GRAVITY[finding.severity], depth > 0 and size == 1, depth, -size, finding.id
+        is_past = finding.code == "RUN-FAILED"
+        return position, GRAVITY[finding.severity], is_past, depth > 0 and size == 1, depth, -size, finding.id
 
     def rank_consequence(finding: Finding) -> tuple[int, bool, int, str]:
         """Sort consequences by severity, with outages first within each severity."""

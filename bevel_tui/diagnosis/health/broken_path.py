@@ -11,7 +11,8 @@ from typing import NamedTuple
 from bevel_tui.diagnosis.finding import ClusterItem, locate
 from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.model import BrokenLink, Health
-from bevel_tui.diagnosis.object_fields import find_service_pods, list_claim_names
+from bevel_tui.diagnosis.health.paths import list_gateway_pods
+from bevel_tui.diagnosis.object_fields import list_claim_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
@@ -92,10 +93,8 @@ def list_all_path_pods(snapshot: Snapshot) -> list[PathPod]:
 
 def _list_gateway_pods(snapshot: Snapshot, links: Sequence[BrokenLink]) -> Iterator[PathPod]:
     states = (broken.state for broken in links if broken.link in {"load balancer", "gateway"})
-    gateways = {(one.cluster, one.gateway) for state in states for one in state.endpoints if one.gateway}
-    for cluster_name, gateway in sorted(gateways):
+    endpoints = {(one.cluster, one.gateway): one for state in states for one in state.endpoints}
+    for (cluster_name, _), endpoint in sorted(endpoints.items()):
         cluster = snapshot.cluster(cluster_name)
         if cluster:
-            namespace, _, name = gateway.partition("/")
-            pods = find_service_pods(cluster, cluster.find("Service", namespace, name))
-            yield from (PathPod(cluster, pod, None) for pod in pods)
+            yield from (PathPod(cluster, pod, None) for pod in list_gateway_pods(snapshot, endpoint))

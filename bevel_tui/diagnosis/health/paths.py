@@ -7,8 +7,10 @@ from itertools import product
 
 from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, Link, describe_failures
 from bevel_tui.diagnosis.health.requests import RequestJudge
+from bevel_tui.diagnosis.object_fields import find_service_pods
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.records.checks import CheckResult, split_target
+from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
@@ -60,7 +62,13 @@ class PathJudge:
                 yield link
 
     def _find_link(self, state: NodeState) -> BrokenLink | None:
-        finders = [self._find_unlisted_key, self._find_lag, self._find_failed_check, self._requests.find_link]
+        finders = [
+            self._find_unlisted_key,
+            self._find_lag,
+            self._find_failed_check,
+            self._find_down_gateway,
+            self._requests.find_link,
+        ]
         if state.settled <= self._snapshot.taken:
             finders = [self._find_missing_channels, _find_missing_vote, self._find_left_channel, *finders]
         for find in finders:
@@ -137,6 +145,23 @@ class PathJudge:
                 reason = f"{state.node} {UNREACHED_POD}"
             return BrokenLink(link, state, reason, host=endpoint.host, check=check)
         return None
+
+    def _find_down_gateway(self, state: NodeState) -> BrokenLink | None:
+        """Detect a gateway without a ready pod. Checks against a hung gateway may not have finished yet."""
+        for endpoint in list_client_endpoints(self._shape, state):
+            pods = list_gateway_pods(self._snapshot, endpoint)
+            if pods and not any(pod.is_ready for pod in pods):
+                return BrokenLink("gateway", state, f"the gateway in {endpoint.cluster} is down", host=endpoint.host)
+        return None
+
+
+def list_gateway_pods(snapshot: Snapshot, endpoint: PlannedEndpoint) -> tuple[Pod, ...]:
+    """Return the pods of the gateway in front of an endpoint, or none if they cannot be read."""
+    cluster = snapshot.cluster(endpoint.cluster)
+    if cluster is None or not endpoint.gateway:
+        return ()
+    namespace, _, name = endpoint.gateway.partition("/")
+    return find_service_pods(cluster, cluster.find("Service", namespace, name))
 
 
 def _has_metrics(state: NodeState, states: Sequence[NodeState]) -> bool:

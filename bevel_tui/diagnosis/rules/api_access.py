@@ -72,6 +72,7 @@ _ACCESS_PROBLEMS: dict[str, tuple[str, str, str]] = {
         "The kubeconfig entry for cluster {name} cannot be used.",
         "Fetch the kubeconfig from the provider again.",
     ),
+    "internal-error": ("WATCH-BUG", "Cluster {name} could not be read because of a bug in bevel-tui.", "{message}"),
 }
 
 
@@ -92,7 +93,7 @@ def report_missing_access(cluster: ClusterSnapshot) -> Iterator[Finding]:
     command = "kubectl config get-contexts" if code == "CTX-MISSING" else kubectl(None, "version")
     evidence = (access.message, f"server {access.server}" if access.server else "")
     cause = cause.format(name=name)
-    remedy = remedy.format(name=name)
+    remedy = remedy.format(name=name, message=access.message)
     yield locate_cluster(name).report(code, cause, remedy, command=command, evidence=evidence)
 
 

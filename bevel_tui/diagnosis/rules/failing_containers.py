@@ -302,9 +302,12 @@ def _report_probe_kill(snapshot: ClusterSnapshot, pod: Pod, kill: re.Match[str])
             "probe's initialDelaySeconds or failureThreshold. If it had started, compare the probe's port and "
             "path with the container's settings."
         )
+    cause = f"Pod {pod.name} is being restarted because its {kill['probe']} probe is failing"
+    if pod.is_ready:
+        cause = f"Pod {pod.name} is ready again, but was recently restarted because its {kill['probe']} probe failed"
     return locate(snapshot, "Pod", pod).report(
         "POD-LIVENESS",
-        f"Pod {pod.name} is being restarted because its {kill['probe']} probe is failing{result}.{details}",
+        f"{cause}{result}.{details}",
         remedy,
         command=kubectl(pod.namespace, f"describe pod {pod.name}"),
         evidence=(kill.string, *own_failures[:2], *errors),

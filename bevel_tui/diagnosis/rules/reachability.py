@@ -171,6 +171,8 @@ def _describe_failure(result: CheckResult, subject: ClusterItem, name_count: int
     summary = result.summary.rstrip(".")
     if name_count > 1 and subject.kind == "Domain":
         label = f"{name_count} names under {subject.name}"
+    if result.id == "tcp-connect" and label in summary:
+        return f"The gateway in {result.cluster} is unreachable: {summary}."
     return f"{summary}." if summary.startswith(f"{label} ") else f"{label}: {summary}."
 
 

@@ -257,7 +257,7 @@ class ClusterFeed:
                 self.access = Access("unreachable", f"no response within {_PATIENCE:.0f} s")
             except Exception as error:  # report the error, because an unread cluster would otherwise have no findings
                 message = ". ".join(report_bug(error))
-                self.access = Access("broken", message, self.client.server if self.client else "")
+                self.access = Access("internal-error", message, self.client.server if self.client else "")
             finally:
                 if self.client is not None:
                     client = self.client
