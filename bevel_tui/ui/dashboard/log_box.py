@@ -27,6 +27,7 @@ LINES = 5_000
 _MESSAGE_LENGTH = 2_000
 #: How many leading characters of a line are searched for its own timestamp
 _HEADER_LENGTH = 60
+_SORT_DELAY_SECONDS = 0.3
 _LEVEL_WORDS = {"red": "ERROR", "yellow": "WARN"}
 #: The timestamp that the API server prepends to each line
 _TIME = re.compile(r"(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(\.\d+)?(Z|[+-]\d\d:\d\d) ?")
@@ -128,9 +129,23 @@ class LogBox(Log):
         self.shows_full_lines = False
         #: The (pod, container) to show lines for, or None to show all
         self.source: tuple[str, str] | None = None
-        #: Whether to prefix each line with its container
-        self.several = False
+        #: The (pod, container) pairs that are being followed
+        self.sources: tuple[tuple[str, str], ...] = ()
         self._entries: deque[LogEntry] = deque(maxlen=LINES)
+        self._is_following = True
+        self._is_sort_pending = False
+
+    def watch_scroll_y(self, old_value: float, new_value: float) -> None:
+        """Stop following new lines when the user scrolls up, and resume at the end of the log."""
+        super().watch_scroll_y(old_value, new_value)
+        if new_value >= self.max_scroll_y:
+            self._is_following = True
+        elif new_value < old_value:
+            self._is_following = False
+
+    def on_resize(self) -> None:
+        if self._is_following:
+            self.scroll_end(animate=False, x_axis=False)
 
     @property
     def has_times(self) -> bool:
@@ -142,22 +157,36 @@ class LogBox(Log):
         entry = LogEntry.parse(line, source)
         if not self._entries:
             self.clear()
+        elif entry.time and entry.time < self._entries[-1].time and not self._is_sort_pending:
+            self._is_sort_pending = True
+            self.set_timer(_SORT_DELAY_SECONDS, self._sort_by_time)
         self._entries.append(entry)
         if self._is_shown(entry):
-            self.write_line(self._format_line(entry))
+            self._append([self._format_line(entry)])
+
+    def _sort_by_time(self) -> None:
+        """Merge the containers' logs, whose older lines arrive one container after another."""
+        self._is_sort_pending = False
+        in_order = sorted(self._entries, key=lambda entry: (not entry.time, entry.time))
+        self._entries = deque(in_order, maxlen=LINES)
+        self.redraw()
+
+    def _append(self, lines: list[str]) -> None:
+        # `write_lines` starts a thread for each call, which crashes the app if it outlives the screen.
+        self.write("".join(f"{line}\n" for line in lines), scroll_end=self._is_following)
 
     def restart(self) -> None:
         """Discard all lines and show a placeholder until new ones arrive."""
         self._entries.clear()
         self.clear()
-        self.write_line("Waiting for log lines...")
+        self._append(["Waiting for log lines..."])
 
     def redraw(self) -> int:
         """Redraw the log and return the number of lines shown."""
         self.clear()
         lines = [self._format_line(entry) for entry in self._entries if self._is_shown(entry)]
-        self.write_lines(lines)
-        self.scroll_end(animate=False)
+        self._is_following = True
+        self._append(lines)
         return len(lines)
 
     def filter_by(self, pattern: str) -> str:
@@ -172,6 +201,10 @@ class LogBox(Log):
         return is_selected and (not pattern or is_match(f"{self._format_line(entry)} {entry.text}", pattern))
 
     def _format_line(self, entry: LogEntry) -> str:
+        line = entry.format_full() if self.shows_full_lines else entry.format_short()
+        if self.source is not None or len(self.sources) < 2:
+            return line
         pod, container = entry.source
-        mark = f"[{pod.rsplit('-', 1)[-1]}/{container}] " if self.several and self.source is None else ""
-        return mark + (entry.format_full() if self.shows_full_lines else entry.format_short())
+        if all(other_pod == pod for other_pod, _ in self.sources):
+            return f"[{container}] {line}"
+        return f"[{pod.rsplit('-', 1)[-1]}/{container}] {line}"

@@ -143,7 +143,7 @@ class ObjectScreen(SourceScreen):
     def _restart_logs(self) -> None:
         log = self.query_one("#log", LogBox)
         log.restart()
-        log.several = len(self._followed) > 1
+        log.sources = self._followed
         if log.source not in self._followed:
             log.source = None
         self.workers.cancel_group(self, "logs")

@@ -75,7 +75,9 @@ class Lines(ScrollView, can_focus=True):
     @property
     def room(self) -> int:
         """The usable line width in cells, which always excludes the scrollbar's column."""
-        return max(1, self.content_region.width - 1)
+        # A view that is not laid out yet has no width, and would show one word per line for a frame.
+        width = self.content_region.width or self.app.size.width - 4
+        return max(1, width - 1)
 
     @property
     def line_count(self) -> int:
