@@ -207,8 +207,8 @@ def _build_command(kubectl: str, step: SecretStep) -> str:
     user = data["username"]
     password = data["password"]
     return (
-        f"jq -n --arg user {_quote_value(user)} --arg word {_quote_value(password)} "
-        f'\'{{auths: {{"{data["server"]}": {{username: $user, password: $word, auth: ($user + ":" + $word | @base64)}}}}}}\' '
+        f"user={_quote_value(user)} word={_quote_value(password)} jq -n "
+        f'\'{{auths: {{"{data["server"]}": {{username: env.user, password: env.word, auth: (env.user + ":" + env.word | @base64)}}}}}}\' '
         f"| {kubectl} create secret generic {step.name} --type={step.secret_type} --from-file=.dockerconfigjson=/dev/stdin"
     )
 
