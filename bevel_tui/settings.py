@@ -66,7 +66,7 @@ def load(path: Path | None = None) -> Settings:
     else:
         problems += _check_keymap(settings.keymap)
         if settings.timeout is not None and not set(settings.timeout) & set("123456789"):
-            problems.append(error("value", ("timeout",), "must be longer than 0; omit it for no limit"))
+            problems.append(error("value", ("timeout",), "must be longer than 0; omit it to use the default"))
     if not problems:
         return settings.model_copy(update={"kubeconfig": None}) if os.environ.get("KUBECONFIG") else settings
     lines = [f"{format_path(p.path)} (line {tree.line(p.path)}): {printable(p.message, 2000)}" for p in problems]

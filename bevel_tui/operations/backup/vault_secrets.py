@@ -36,6 +36,7 @@ _NO_SECRETS_REMEDY = (
     "Check vault.address and vault.secret_engine in the preset. If the organization's keys have never been in Vault, add: "
     f"--vault {NONE}"
 )
+_UNAVAILABLE_REMEDY = "Run `vault status` to check whether Vault is sealed, then try again."
 _UNTRUSTED_REMEDY = "Set vault.ca in the preset to the CA certificate that signed Vault's certificate."
 _TOKEN_REMEDY = "Set vault.token in the preset to a token that can read and write this path."  # noqa: S105 - a sentence
 
@@ -161,6 +162,8 @@ class _Vault:
                     return None  # Vault also returns 404 for a deleted version
                 if response.status == 404:
                     raise self.error("has no kv-v2 engine at that path")
+                if response.status == 429 or response.status >= 500:
+                    raise self.error(f"is unavailable (HTTP {response.status})", _UNAVAILABLE_REMEDY)
                 if response.status >= 400:
                     raise self.error(f"rejected the token in the preset (HTTP {response.status})", _TOKEN_REMEDY)
                 content: dict[str, Any] = (await response.json())["data"]

@@ -26,10 +26,14 @@ from bevel_tui.records.steps import ReleaseStep, Step
 from bevel_tui.records.text.shell import in_context
 
 #: Errors caused by this machine, such as a full disk, too many open files or an unwritable temporary directory.
-_LOCAL_ERRNOS = frozenset(
-    {errno.ENOSPC, errno.EDQUOT, errno.EROFS, errno.EMFILE, errno.ENFILE, errno.EACCES, errno.ENOMEM}
-)
-_DISK_SPACE_REMEDY = "Free up disk space or set TMPDIR to a folder with enough free space, then run the same command again. Completed steps are skipped."
+_LOCAL_REMEDIES = {
+    **dict.fromkeys(
+        (errno.ENOSPC, errno.EDQUOT), "Free up disk space or set TMPDIR to a folder with enough free space"
+    ),
+    **dict.fromkeys((errno.EROFS, errno.EACCES), "Make the folder writable or set TMPDIR to a writable folder"),
+    **dict.fromkeys((errno.EMFILE, errno.ENFILE), "Raise the limit on open files (ulimit -n)"),
+    errno.ENOMEM: "Free up memory",
+}
 #: The function for each kind of step. Releases are handled separately, because only they need their slot and timeout.
 _PERFORMERS: Mapping[str, Callable[[RunContext, Any], Awaitable[Result]]] = {
     "namespace": object_steps.create_namespace,
@@ -74,10 +78,11 @@ async def carry_out(
     except ApiError as error:
         return _explain_api_error(ctx, step, error)
     except OSError as error:
-        if error.errno not in _LOCAL_ERRNOS:  # the scheduler handles the rest, such as TimeoutError
+        if error.errno not in _LOCAL_REMEDIES:  # the scheduler handles the rest, such as TimeoutError
             raise
         file_name = f"{error.filename}: " if error.filename else ""
-        return Result.failed(f"Error on this machine: {file_name}{error.strerror}", _DISK_SPACE_REMEDY)
+        remedy = f"{_LOCAL_REMEDIES[error.errno]}, then run the same command again. Completed steps are skipped."
+        return Result.failed(f"Error on this machine: {file_name}{error.strerror}", remedy)
     return _record_result(ctx, step, result)
 
 
@@ -95,6 +100,8 @@ def _explain_api_error(ctx: RunContext, step: Step, error: ApiError) -> Result:
     if error.status == 401:
         ctx.progress.codes.add(Code.ACCESS_DENIED)
     remedy = "Run the same command again when the cluster responds. Completed steps are skipped."
+    if not error.is_transient:
+        remedy = "Fix the cause, then run the same command again. Completed steps are skipped."
     return explain_api_error(_get_context(ctx, step), error, remedy)
 
 

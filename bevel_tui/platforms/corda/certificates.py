@@ -29,7 +29,7 @@ _DATABASE = RenewalAdvice(
 )
 _KEYS = RenewalAdvice(
     "Renew the network's CA and node certificates with the same keys before they expire (see Corda CAs in "
-    "docs/certificates.md). A node cannot start or connect with an expired certificate. Do not delete the Secret: it contains ledger keys.",
+    "docs/reference/certificates.md). A node cannot start or connect with an expired certificate. Do not delete the Secret: it contains ledger keys.",
     is_manual=True,
 )
 

@@ -400,9 +400,7 @@ class ReviewScreen(StepScreen):
         parts = self._describe_deployment()
         answers = [DialogButton("d", "Deploy", self._start_deployment, danger=not simulated)]
         if self.setup.dirty:
-            parts.append(
-                "You have not saved a preset yet. With a preset, you can repeat the deployment on any machine."
-            )
+            parts.append("Your answers are not saved yet. With a preset, you can repeat the deployment on any machine.")
             save = DialogButton("s", "Save the preset, then deploy", partial(self.action_save, self._start_deployment))
             answers = [save, answers[0]._replace(label="Deploy without saving")]
         # Deploying to simulated clusters is harmless, so Back does not need to be the default.

@@ -176,9 +176,10 @@ def _check_receivers(network: Network, names: Iterable[str]) -> set[str]:
     organizations = {organization.name: organization for organization in network.organizations}
     unknown = receiver_names - set(organizations)
     if unknown or not receiver_names:
+        message = f"Network {network.name} has no organization {', '.join(sorted(unknown))}."
         raise BevelError(
             Code.USAGE,
-            f"Network {network.name} has no organization {', '.join(sorted(unknown))}.",
+            message if unknown else "The bundle needs a receiving organization.",
             remedy=f"Choose one of: {', '.join(organizations)}.",
         )
     own_organizations = sorted(name for name in receiver_names if organizations[name].managed)
