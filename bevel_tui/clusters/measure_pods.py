@@ -1,4 +1,4 @@
-"""Measure the CPU, memory and volume usage of a few pods and their machines, using whatever permissions the user has.
+"""Measure the CPU, memory, volumes and connections of a few pods, using whatever permissions the user has.
 
 The kubelet's stats summary provides almost everything, but requires `nodes/proxy`. The metrics API and `df` fill the
 gaps. If a request is forbidden, fails or is too slow, its values are left unmeasured.
@@ -14,6 +14,7 @@ from dataclasses import replace
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.clusters.kube.exec_streams import CommandFailed
+from bevel_tui.clusters.socket_tables import SOCKET_TABLES, count_connections
 from bevel_tui.diagnosis.health.broken_path import PathPod
 from bevel_tui.diagnosis.object_fields import age, list_claim_names
 from bevel_tui.records.measurements import MachineState, Measurements, ResourceUsage, VolumeSpace
@@ -39,8 +40,9 @@ async def measure_pods(client: ClusterClient, path_pods: Sequence[PathPod]) -> M
     machines = list(reader.machines)
     await _run_optional([*map(reader.read_lease, machines), *map(reader.read_summary, machines)])
     running = [pod for pod in pods if not reader.machines[pod.pod_spec.node_name].is_dead]
-    await _run_optional([*map(reader.read_metrics, running), *map(reader.read_free_space, running)])
-    return Measurements(reader.containers, reader.volumes, reader.machines)
+    readers = (reader.read_metrics, reader.read_free_space, reader.read_sockets)
+    await _run_optional([read(pod) for read in readers for pod in running])
+    return Measurements(reader.containers, reader.volumes, reader.machines, count_connections(reader.socket_tables))
 
 
 async def _run_optional(requests: Sequence[Awaitable[None]]) -> None:
@@ -61,6 +63,7 @@ class _MeasurementReader:
         self._pod_names = {(pod.namespace, pod.name) for pod in pods}
         self.containers: dict[str, ResourceUsage] = {}
         self.volumes: dict[str, VolumeSpace] = {}
+        self.socket_tables: list[str] = []
         names = (pod.pod_spec.node_name for pod in pods)
         self.machines = {name: MachineState(has_responded=name in responding) for name in names}
 
@@ -120,6 +123,18 @@ class _MeasurementReader:
                         self.volumes[f"{namespace}/{claim}"] = await self._run_df(
                             pod, container.name, mount.text("mountPath")
                         )
+
+    async def read_sockets(self, pod: Pod) -> None:
+        """Read the kernel's table of TCP sockets, which all containers in a pod share."""
+        container = next((status.name for status in pod.statuses if status.running), None)
+        if container is None:
+            return
+        output = b""
+        with suppress(CommandFailed):  # the image has no cat, or the kernel has no IPv6
+            async with self._client.exec(str(pod.namespace), pod.name, container, ["cat", *SOCKET_TABLES]) as stream:
+                while chunk := await stream.read():
+                    output += chunk
+        self.socket_tables.append(output.decode())
 
     async def _run_df(self, pod: Pod, container: str, path: str) -> VolumeSpace:
         output = b""

@@ -58,6 +58,8 @@ def locate_cause(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts
     nodes = tuple(state.node for state in states)
     organization = _find_organization(network, root, states)
     part = "link" if links else _choose_part(network, root, has_nodes=bool(nodes), organization=organization)
+    if len(nodes) > 1 and _is_gateway_certificate(diagnosis, root):
+        part = "gateway"
     affected_states = (
         *list_path_nodes(health),
         *(one for one in health.nodes if one.node.organization in health.blocked),
@@ -76,6 +78,12 @@ def locate_cause(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts
     )
 
 
+def _is_gateway_certificate(diagnosis: Diagnosis, root: Finding) -> bool:
+    """Return whether a root cause is a Secret that breaks hostnames but no pods."""
+    kinds = {consequence.kind for consequence in diagnosis.consequences(root)}
+    return root.kind == "Secret" and kinds - {"Ledger"} == {"Host"}
+
+
 def _list_links(health: Health) -> frozenset[Direction]:
     """Return the broken connections between clusters.
 
@@ -85,6 +93,7 @@ def _list_links(health: Health) -> frozenset[Direction]:
         return health.cuts
     clusters = {state.node.organization: state.cluster for state in health.nodes}
     pairs = {(clusters[source], clusters.get(target, clusters[source])) for source, target in health.unreached}
+    pairs.update((loss.source, loss.target) for loss in health.packet_losses)
     for state in health.stuck_pools:
         pairs.update(pair for other in clusters.values() for pair in ((state.cluster, other), (other, state.cluster)))
     return frozenset((source, target) for source, target in pairs if source != target)

@@ -68,6 +68,15 @@ class MachineState:
 
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
+class ConnectionCounts:
+    """The number of TCP connections to one address, and how many of them are retransmitting after a timeout."""
+
+    total: int = 0
+    retransmitting: int = 0
+
+
+@with_config(_STRICT)
+@dataclass(frozen=True, slots=True)
 class Measurements:
     """Measurements for containers (by ``namespace/pod/container``), volumes (by ``namespace/claim``) and machines (by
     name).
@@ -76,3 +85,5 @@ class Measurements:
     containers: Mapping[str, ResourceUsage] = field(default_factory=dict)
     volumes: Mapping[str, VolumeSpace] = field(default_factory=dict)
     machines: Mapping[str, MachineState] = field(default_factory=dict)
+    #: the connections of all measured pods, by remote IP address
+    connections: Mapping[str, ConnectionCounts] = field(default_factory=dict)

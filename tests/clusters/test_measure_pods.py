@@ -8,7 +8,7 @@ from aiohttp import web
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.measure_pods import measure_pods
 from bevel_tui.diagnosis.health.broken_path import PathPod
-from bevel_tui.records.measurements import MachineState, Measurements, ResourceUsage, VolumeSpace
+from bevel_tui.records.measurements import ConnectionCounts, MachineState, Measurements, ResourceUsage, VolumeSpace
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
@@ -97,3 +97,28 @@ async def test_without_permissions_nothing_is_measured(scene):
     _, _, kubeconfig, pods = scene
     async with await KubeClient.connect("stranger", kubeconfig, verify=False) as client:
         assert await measure_pods(client, pods) == Measurements(machines={"n1": MachineState()})
+
+
+async def test_retransmissions_are_counted_by_remote_address(scene):
+    server, client, _, pods = scene
+    mapped = "0000000000000000FFFF0000"
+    sockets = [
+        ("0A7100CB", "01", 0),  # 203.0.113.10, established
+        (f"{mapped}0A7100CB", "01", 3),
+        (f"{mapped}0A7100CB", "02", 1),  # connecting
+        (f"{mapped}0A7100CB", "04", 8),  # closing
+        ("0100007F", "01", 2),
+        ("00000000", "0A", 0),  # listening
+    ]
+
+    async def run_cat(namespace, pod, container, command):
+        rows = [
+            f"{number:4}: 0B01F40A:765F {remote}:3AA2 {state} 00000000:00000000 01:00000047 {retries:08X}  1000  0 1 1"
+            for number, (remote, state, retries) in enumerate(sockets)
+        ]
+        header = "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode"
+        # cat also fails if only the table for IPv6 is missing
+        return CommandResult(1, "\n".join([header, *rows]) if command[0] == "cat" else "")
+
+    server.commands = run_cat
+    assert (await measure_pods(client, pods)).connections == {"203.0.113.10": ConnectionCounts(3, 2)}

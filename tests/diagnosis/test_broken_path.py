@@ -15,7 +15,7 @@ from bevel_tui.diagnosis.health.judge import judge_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.object_fields import list_claim_names
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
-from bevel_tui.records.measurements import MachineState, Measurements, ResourceUsage, VolumeSpace
+from bevel_tui.records.measurements import ConnectionCounts, MachineState, Measurements, ResourceUsage, VolumeSpace
 from bevel_tui.records.snapshot import LedgerFigures
 from bevel_tui.records.snapshot_file import from_tree, load, to_tree
 from bevel_tui.views.network_state import judge_networks
@@ -197,3 +197,49 @@ def test_preview_names_what_it_waits_for():
     assert list(describe_progress(replace(snapshot, answers=silent)))[-1] == (
         "Waiting for orderer2 of supplychain to respond ..."
     )
+
+
+def lose_packets(snapshot, counts):
+    """Add connections from west to east's gateway."""
+    measurements = replace(snapshot.cluster("west").measurements, connections={"203.0.113.10": counts})
+    return from_tree(to_tree(change_cluster(snapshot, "west", measurements=measurements)))
+
+
+def test_packet_loss_outranks_a_busy_machine():
+    snapshot = lose_packets(read("besu-packet-loss"), ConnectionCounts(total=5, retransmitting=3))
+    location = locate_first_cause(snapshot, diagnose(snapshot), snapshot.networks[0])
+    assert (location.finding.code, location.links) == ("NET-PARTITION", {("west", "east")})
+    assert location.finding.cause.startswith(
+        "Packets between west and east are being lost: 3 of 5 TCP connections to 203.0.113.10 are retransmitting."
+    )
+
+
+@pytest.mark.parametrize("counts", [ConnectionCounts(5, 1), ConnectionCounts(50, 2)])
+def test_a_few_retransmissions_are_not_packet_loss(counts):
+    snapshot = lose_packets(read("besu-packet-loss"), counts)
+    assert judge_health(snapshot, snapshot.networks[0]).packet_losses == ()
+
+
+def test_retransmissions_to_a_dead_load_balancer_do_not_blame_the_link():
+    snapshot = read("besu-dead-load-balancer")
+    measurements = Measurements(connections={"198.51.100.10": ConnectionCounts(6, 6)})
+    snapshot = change_cluster(snapshot, "east", measurements=measurements)
+    assert [root.code for root in diagnose(snapshot).roots] == ["NET-CLOSED"]
+
+
+def test_a_hung_gateway_blocks_its_clients_before_any_check_has_finished():
+    snapshot = read("fabric-hung-gateway")
+    assert {check.status for check in snapshot.checks} == {"ok"}
+    assert set(judge_health(snapshot, snapshot.networks[0]).blocked) == {"supplychain", "carrier"}
+
+
+def test_the_mtu_is_not_suspected_while_other_nodes_in_the_cluster_get_blocks():
+    (root,) = diagnose(change_cluster(read("besu-unwritable-volume"), "east", logs={})).roots
+    assert root.code == "LEDGER-BEHIND"
+    assert "MTU" not in root.remedy
+
+
+def test_a_halted_node_is_blocked_before_its_last_block_is_overdue():
+    snapshot = read("besu-unwritable-volume")
+    fresh = replace(snapshot, ledgers=tuple(replace(one, block_age=1.0) for one in snapshot.ledgers))
+    assert judge_health(fresh, fresh.networks[0]).blocked == ("supplychain",)

@@ -14,10 +14,12 @@ from bevel_tui.diagnosis.health.model import BrokenLink, Health
 from bevel_tui.diagnosis.health.paths import list_gateway_pods
 from bevel_tui.diagnosis.object_fields import list_claim_names
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
+from bevel_tui.records.checks import split_target
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 
 _VOTER_ROLES = frozenset({"validator", "orderer"})
+_LAG_CODES = frozenset({"ledger-behind", "ledger-few-peers"})
 
 
 class PathPod(NamedTuple):
@@ -66,6 +68,7 @@ def list_path_nodes(health: Health) -> list[NodeState]:
     for broken in sort_links(health):
         states += (broken.state, *broken.far_ends)
     separated = {name for pair in (*health.cuts, *health.unreached) for name in pair}
+    separated.update(loss.source for loss in health.packet_losses)
     states += (state for state in health.nodes if {state.cluster, state.node.organization} & separated)
     states += health.stuck_pools
     states += (state for state in health.nodes if state.is_unreachable)
@@ -75,10 +78,14 @@ def list_path_nodes(health: Health) -> list[NodeState]:
 def list_path_pods(snapshot: Snapshot, health: Health) -> list[PathPod]:
     """Return the pods of `list_path_nodes`, followed by the pods of any gateways at which checks failed.
 
-    The list is empty for a healthy ledger.
+    Nodes that a check has found to be behind or short of peers are included, because that may be the only sign of a
+    lossy link. The list is empty for a healthy ledger.
     """
+    lagging_hosts = {split_target(check.target)[0] for check in snapshot.checks if check.code in _LAG_CODES}
+    states = list_path_nodes(health)
+    states += [state for state in health.nodes if state.hosts & lagging_hosts and state not in states]
     pods: list[PathPod] = []
-    for state in list_path_nodes(health):
+    for state in states:
         cluster = snapshot.cluster(state.cluster)
         if cluster:
             pods += (PathPod(cluster, pod, state) for pod in list_node_pods(cluster, state))

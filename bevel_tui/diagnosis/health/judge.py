@@ -7,6 +7,7 @@ from dataclasses import replace
 from itertools import permutations
 
 from bevel_tui.diagnosis.health.model import BrokenLink, Health, Verdict, describe_failures, rank_verdict
+from bevel_tui.diagnosis.health.packet_loss import find_packet_losses
 from bevel_tui.diagnosis.health.partitions import (
     add_splits,
     count_seen,
@@ -30,6 +31,8 @@ TRANSACTION = "ledger-transaction"
 NETWORK_FACT = "network"
 #: the request steps that complete the submission of a transaction
 _SUBMISSION_STEPS = frozenset({"ordering", "pool"})
+#: the roles of nodes that exist to serve clients
+_CLIENT_ROLES = frozenset({"peer", "member"})
 
 
 def judge_health(snapshot: Snapshot, network: NetworkFacts) -> Health:
@@ -119,6 +122,7 @@ def _evaluate_paths(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShap
     health = replace(health, broken_links=links)
     if not list_other_ledgers(snapshot):  # nodes of different ledgers reject each other even if the link works
         health = add_splits(health, shape, unreached)
+    health = replace(health, packet_losses=tuple(find_packet_losses(snapshot, network, health)))
     judge = ServiceJudge(snapshot, shape, health, unreached)
     services = [(service, judge.judge_service(service)) for service in judge.list_services()]
     entries = _list_entry_nodes(judge, shape)
@@ -251,6 +255,9 @@ def _describe_restriction(health: Health) -> str:
     if health.blocked:
         return f"not from {join_names(health.blocked, most=3)}: {health.organizations[health.blocked[0]].reason}"
     fault = _describe_fault(health)
+    down_roles = {state.node.role for state in health.nodes if state.state == "down"}
+    if down_roles and down_roles <= _CLIENT_ROLES and not health.is_split:
+        return f"{fault}, so clients must use another node"
     if fault:
         return fault
     for name, verdict in health.organizations.items():
@@ -267,6 +274,8 @@ def _describe_fault(health: Health) -> str:
     down = [state for state in health.nodes if state.state == "down"]
     if down:
         return describe_failures(down)
+    if health.packet_losses:
+        return str(health.packet_losses[0])
     return next((broken.reason for broken in health.broken_links if not broken.is_doubt), "")
 
 

@@ -16,6 +16,7 @@ from typing import Literal
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.reachability.ledger_judge import ChannelHealth
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.measurements import ConnectionCounts
 from bevel_tui.records.text.enumerations import join_names
 
 Answer = Literal["yes", "no", "unknown"]
@@ -69,6 +70,19 @@ class BrokenLink:
 
 
 @dataclass(frozen=True, slots=True)
+class PacketLoss:
+    """Packet loss between the pods in cluster `source` and the gateway of cluster `target`, which is at `address`."""
+
+    source: str
+    target: str
+    address: str
+    connections: ConnectionCounts
+
+    def __str__(self) -> str:
+        return f"packets between {self.source} and {self.target} are being lost"
+
+
+@dataclass(frozen=True, slots=True)
 class Verdict:
     """Whether one service or one organization can process transactions: yes, no or unknown.
 
@@ -94,6 +108,7 @@ class Health:
     - `unreached`: pairs of organizations whose nodes cannot connect, although nothing else on that path is broken.
     - `stuck_pools`: the nodes whose transactions are not included in blocks, because a link that appears to work is
       dropping their messages.
+    - `packet_losses`: the directions in which connections between clusters keep retransmitting.
     - `lacks_consensus`: one of the `stopped` services is responsible for ordering transactions.
     - `strangers`: voters outside the preset that such a service may need for its quorum.
     - `has_connected_quorum`: the chain has stopped, although enough validators are responding and connected.
@@ -114,6 +129,7 @@ class Health:
     cuts: frozenset[Direction] = frozenset()
     unreached: frozenset[Partners] = frozenset()
     stuck_pools: tuple[NodeState, ...] = field(default=(), repr=False)
+    packet_losses: tuple[PacketLoss, ...] = ()
     lacks_consensus: bool = False
     strangers: tuple[str, ...] = ()
     has_connected_quorum: bool = False
@@ -153,7 +169,7 @@ class Health:
     def is_impaired(self) -> bool:
         """Whether a path is or may be broken. A node that is still syncing does not count."""
         has_broken_link = any(broken.link != "download" for broken in self.broken_links)
-        return bool(self.stopped or self.is_split or self.stuck_pools or has_broken_link)
+        return bool(self.stopped or self.is_split or self.stuck_pools or self.packet_losses or has_broken_link)
 
     @property
     def has_certain_fault(self) -> bool:
@@ -164,7 +180,7 @@ class Health:
         has_broken_node = any(
             not one.is_doubt and one.check is None and one.link != "download" for one in self.broken_links
         )
-        return bool(self.stopped or self.is_split or self.stuck_pools or has_broken_node)
+        return bool(self.stopped or self.is_split or self.stuck_pools or self.packet_losses or has_broken_node)
 
     @property
     def needs_repair(self) -> bool:
@@ -172,7 +188,9 @@ class Health:
         waiting = {broken.state.node.organization for broken in self.broken_links if broken.link == "download"}
         lasting = {*DISABLING, "program", "requests"}
         has_broken_node = any(broken.link in lasting and not broken.is_doubt for broken in self.broken_links)
-        return bool(self.stopped or self.is_split or set(self.blocked) - waiting or has_broken_node)
+        return bool(
+            self.stopped or self.is_split or self.packet_losses or set(self.blocked) - waiting or has_broken_node
+        )
 
     def list_alike(self, broken: BrokenLink) -> list[BrokenLink]:
         """Return the links, including `broken`, at which client requests fail in the same way.

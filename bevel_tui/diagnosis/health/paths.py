@@ -11,7 +11,7 @@ from bevel_tui.diagnosis.object_fields import find_service_pods
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.objects import Pod
-from bevel_tui.records.snapshot import NetworkFacts, PlannedEndpoint, Snapshot
+from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, PlannedEndpoint, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
 #: The link that each check tests, closest to the ledger first. A TLS or protocol check is attributed to the gateway,
@@ -117,12 +117,21 @@ class PathJudge:
         tolerated = self._shape.metrics.tolerated_lag if self._shape.metrics else None
         for figures in state.figures:
             lag = self._channels[figures.channel].find_lag(figures)
-            if lag and (lag.is_stuck or self._has_halted(state)) and state.settled <= figures.asked:
-                return BrokenLink("blocks", state, _describe_stuck_node(self._snapshot, state, lag.blocks))
+            missing_blocks = lag.blocks if lag and lag.is_stuck else 0
+            if self._has_halted(state):
+                missing_blocks = lag.blocks if lag else self._count_missing_blocks(figures)
+            if missing_blocks and state.settled <= figures.asked:
+                return BrokenLink("blocks", state, _describe_stuck_node(self._snapshot, state, missing_blocks))
             if lag and figures.peers and tolerated is not None and lag.blocks > tolerated:
                 reason = f"{state.node} is still syncing and is {lag.blocks} blocks behind"
                 return BrokenLink("download", state, reason)
         return None
+
+    def _count_missing_blocks(self, figures: LedgerFigures) -> int:
+        """Return how far a node is behind, or 0 if the gap could be due to a block that is still in transit."""
+        others = self._channels[figures.channel].peers
+        gap = max((other.height or 0 for other in others), default=0) - (figures.height or 0)
+        return gap if gap > 1 and figures.height is not None else 0
 
     def _has_halted(self, state: NodeState) -> bool:
         """Return whether a check timed out waiting for the node's next block.

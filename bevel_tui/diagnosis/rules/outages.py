@@ -101,15 +101,17 @@ def report_health(snapshot: Snapshot) -> Iterator[Finding]:
         if health.is_split:
             yield from _report_partition(network, health)
         elif health.stuck_pools:
-            yield _report_lost_packets(network, health)
+            yield _report_stuck_pools(network, health)
+        elif health.packet_losses and not health.culprits:
+            yield _report_packet_loss(network, health)
         elif health.stopped or (health.answer == "no" and health.broken_links):
             yield _report_outage(network, health)
-        if health.has_grown_rounds and not (health.stuck_pools or health.strangers):
+        if health.has_grown_rounds and not (health.stuck_pools or health.packet_losses or health.strangers):
             yield _report_rounds(network, health)
 
 
 def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> Iterator[Finding]:
-    are_requests_explained = health.stopped or health.is_split or health.stuck_pools
+    are_requests_explained = health.stopped or health.is_split or health.stuck_pools or health.packet_losses
     for broken in health.broken_links:
         state = broken.state
         check = broken.check
@@ -237,9 +239,13 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
 def _is_connected_across_clusters(health: Health, state: NodeState) -> bool:
     """Return whether a node has more peers than there are other nodes in its own cluster.
 
-    If such a node receives no blocks, the MTU is the likely cause, because small keepalives are getting through.
+    If such a node receives no blocks, the MTU is the likely cause, because small keepalives are getting through. That
+    does not apply if other nodes in its cluster do receive blocks.
     """
     neighbours = [one for one in health.nodes if one.cluster == state.cluster and one.figures and one is not state]
+    behind = {broken.state.node for broken in health.broken_links if broken.link in {"blocks", "download"}}
+    if any(one.node not in behind for one in neighbours):
+        return False
     return any((figures.peers or 0) > len(neighbours) for figures in state.figures)
 
 
@@ -320,7 +326,7 @@ def _advise_on_partition(nodes: Sequence[NodeState], *, failed_stages: Container
     return f"{remedy} {_SUGGEST_CHECK}"
 
 
-def _report_lost_packets(network: NetworkFacts, health: Health) -> Finding:
+def _report_stuck_pools(network: NetworkFacts, health: Health) -> Finding:
     clause = "The nodes keep losing their connections, and only empty blocks are getting through"
     evidence = [describe_stuck_pools(health.stuck_pools)]
     if health.stopped:
@@ -328,10 +334,29 @@ def _report_lost_packets(network: NetworkFacts, health: Health) -> Finding:
             "The validators are connected, but transactions and blocks are not getting through between the clusters"
         )
         evidence = [f"{s.node} has {one.waiting} transactions in its pool" for s in health.nodes for one in s.figures]
+    evidence += _list_retransmissions(health)
     evidence += _list_node_evidence(health.nodes)
     remedy = f"{CHECK_MTU} {_SUGGEST_CHECK}"
     command = bevel_tui_command(network.name, "check")
     return _report_at(health.stuck_pools[0], PARTITION, network.name, clause, remedy, command, evidence)
+
+
+def _report_packet_loss(network: NetworkFacts, health: Health) -> Finding:
+    loss = health.packet_losses[0]
+    place = next((state for state in health.nodes if state.cluster == loss.source), health.nodes[0])
+    clause = f"{loss}: {loss.connections.retransmitting} of {loss.connections.total} TCP connections to {loss.address} are retransmitting"
+    remedy = (
+        f"Check the link between the clusters, for example with `mtr {loss.address}` from a machine in {loss.source}. "
+        f"If only large packets are lost, compare the MTUs along the path. {_SUGGEST_CHECK}"
+    )
+    command = bevel_tui_command(network.name, "check")
+    return _report_at(place, PARTITION, network.name, clause, remedy, command, _list_retransmissions(health))
+
+
+def _list_retransmissions(health: Health) -> Iterator[str]:
+    for loss in health.packet_losses:
+        counts = loss.connections
+        yield f"{loss.source}: {counts.retransmitting} of {counts.total} connections to the gateway in {loss.target} are retransmitting"
 
 
 def _report_rounds(network: NetworkFacts, health: Health) -> Finding:

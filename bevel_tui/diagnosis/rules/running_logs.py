@@ -57,6 +57,8 @@ _MIN_NEW_BLOCKS = 5
 #: on them
 _VARYING = LazyRegex(r"\d[\da-f.:-]{3,}")
 
+#: A recognized line already states the cause, so the surrounding errors get little space.
+_MAX_DETAIL_LENGTH = 300
 #: how many seconds of each log are read
 RECENT = 300
 #: controller-runtime's error for an object that is missing from its cache, possibly inside a quoted string
@@ -291,7 +293,9 @@ def _report_known_line(snapshot: ClusterSnapshot, pod: Pod, known: _KnownLine, i
             claim=entry.claim,
         ),
     )
-    return extend_cause(finding, f"Its log shows: {quotation}") if quotation else finding
+    return (
+        extend_cause(finding, f"Its log shows: {shorten_line(quotation, _MAX_DETAIL_LENGTH)}") if quotation else finding
+    )
 
 
 def _list_blames(snapshot: ClusterSnapshot, pod: Pod, code: str, host: str) -> Iterable[str]:

@@ -1,0 +1,40 @@
+"""Parse Linux's tables of TCP sockets, to find the connections that are losing packets [linux: net/ipv4/tcp_ipv4.c]."""
+
+from __future__ import annotations
+
+import re
+import struct
+from collections import Counter
+from collections.abc import Iterable
+from ipaddress import IPv6Address, ip_address
+
+from bevel_tui.records.measurements import ConnectionCounts
+
+SOCKET_TABLES = ("/proc/net/tcp", "/proc/net/tcp6")
+#: A socket in state ESTABLISHED or SYN_SENT. Closing sockets keep retransmitting long after a fault has been fixed.
+_OPEN_SOCKET = re.compile(
+    r"^ *\d+: \S+ (?P<remote>[0-9A-F]{8}|[0-9A-F]{32}):\S+ 0[12] \S+ \S+ (?P<retransmits>[0-9A-F]{8}) ", re.MULTILINE
+)
+
+
+def count_connections(tables: Iterable[str]) -> dict[str, ConnectionCounts]:
+    """Return the connections in the given socket tables by remote address, omitting loopback addresses."""
+    totals: Counter[str] = Counter()
+    retransmitting: Counter[str] = Counter()
+    for table in tables:
+        for socket in _OPEN_SOCKET.finditer(table):
+            address = _parse_address(socket["remote"])
+            totals[address] += 1
+            if int(socket["retransmits"], 16):
+                retransmitting[address] += 1
+    remote_addresses = (address for address in totals if not ip_address(address).is_loopback)
+    return {address: ConnectionCounts(totals[address], retransmitting[address]) for address in remote_addresses}
+
+
+def _parse_address(digits: str) -> str:
+    """Convert an address from 32-bit words in host byte order, which is little-endian on amd64 and arm64."""
+    words = [int(digits[start : start + 8], 16) for start in range(0, len(digits), 8)]
+    address = ip_address(struct.pack(f"<{len(words)}I", *words))
+    if isinstance(address, IPv6Address) and address.ipv4_mapped:
+        return str(address.ipv4_mapped)
+    return str(address)
