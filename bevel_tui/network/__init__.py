@@ -1,1 +1,1 @@
-"""The Network: reading, saving, and the rules for it. Only reading files needs I/O."""
+"""The Network model, with the code that loads, saves and validates it. Only reading files involves I/O."""

@@ -1,4 +1,4 @@
-"""Former place of `SecretRef`; import it from `bevel_tui.api`. Removed after one release."""
+"""Deprecated location of `SecretRef`, to be removed after one release. Import it from `bevel_tui.api` instead."""
 
 from bevel_tui.records.fields import SecretRef
 

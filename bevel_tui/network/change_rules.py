@@ -1,8 +1,9 @@
-"""What a changed preset does to the ledger of a running network, before any release is compared. Pure.
+"""Determine how a preset change affects the ledger of a running network, before any releases are compared.
 
 The fields in `TABLE` are permanent. For example, the chain ID is part of the genesis, and an organization's domain is
-part of certificates and of other nodes' peer lists. Such a change needs the user's consent (``--allow-destructive``), and
-the affected parts are created again. `node_effects` adds what happens to single nodes.
+part of certificates and of other nodes' peer lists. Changing them requires the user's consent
+(``--allow-destructive``), and the affected parts are recreated. `node_effects` adds the effects on individual nodes.
+All functions are pure.
 """
 
 from __future__ import annotations
@@ -23,7 +24,10 @@ from bevel_tui.records.effects import GENESIS, Effect, Kind, format_value
 
 @dataclass(frozen=True, slots=True)
 class GenesisField:
-    """A field that the genesis contains. `of` reads it from a Network; None: the platform does not have the field."""
+    """A preset field that is stored in the genesis.
+
+    `of` reads the value from a Network, and returns None if the platform does not have the field.
+    """
 
     path: str
     of: Callable[[Network], object]
@@ -36,7 +40,7 @@ def _platform_field(name: str, reason: str, kind: Kind = "found") -> GenesisFiel
 
 
 def _read_fixed_block_period(network: Network) -> object:
-    """None if the platform can change it in a running ledger, so that its own rules judge it."""
+    """Return the block period, or None if the platform can change it at runtime and so checks it with its own rules."""
     can_change = "block_period" in platform(network.platform.type).kept_settings
     return None if can_change else getattr(network.platform, "block_period", None)
 
@@ -65,7 +69,7 @@ TABLE: tuple[GenesisField, ...] = (
 
 
 def list_effects(past: PermanentFacts, wanted: Network) -> tuple[Effect, ...]:
-    """The effects of a change from `past`, which is settled, to `wanted`. Those on single nodes are not included."""
+    """Return the effects of changing the recorded network in `past` to `wanted`, except those on individual nodes."""
     wanted = resolve_defaults(wanted, past.deployed, past.founding)
     fixed = tuple(_find_genesis_changes(past.founding, wanted))
     if any(effect.path == "platform.type" for effect in fixed):
@@ -78,7 +82,7 @@ def list_effects(past: PermanentFacts, wanted: Network) -> tuple[Effect, ...]:
         *list_rpc_effects(past, wanted),
         *list_gateway_effects(past, wanted),
     )
-    if any(effect.kind in {"found", "never"} for effect in effects):  # this ledger ends, or nothing changes
+    if any(effect.kind in {"found", "never"} for effect in effects):  # the ledger is replaced or the change is refused
         return effects
     moved = {effect.name for effect in effects if effect.kind == "move"}
     return (*effects, *list_membership_effects(past, wanted, moved))
@@ -94,23 +98,24 @@ def _find_genesis_changes(founding: Network, wanted: Network) -> Iterator[Effect
 
 
 def _find_moves(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    """Organizations that would move. Their names are part of certificates and of other nodes' peer lists.
+    """Yield an effect for each organization that would move, since certificates and peer lists refer to its location.
 
-    After `destroy`, `past.applied` lacks the organizations that joined later. Their keys are still where they joined.
+    After `destroy`, `past.applied` no longer includes the organizations that joined later, but their keys are still in
+    the location where they joined.
     """
     old_organizations = {**past.joined, **{org.name: org for org in past.applied.organizations}}
     for index, organization in enumerate(wanted.organizations):
         if organization.name not in old_organizations:
             continue
-        for path, old_value, new_value in _compare_places(
+        for path, old_value, new_value in _compare_locations(
             past.applied, old_organizations[organization.name], wanted, index
         ):
             if old_value != new_value:
-                yield _judge_move(past, organization.name, (path, old_value, new_value))
+                yield _evaluate_move(past, organization.name, (path, old_value, new_value))
 
 
 def is_in_genesis(past: PermanentFacts, organization: str) -> bool:
-    """Whether the genesis contains an organization, so that it cannot get other keys or another place."""
+    """Return whether an organization is in the genesis, in which case its keys and location cannot change."""
     founding = past.founding
     return organization == founder(founding).name or (
         platform(founding.platform.type).members_in_genesis
@@ -118,7 +123,7 @@ def is_in_genesis(past: PermanentFacts, organization: str) -> bool:
     )
 
 
-def _judge_move(past: PermanentFacts, name: str, change: tuple[str, str, str]) -> Effect:
+def _evaluate_move(past: PermanentFacts, name: str, change: tuple[str, str, str]) -> Effect:
     if is_in_genesis(past, name):
         reason = f"the genesis and all other organizations use this value to refer to {name}"
         return Effect(*change, "found", GENESIS, reason)
@@ -129,13 +134,17 @@ def _judge_move(past: PermanentFacts, name: str, change: tuple[str, str, str]) -
     return Effect(*change, "move", name, reason)
 
 
-def _compare_places(former: Network, old: Organization, wanted: Network, index: int) -> Iterator[tuple[str, str, str]]:
-    """The path, the former and the wanted value of each setting that places the organization at `index` of `wanted`."""
+def _compare_locations(
+    previous: Network, old: Organization, wanted: Network, index: int
+) -> Iterator[tuple[str, str, str]]:
+    """Yield (path, old value, new value) for each setting that determines the location of
+    `wanted.organizations[index]`.
+    """
     new = wanted.organizations[index]
     yield f"organizations[{index}].cluster", old.cluster, new.cluster
-    yield f"organizations[{index}].namespace", namespace_of(former, old), namespace_of(wanted, new)
-    if old.cluster == new.cluster and any(cluster.name == old.cluster for cluster in former.clusters):
+    yield f"organizations[{index}].namespace", namespace_of(previous, old), namespace_of(wanted, new)
+    if old.cluster == new.cluster and any(cluster.name == old.cluster for cluster in previous.clusters):
         position = next((i for i, cluster in enumerate(wanted.clusters) if cluster.name == new.cluster), 0)
-        yield f"clusters[{position}].domain", domain_of(former, old) or "none", domain_of(wanted, new) or "none"
-        if not is_gateway_move(former, wanted):
-            yield "gateway.type", former.gateway.type, wanted.gateway.type
+        yield f"clusters[{position}].domain", domain_of(previous, old) or "none", domain_of(wanted, new) or "none"
+        if not is_gateway_move(previous, wanted):
+            yield "gateway.type", previous.gateway.type, wanted.gateway.type

@@ -1,4 +1,4 @@
-"""The fields in which two Networks differ. Entries of lists are matched by name, so that their order is no change. Pure."""
+"""Compare two Networks field by field. List entries are matched by name, so reordering them is not a change."""
 
 from __future__ import annotations
 
@@ -13,16 +13,16 @@ from bevel_tui.records.fields import Model, SecretRef
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import YamlPath
 
-#: stands for the key of a ledger's nodes in `ChangedField.key`
+#: replaces the ledger-specific name of the nodes field in `ChangedField.key`
 NODES = "nodes"
 
 
 @dataclass(frozen=True, slots=True)
 class ChangedField:
-    """A field with another value, or an entry that has left or joined a list; `after` or `before` is then None.
+    """A field whose value changed, or a list entry that was added (`before` is None) or removed (`after` is None).
 
-    `path` is its place in the new Network; that of an entry is its list's. `name` has names in place of
-    positions (``organizations.carrier.subject``), and `key` has neither (``organizations.subject``).
+    `path` is the location in the new Network; for a list entry, it is the path of the list. `name` is the same path
+    with names instead of indexes (``organizations.carrier.subject``), and `key` omits both (``organizations.subject``).
     """
 
     path: YamlPath
@@ -34,19 +34,19 @@ class ChangedField:
 
 
 def list_changed_fields(former: Network, wanted: Network) -> list[ChangedField]:
-    """Return the changes between two Networks of one ledger."""
-    top = _FieldPlace(platform(wanted.platform.type).roles_field)
-    return list(_compare_values(_with_stated_nodes(former), _with_stated_nodes(wanted), top))
+    """Return the changes between two Networks of the same platform."""
+    top = _FieldLocation(platform(wanted.platform.type).roles_field)
+    return list(_compare_values(_with_explicit_nodes(former), _with_explicit_nodes(wanted), top))
 
 
 @dataclass(frozen=True, slots=True)
-class _FieldPlace:
+class _FieldLocation:
     nodes_field: str
     path: YamlPath = ()
     names: tuple[str, ...] = ()
 
-    def enter(self, part: str | int, name: str) -> _FieldPlace:
-        return _FieldPlace(self.nodes_field, (*self.path, part), (*self.names, name))
+    def enter(self, part: str | int, name: str) -> _FieldLocation:
+        return _FieldLocation(self.nodes_field, (*self.path, part), (*self.names, name))
 
     def describe(self, before: object, after: object, entry_name: str | None = None) -> ChangedField:
         key = ".".join(NODES if part == self.nodes_field else part for part in self.path if isinstance(part, str))
@@ -54,7 +54,7 @@ class _FieldPlace:
         return ChangedField(self.path, ".".join(names), key, before, after, is_entry=entry_name is not None)
 
 
-def _compare_values(before: Any, after: Any, place: _FieldPlace) -> Iterator[ChangedField]:
+def _compare_values(before: Any, after: Any, place: _FieldLocation) -> Iterator[ChangedField]:
     if before == after:
         return
     if isinstance(after, Model) and type(before) is type(after) and not isinstance(after, SecretRef):
@@ -66,7 +66,7 @@ def _compare_values(before: Any, after: Any, place: _FieldPlace) -> Iterator[Cha
         yield place.describe(before, after)
 
 
-def _compare_entries(before: Sequence[Any], after: Sequence[Any], place: _FieldPlace) -> Iterator[ChangedField]:
+def _compare_entries(before: Sequence[Any], after: Sequence[Any], place: _FieldLocation) -> Iterator[ChangedField]:
     positions = {entry.name: index for index, entry in enumerate(after)}
     for entry in before:
         index = positions.get(entry.name)
@@ -74,14 +74,14 @@ def _compare_entries(before: Sequence[Any], after: Sequence[Any], place: _FieldP
             yield place.describe(entry, None, entry.name)
         else:
             yield from _compare_values(entry, after[index], place.enter(index, entry.name))
-    former_names = {entry.name for entry in before}
-    yield from (place.describe(None, entry, entry.name) for entry in after if entry.name not in former_names)
+    previous_names = {entry.name for entry in before}
+    yield from (place.describe(None, entry, entry.name) for entry in after if entry.name not in previous_names)
 
 
 def undo_change(wanted: Network, change: ChangedField) -> Network | None:
-    """Return the network with the former value of one field. None if its model refuses that combination."""
+    """Return the network with one change reverted, or None if the result would fail model validation."""
     try:
-        network: Network = _undo_below(_with_stated_nodes(wanted), change.path, change)
+        network: Network = _undo_below(_with_explicit_nodes(wanted), change.path, change)
     except ValidationError:
         return None
     return network
@@ -103,7 +103,7 @@ def _has_names(value: object) -> bool:
     return isinstance(value, tuple) and all(hasattr(entry, "name") for entry in value)
 
 
-def _with_stated_nodes(network: Network) -> Network:
+def _with_explicit_nodes(network: Network) -> Network:
     record = platform(network.platform.type)
     organizations = tuple(
         organization.model_copy(update={record.roles_field: organization.nodes(record.roles_field, record.roles)})

@@ -1,4 +1,4 @@
-"""The contexts through which this machine reaches a network: those of ``--context CLUSTER=CONTEXT``, or of a preset."""
+"""Choose the kubeconfig contexts for connecting to a network, from ``--context CLUSTER=CONTEXT`` or from a preset."""
 
 from __future__ import annotations
 
@@ -12,12 +12,13 @@ from bevel_tui.records.errors import BevelError, Code
 
 
 def use_contexts(network: Network, contexts: Iterable[str]) -> Network:
-    """The Network with other contexts: ``CLUSTER=CONTEXT``, or ``CONTEXT`` if there is one cluster.
+    """Override the Network's contexts. Each item is ``CLUSTER=CONTEXT``, or just ``CONTEXT`` if there is only one
+    cluster.
 
-    These contexts come from the kubeconfig of the command, not from the one in the preset. Raises BevelError(USAGE)
-    for a cluster that the Network does not have, for a cluster with two contexts, and for a context without a cluster
-    if there are several. Contexts can contain ``=`` (ARNs do): the part before the first one is a cluster only if the
-    Network has a cluster with that name.
+    These contexts are looked up in the command's kubeconfig, not the preset's. A context can contain ``=`` (ARNs do),
+    so the part before the first ``=`` is treated as a cluster only if the Network has a cluster with that name.
+
+    Raises BevelError(USAGE) if a cluster is unknown, is specified twice, or is omitted although there are several.
     """
     chosen: dict[str, str] = {}
     names = [cluster.name for cluster in network.clusters]
@@ -48,11 +49,16 @@ def _split_option(option: str, network: str, names: list[str]) -> tuple[str, str
 
 
 def use_access_of(preset: Network, deployed: Network) -> Network:
-    """The deployed Network with what differs between its operators taken from a preset: the contexts and kubeconfigs of the
-    clusters, the managed organizations, the settings of the checks, and where Vault's token is. Other edits of the preset do not count."""
-    ways = {cluster.name: {"context": cluster.context, "kubeconfig": cluster.kubeconfig} for cluster in preset.clusters}
+    """Return the deployed Network with the operator-specific settings copied from a preset.
+
+    These are the clusters' contexts and kubeconfigs, the managed organizations, the probe settings and the reference to
+    the Vault token. All other edits in the preset are ignored.
+    """
+    connections = {
+        cluster.name: {"context": cluster.context, "kubeconfig": cluster.kubeconfig} for cluster in preset.clusters
+    }
     is_managed = {organization.name: organization.managed for organization in preset.organizations}
-    clusters = tuple(cluster.model_copy(update=ways.get(cluster.name)) for cluster in deployed.clusters)
+    clusters = tuple(cluster.model_copy(update=connections.get(cluster.name)) for cluster in deployed.clusters)
     organizations = tuple(
         organization.model_copy(update={"managed": is_managed.get(organization.name, organization.managed)})
         for organization in deployed.organizations
@@ -66,9 +72,9 @@ def use_access_of(preset: Network, deployed: Network) -> Network:
 
 
 def has_edits(preset: Network, deployed: Network, *, suspects_folders: bool = False) -> bool:
-    """Whether a preset has changes that are not deployed. What it omits stays as it is, and is no change.
+    """Return whether a preset has changes that are not deployed yet. Omitted settings do not count as changes.
 
-    Folders with code are not read. With `suspects_folders`, they count as changed.
+    Source code folders are not read. If `suspects_folders` is true, they are assumed to have changed.
     """
     deployed = resolve_defaults(deployed)
     wanted = resolve_defaults(use_recorded_domains(preset, (deployed,)), deployed)

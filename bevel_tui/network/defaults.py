@@ -1,7 +1,9 @@
-"""What a preset omits: a new network gets today's best, and a running network keeps what it has.
+"""Fill in the settings that a preset omits: a new network gets the current defaults, and a running one keeps its
+values.
 
-The models' own defaults never change, because stored records omit values that equal them. Instead, the planners get a
-*resolved* Network, in which `defaults` and the settings of `Platform.new_settings` are stated. Records store that form.
+The models' own defaults never change, because stored records omit values that equal them. Instead, the planners receive
+a *resolved* Network, in which `defaults` and the settings in `Platform.new_settings` are explicit. Records store the
+resolved form.
 """
 
 from __future__ import annotations
@@ -15,12 +17,13 @@ from bevel_tui.records.network import BEVEL_DEFAULTS, CURRENT_DEFAULTS
 
 
 def resolve_defaults(network: Network, running: Network | None = None, founding: Network | None = None) -> Network:
-    """Return the network with what it omits: as in `running`, the resolved Network of its last deployment, or as for a new one.
+    """Return the network with its omitted settings filled in. An already resolved network keeps its values.
 
-    `founding` is the resolved Network that created the ledger. A resolved network keeps its values.
+    The values come from `running`, the resolved Network of the last deployment, or else from the defaults for new
+    networks. `founding` is the resolved Network that created the ledger.
     """
     if running is not None and running.platform.type != network.platform.type:
-        running = founding = None  # another ledger, which `change_rules` refuses
+        running = founding = None  # a different ledger, which `change_rules` refuses
     network = _choose_shipped_settings(network, running)
     defaults = network.defaults or _choose_defaults(network, running)
     settings = _choose_omitted_settings(network, running, is_current=defaults == CURRENT_DEFAULTS)
@@ -28,7 +31,9 @@ def resolve_defaults(network: Network, running: Network | None = None, founding:
         update={"defaults": defaults, "platform": network.platform.model_copy(update=settings)}
     )
     if running is not None and network.pods.size is None:
-        resolved = with_small_size(resolved, {one.name for one in running.clusters if one.pods.size == "small"})
+        resolved = with_small_size(
+            resolved, {cluster.name for cluster in running.clusters if cluster.pods.size == "small"}
+        )
     return resolved if founding is None else resolved.founded_with(founding.defaults or BEVEL_DEFAULTS)
 
 
@@ -49,22 +54,24 @@ def _choose_omitted_settings(network: Network, running: Network | None, *, is_cu
 
 
 def _choose_shipped_settings(network: Network, running: Network | None) -> Network:
-    """A shipped preset gives a running network the settings that it has gained only if that has them already."""
+    """Revert the settings that were added to a shipped preset later, unless the running network already has them."""
     earlier = network.earlier_settings
     if earlier is None:
         return network
-    kept = {
+    overrides = {
         name: value
         for name, value in earlier
         if running is not None and getattr(network.platform, name) not in (value, getattr(running.platform, name))
     }
     if running is not None:
-        kept |= {name: getattr(running.platform, name) for name in platform(network.platform.type).kept_settings}
-    return network.model_copy(update={"platform": network.platform.model_copy(update=kept)}).with_earlier_settings(None)
+        overrides |= {name: getattr(running.platform, name) for name in platform(network.platform.type).kept_settings}
+    return network.model_copy(update={"platform": network.platform.model_copy(update=overrides)}).with_earlier_settings(
+        None
+    )
 
 
 def with_small_size(network: Network, names: Container[str]) -> Network:
-    """Return the network with the size ``small`` in those of these clusters that state no size."""
+    """Set the pod size to ``small`` in each of the named clusters that does not specify a size."""
     clusters = tuple(
         cluster.model_copy(update={"pods": cluster.pods.model_copy(update={"size": "small"})})
         if cluster.name in names and cluster.pods.size is None
@@ -75,15 +82,16 @@ def with_small_size(network: Network, names: Container[str]) -> Network:
 
 
 def is_resolved(network: Network) -> bool:
-    """Whether the network states everything that would otherwise depend on its past."""
+    """Return whether the network explicitly sets everything that would otherwise depend on its recorded state."""
     omitted = platform(network.platform.type).new_settings(network).keys() - network.platform.model_fields_set
     return network.defaults is not None and not omitted
 
 
 def assume_running(network: Network) -> Network:
-    """Return the network as an earlier version has deployed it, unless it states `defaults` or `service_names`.
+    """Resolve the network as an earlier version would have deployed it, unless it sets `defaults` or `service_names`.
 
-    This is the meaning of a record, and the safe one if nobody knows whether the network runs.
+    Stored records are interpreted this way. It is also the safe choice when it is unknown whether the network is
+    running.
     """
     if network.defaults is None and network.earlier_settings is not None:
         network = network.model_copy(update={"platform": network.earlier_settings})

@@ -1,4 +1,4 @@
-"""The option ``--domain``: domains of a preset's clusters, given on the command line."""
+"""The ``--domain`` option, which sets the domains of a preset's clusters from the command line."""
 
 from __future__ import annotations
 
@@ -12,10 +12,12 @@ from bevel_tui.records.text.address_names import is_example
 
 
 def set_domains(document: Any, domains: Iterable[str]) -> Any:
-    """Return the data of a preset with these domains: ``CLUSTER=DOMAIN``, or ``DOMAIN`` for all without one of their own.
+    """Apply ``--domain`` values to the data of a preset.
 
-    A domain for examples, such as east.example.com, does not count as one. Networks whose clusters need no domain stay as
-    they are. Raises BevelError(USAGE) for a cluster that the preset does not have, and for two domains for one cluster.
+    ``CLUSTER=DOMAIN`` sets one cluster's domain. A bare ``DOMAIN`` applies to the clusters that have no domain, or only
+    an example domain such as east.example.com. Networks that do not need domains are returned unchanged.
+
+    Raises BevelError(USAGE) if a cluster is unknown or is given two domains.
     """
     domains = tuple(domains)
     if not domains or not _has_clusters(document) or not _needs_domains(document):
@@ -27,7 +29,7 @@ def set_domains(document: Any, domains: Iterable[str]) -> Any:
 
 
 def _parse_options(domains: Iterable[str], names: list[str]) -> tuple[dict[str, str], str | None]:
-    """Return the domains of single clusters, and the one for all others."""
+    """Return the domains given for specific clusters, and the default domain for all other clusters."""
     chosen_domains: dict[str, str] = {}
     default_domain: str | None = None
     for option in domains:
@@ -37,11 +39,11 @@ def _parse_options(domains: Iterable[str], names: list[str]) -> tuple[dict[str, 
                 raise _usage_error(f"--domain {option} does not match a cluster in the preset.", names)
             default_domain = option
         elif cluster not in names:
-            raise _usage_error(f"--domain {option}: cluster {cluster} is unknown.", names)
+            raise _usage_error(f"--domain {option}: unknown cluster {cluster}.", names)
         elif cluster in chosen_domains:
-            raise _usage_error(f"--domain {option}: cluster {cluster} is named twice.", names)
+            raise _usage_error(f"--domain {option}: cluster {cluster} is specified twice.", names)
         elif not domain:
-            raise _usage_error(f"--domain {option}: cluster {cluster} has no domain.", names)
+            raise _usage_error(f"--domain {option}: the domain for {cluster} is empty.", names)
         else:
             chosen_domains[cluster] = domain
     return chosen_domains, default_domain
@@ -60,7 +62,7 @@ def _has_clusters(document: object) -> bool:
 
 
 def _needs_domains(document: Mapping[str, object]) -> bool:
-    """Whether the host names of a network end in domains of its clusters."""
+    """Return whether the network's hostnames are based on the domains of its clusters."""
     preset = JsonView(document)
     record = PLATFORMS.get(preset.text("platform", "type"))
     return preset.text("gateway", "type") != "none" and not (record and record.nodes_by_address)

@@ -1,6 +1,7 @@
-"""Which loss of a Kubernetes node a network does not survive. Pure.
+"""Find the Kubernetes nodes that are single points of failure for a network.
 
-A plan knows only how many nodes can stand in for each other. A running network also shows where their pods are.
+A plan only shows how many ledger nodes can substitute for each other, whereas a running network also shows where their
+pods are scheduled. All functions are pure.
 """
 
 from __future__ import annotations
@@ -15,8 +16,8 @@ from bevel_tui.platforms.common.quorums import LedgerNode, NodeQuorum, Service
 from bevel_tui.records.network import Network
 from bevel_tui.records.text.enumerations import join_names
 
-#: a sentence names this many nodes or services
-_NAMED = 3
+#: number of nodes or services that a message lists by name
+_MAX_NAMES = 3
 
 
 class Host(NamedTuple):
@@ -27,30 +28,35 @@ class Host(NamedTuple):
 
 
 class FatalLoss(NamedTuple):
-    """A Kubernetes node, and the services that stop without it."""
+    """A Kubernetes node, and the services that would stop if it failed."""
 
     host: Host
     services: tuple[Service, ...]
 
     def __str__(self) -> str:
-        return f"the loss of node {self.host.name} in cluster {self.host.cluster} stops {_name_services(self.services)}"
+        return (
+            f"losing node {self.host.name} in cluster {self.host.cluster} would stop {_format_services(self.services)}"
+        )
 
 
 def describe_losses(losses: Sequence[FatalLoss]) -> str:
-    """One clause about several losses. Nodes whose loss stops the same services stand together."""
+    """Describe several losses in one clause, grouping the nodes whose loss would stop the same services."""
     hosts_by_services: dict[str, list[str]] = {}
     for loss in losses:
-        hosts_by_services.setdefault(_name_services(loss.services), []).append(
+        hosts_by_services.setdefault(_format_services(loss.services), []).append(
             f"{loss.host.name} in {loss.host.cluster}"
         )
-    clauses = (f"node {' or '.join(hosts)} stops {services}" for services, hosts in hosts_by_services.items())
-    return "the loss of " + "; that of ".join(clauses)
+    clauses = (
+        f"losing node {' or '.join(hosts)} would stop {services}" for services, hosts in hosts_by_services.items()
+    )
+    return "; ".join(clauses)
 
 
 def list_fatal_losses(services: Sequence[Service], hosts: Mapping[LedgerNode, Collection[Host]]) -> list[FatalLoss]:
-    """The Kubernetes nodes without which a working service stops.
+    """Return the Kubernetes nodes whose failure would stop a service that is currently working.
 
-    `hosts` has the ledger nodes that may work, each with the hosts of its ready pods; none if they cannot be seen.
+    `hosts` maps each ledger node that may be working to the hosts of its ready pods, which are empty if the pods are
+    not visible.
     """
     working_services = [service for service in services if service.quorum.is_met(hosts)]
     losses = []
@@ -63,10 +69,10 @@ def list_fatal_losses(services: Sequence[Service], hosts: Mapping[LedgerNode, Co
 
 
 def describe_weak_points(network: Network) -> Iterator[str]:
-    """Clauses about what a resolved network cannot survive, wherever its pods run."""
+    """Yield a clause for each failure that a resolved network cannot survive, regardless of where its pods run."""
     services = list_services(network)
     yield from _describe_single_points(network, services)
-    yield from _describe_crowded_voters(services)
+    yield from _describe_colocated_voters(services)
 
 
 def _describe_single_points(network: Network, services: Sequence[Service]) -> Iterator[str]:
@@ -75,12 +81,12 @@ def _describe_single_points(network: Network, services: Sequence[Service]) -> It
         if is_stoppable(node) or not has_second_server(network, node.cluster):
             stopped = [service for service in list_paused_services(services, node) if service.kind != "access"]
             if stopped:
-                nodes_by_services.setdefault(_name_services(stopped), []).append(node)
+                nodes_by_services.setdefault(_format_services(stopped), []).append(node)
     for names, nodes in nodes_by_services.items():
-        yield f"the loss of {_abbreviate(nodes, 'or')} stops {names}"
+        yield f"losing {_abbreviate(nodes, 'or')} would stop {names}"
 
 
-def _describe_crowded_voters(services: Sequence[Service]) -> Iterator[str]:
+def _describe_colocated_voters(services: Sequence[Service]) -> Iterator[str]:
     by_quorum: dict[NodeQuorum, list[Service]] = {}
     for service in services:
         if service.kind == "consensus":
@@ -90,22 +96,24 @@ def _describe_crowded_voters(services: Sequence[Service]) -> Iterator[str]:
         for cluster, count in Counter(node.cluster for node in quorum.list_nodes()).items():
             if 0 < spare_count < count:
                 yield (
-                    f"with fewer than {-(-count // spare_count)} Kubernetes nodes in cluster {cluster}, the loss of one "
-                    f"stops {_name_services(same_services)}"
+                    f"with fewer than {-(-count // spare_count)} Kubernetes nodes in cluster {cluster}, losing one "
+                    f"would stop {_format_services(same_services)}"
                 )
 
 
 def has_second_server(network: Network, cluster: str) -> bool:
-    """Whether the chaincode servers in a cluster get two pods."""
+    """Return whether each chaincode server in a cluster runs two pods."""
     return network.has_current_defaults and network.pod_settings(cluster, "chaincode").size != "small"
 
 
-def _name_services(services: Iterable[Service]) -> str:
-    """A stopped ledger or channel says all about its endorsements, and about the access to it."""
+def _format_services(services: Iterable[Service]) -> str:
+    """Join the names of the services, listing only consensus services if there are any, since the others depend on
+    them.
+    """
     services = list(services)
     voting = [service for service in services if service.kind == "consensus"]
     return _abbreviate(list(dict.fromkeys(service.name for service in voting or services)), "and")
 
 
 def _abbreviate(names: Sequence[object], conjunction: str) -> str:
-    return join_names(names, conjunction, most=_NAMED if len(names) > _NAMED + 1 else None)
+    return join_names(names, conjunction, most=_MAX_NAMES if len(names) > _MAX_NAMES + 1 else None)

@@ -1,4 +1,4 @@
-"""Valid and unused names for a preset, which the wizard and the import of a network.yaml both propose."""
+"""Generate valid, unused names for a preset. Both the wizard and the network.yaml import use these helpers."""
 
 from __future__ import annotations
 
@@ -7,12 +7,12 @@ from collections.abc import Iterable
 
 
 def simplify_name(text: str) -> str:
-    """Return at most 40 lower-case letters, digits and hyphens that resemble the text. The result can be empty."""
+    """Convert text to a slug of at most 40 lower-case letters, digits and hyphens. The result can be empty."""
     return re.sub(r"[^a-z0-9]+", "-", text.lower()).strip("-")[:40].strip("-")
 
 
 def free_name(name: str, taken: Iterable[str]) -> str:
-    """The name. If it is taken, the first free one with a number."""
+    """Return `name`, adding the lowest free numeric suffix (-2, -3, ...) if it is already taken."""
     used = set(taken)
     candidate = name
     number = 2

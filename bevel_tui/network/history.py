@@ -1,7 +1,8 @@
-"""`Past`: the founding record, which is the stored form of a network's permanent facts.
+"""The founding record (`Past`), which is the stored form of a network's permanent facts.
 
-A run stores what it plans before its first step, because that may have begun when the run is killed. Such a record is not
-yet a fact: `settle` corrects it by what the clusters show. Only the modules that read or write records import this one.
+A run stores what it plans to do before its first step, because it could be killed partway through that step. Such a
+record is provisional until `settle` reconciles it with the state of the clusters. Only the modules that read or write
+records import this module.
 """
 
 from __future__ import annotations
@@ -20,40 +21,43 @@ from bevel_tui.platforms.registry import platform
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ObjectRef
 
-#: ``complete``: every step of `applied` has succeeded. ``settled``: some have not, and `ledger` says what happened.
-#: ``begun``: `ledger` is what a run has planned
+#: ``complete``: every step of `applied` succeeded. ``settled``: some steps did not, and `ledger` reflects what actually
+#: happened. ``begun``: `ledger` reflects only what a run planned
 Stage = Literal["begun", "settled", "complete"]
 
 
 @dataclass(frozen=True, slots=True)
 class Past(PermanentFacts):
-    """The facts as a record has them: perhaps only planned, or from an earlier version."""
+    """The permanent facts as recorded, which may be only planned or may have been written by an earlier version."""
 
     is_begun: bool = False
     #: earlier versions did not store `created`
     has_created: bool = True
-    #: the nodes have shown facts that no record has; not stored
+    #: whether facts that are missing from the record were recovered from the nodes; not stored
     is_recovered: bool = field(default=False, compare=False)
 
     @property
     def stage(self) -> Stage:
-        """How far the deployment of `applied` has come."""
-        return "begun" if self.is_begun else "complete" if self.is_complete else "settled"
+        """How far the deployment of `applied` has progressed."""
+        if self.is_begun:
+            return "begun"
+        return "complete" if self.is_complete else "settled"
 
     @classmethod
     def of(cls, network: Network, taken: TakenPorts | None = None) -> Past:
-        """The past of a new network. `taken` as in `grown_ports`."""
+        """Return the recorded state of a newly deployed network. See `grown_ports` for `taken`."""
         network = resolve_defaults(network)
         return cls(network, network).after(network, taken)
 
     def after(self, network: Network, taken: TakenPorts | None = None) -> Past:
-        """The past after a complete deployment of `network`. `taken` as in `grown_ports`."""
+        """Return the recorded state after a complete deployment of `network`. See `grown_ports` for `taken`."""
         return replace(predict_facts(self, network, taken), is_begun=False)
 
     def as_begun(self, former: Past | None, *, was_deployed: bool = True) -> Past:
-        """This past as a run stores it before its first step. `former` is the settled past that the run has found.
+        """Return the provisional record that a run stores before its first step.
 
-        `was_deployed` tells whether the releases of `former` were installed, which records of earlier versions do not say.
+        `former` is the settled record that the run found. `was_deployed` indicates whether the releases in `former`
+        were installed, which earlier versions did not record.
         """
         if former is None or former.founding != self.founding:
             return replace(self, is_begun=True, is_complete=False)
@@ -63,7 +67,10 @@ class Past(PermanentFacts):
         )
 
     def settle(self, releases: Mapping[str, Installed], stage: Stage = "settled") -> Past:
-        """The past with what has really happened. `releases` are those of its plan, by step id."""
+        """Reconcile the record with what actually happened.
+
+        `releases` are the releases in its plan, keyed by step ID.
+        """
         is_complete = stage == "complete"
         past = replace(self, is_begun=False, is_complete=is_complete, completed=None if is_complete else self.completed)
         history = platform(self.founding.platform.type).history()
@@ -76,32 +83,40 @@ class Past(PermanentFacts):
         read: Callable[[str, ObjectRef], Object | None],
         read_height: Callable[[], int | None],
     ) -> Past:
-        """The past with what the platform must see in the clusters on its way to `wanted`. `now` is Unix time."""
+        """Add the cluster state that the platform needs in order to deploy `wanted`. `now` is a Unix timestamp."""
         observe_ledger = getattr(platform(self.founding.platform.type).history(), "observe", None)
         if observe_ledger is None or wanted.platform.type != self.founding.platform.type:
             return self
         return replace(self, ledger=observe_ledger(self, wanted, now, read, read_height))
 
     def recover(self, read_objects: Callable[[], Mapping[str, Sequence[Object]]]) -> Past:
-        """The past with what the objects of each organization show and the record lacks; itself if it lacks nothing."""
+        """Recover facts that are missing from the record from each organization's objects.
+
+        Return `self` if there are none.
+        """
         recover_facts = getattr(platform(self.founding.platform.type).history(), "recover", None)
         recovered: Past = self if recover_facts is None else recover_facts(self, read_objects())
         return self if recovered is self else replace(recovered, is_recovered=True)
 
     def describe_own_rules(self) -> str:
-        """What the nodes need beyond their preset and their genesis to follow the ledger. Empty if there is nothing."""
-        return self._ask_history("describe_own_rules")
+        """Describe what the nodes need, besides the preset and the genesis, to follow the ledger, or return "" if
+        nothing.
+        """
+        return self._call_history_hook("describe_own_rules")
 
     def describe_joint_change(self) -> str:
-        """The change that all organizations must make in one run. Empty if there is none."""
-        return self._ask_history("describe_joint_change")
+        """Describe the change that all organizations must make in the same run, or return "" if there is none."""
+        return self._call_history_hook("describe_joint_change")
 
-    def _ask_history(self, question: str) -> str:
-        describe = getattr(platform(self.founding.platform.type).history(), question, None)
+    def _call_history_hook(self, hook_name: str) -> str:
+        describe = getattr(platform(self.founding.platform.type).history(), hook_name, None)
         return "" if describe is None else str(describe(self))
 
     def with_exposure(self, names: Container[str], exposure: Literal["closed"] | None) -> Past:
-        """The past in which these organizations are recorded as closed, or as open (None). Adopted ones stay as they are."""
+        """Record the named organizations as closed, or as open if `exposure` is None.
+
+        Adopted organizations are unchanged.
+        """
         joined = dict(self.joined)
         for name, organization in self.joined.items():
             if name in names and organization.state == "new":
@@ -112,18 +127,20 @@ class Past(PermanentFacts):
 # ---------------------------------------------------------------- stored form
 
 
-#: entry with the organizations whose keys exist
+#: ConfigMap key that lists the organizations whose keys exist
 CREATED_KEY = "created.json"
-#: entries with `Past.stage` and `Past.completed`. Earlier versions stored only what they had planned
+#: ConfigMap keys for `Past.stage` and `Past.completed`; earlier versions stored only what they had planned
 STAGE_KEY = "stage"
 COMPLETED_KEY = "completed.yaml"
-#: entries that format version 1 has for every platform
+#: entries that are present for every platform in format version 1
 _EMPTY = {"channels.json": "{}", "consenters.json": "{}", "updates.json": "[]", "validators": "0"}
 
 
 def to_data(past: Past) -> dict[str, str]:
-    """A past as data of a ConfigMap, without `applied`. It contains no secrets, because a Network has only
-    references."""
+    """Serialize the record, except for `applied`, as ConfigMap data.
+
+    The result contains no secrets, because a Network only holds references to them.
+    """
     from bevel_tui.network.save import dump_record
 
     organizations = {
@@ -145,8 +162,10 @@ def to_data(past: Past) -> dict[str, str]:
 
 
 def of_data(data: Mapping[str, str], applied: Network | None = None) -> Past:
-    """Read stored data. `applied` None: the founding Network. Raises ValueError, KeyError or BevelError for invalid
-    data."""
+    """Deserialize a record from ConfigMap data. `applied` defaults to the founding Network.
+
+    Raises ValueError, KeyError or BevelError if the data is invalid.
+    """
     from bevel_tui.network.load import parse_stored
 
     founding = parse_stored(data["founding.yaml"], source="founding.yaml")

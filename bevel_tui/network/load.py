@@ -1,7 +1,7 @@
-"""Read a preset from a file or by name. All problems are reported together, each with its YAML path and line.
+"""Load a preset from a file or by name. All problems are reported together, each with its YAML path and line.
 
-Only BevelError leaves this module, for any input. Secret references are not resolved. `use_contexts` applies a preset
-to other contexts.
+Whatever the input, this module only raises BevelError. Secret references are not resolved. To apply a preset to
+different contexts, see `use_contexts`.
 """
 
 from __future__ import annotations
@@ -25,25 +25,25 @@ from bevel_tui.records.text import spelling_suggestions, text_files
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.records.text.strict_yaml_parser import Tree, YamlSyntaxError, read
 
-#: in bytes; the largest realistic preset has several ten thousand
+#: in bytes; even the largest realistic preset is only tens of kilobytes
 MAX_SIZE = 1 << 20
-#: the most problems shown; the others are counted
+#: maximum number of problems to show; the rest are only counted
 MAX_SHOWN = 50
 
-#: valid values for required fields with errors, so that the rules can check the rest
+#: valid substitutes for invalid required fields, so that the rules can check everything else
 _FILLERS: dict[tuple[str, ...], object] = {
     ("apiVersion",): API_VERSION,
     ("kind",): "Network",
     ("name",): "x",
     ("gateway", "type"): "none",
-    ("clusters", "*", "context"): None,  # its own position
+    ("clusters", "*", "context"): None,  # None: generate a unique value from the path
     ("organizations", "*", "name"): None,
 }
 
 
 @dataclass(frozen=True, slots=True)
 class Document:
-    """A preset: the Network, its source, and warnings as ``path (line N): sentence``."""
+    """A loaded preset: the Network, its source, and warnings formatted as ``path (line N): message``."""
 
     network: Network
     source: str
@@ -51,16 +51,18 @@ class Document:
 
 
 def load(path_or_name: str, *, domains: Iterable[str] = ()) -> Network:
-    """Read a preset: an existing file, else a shipped preset by name (with or without .yaml).
+    """Load a preset from a file or, if there is no such file, a shipped preset by name (with or without .yaml).
 
-    Raises BevelError: PRESET_MISSING, PRESET_SYNTAX (line and column in the message) or PRESET_INVALID (all
-    problems in `details`). `domains` are those of the option `--domain` (`domain_option.set_domains`).
+    `domains` are the values of the `--domain` option (see `domain_option.set_domains`).
+
+    Raises BevelError with PRESET_MISSING, PRESET_SYNTAX (with the line and column in the message) or PRESET_INVALID
+    (with all problems in `details`).
     """
     return load_document(path_or_name, domains=domains).network
 
 
 def load_document(path_or_name: str, *, domains: Iterable[str] = ()) -> Document:
-    """Like `load`, with the warnings of the rules."""
+    """Load a preset like `load`, but also return the validation warnings."""
     text = _decode_text(_read_preset(path_or_name), path_or_name)
     path = _resolve_path(path_or_name)
     is_file = path_or_name != "-" and os.path.isfile(path)  # noqa: PTH113 - it never raises
@@ -72,14 +74,14 @@ def load_document(path_or_name: str, *, domains: Iterable[str] = ()) -> Document
 
 
 def parse(text: str, *, source: str = "preset") -> Network:
-    """Parse the text of a preset. `source` is its name in messages. Raises BevelError like `load`."""
+    """Parse the text of a preset. `source` is the name used in messages. Raises the same errors as `load`."""
     return parse_document(text, source=source).network
 
 
 def parse_stored(text: str, *, source: str) -> Network:
-    """Parse a preset that an earlier version accepted and stored. Rules that came later do not refuse it.
+    """Parse a preset that an earlier version accepted and stored, without applying rules that were added since.
 
-    The result is resolved (`network.defaults`).
+    The result is resolved (see `network.defaults`).
     """
     tree = _parse_yaml(text, source)
     network, problems = _validate_tree(tree)
@@ -91,8 +93,11 @@ def parse_stored(text: str, *, source: str) -> Network:
 def parse_document(
     text: str, *, source: str = "preset", domains: Iterable[str] = (), folder: Path | None = None
 ) -> Document:
-    """Like `parse`, with the warnings of the rules. They include what only a running network may keep
-    (`plan.build.refuse_new_network`). Source folders in the preset are relative to `folder`."""
+    """Parse a preset like `parse`, but also return the validation warnings.
+
+    The warnings include problems that are tolerated only in a running network (see `plan.build.refuse_new_network`).
+    Source folders in the preset are relative to `folder`.
+    """
     tree = _parse_yaml(text, source)
     tree = replace(tree, data=set_domains(tree.data, domains))
     network, problems = _validate_tree(tree, folder)
@@ -103,7 +108,7 @@ def parse_document(
 
 
 def read_tree(text: str, source_name: str) -> Tree:
-    """Read a YAML document. Raises BevelError(PRESET_SYNTAX) with the line and column."""
+    """Parse a YAML document. Raises BevelError(PRESET_SYNTAX) with the line and column if it is malformed."""
     try:
         return read(text)
     except YamlSyntaxError as exc:
@@ -125,9 +130,10 @@ def _parse_yaml(text: str, source: str) -> Tree:
 
 
 def validate_data(data: Mapping[str, object]) -> tuple[Network | None, list[PresetProblem]]:
-    """The Network of a document that is plain data, or None, with all problems and warnings.
+    """Validate plain data and return the Network (None if the data is invalid) with all problems and warnings.
 
-    This is for unfinished documents, as in a wizard: problems are returned with their paths, never raised.
+    This is meant for unfinished documents, as in the wizard, so problems are returned with their paths instead of being
+    raised.
     """
     return _validate_tree(Tree(_freeze_value(data)))
 
@@ -136,7 +142,7 @@ def validate_data(data: Mapping[str, object]) -> tuple[Network | None, list[Pres
 
 
 def read_text(path: Path) -> str:
-    """The text of a file or pipe, never of a shipped preset. Raises BevelError like `load`."""
+    """Read the text of a file or pipe, without falling back to shipped presets. Raises the same errors as `load`."""
     file_name = printable(str(path), 200)
     path = _resolve_path(str(path))
     if path.is_dir():
@@ -161,7 +167,7 @@ def _read_preset(path_or_name: str) -> bytes:
             f"{preset_name} is {exc}, which is the limit",
             remedy="Specify a preset or a network.yaml.",
         ) from None
-    except (OSError, ValueError) as exc:  # ValueError: a NUL in the name
+    except (OSError, ValueError) as exc:  # ValueError means that the name contains a NUL character
         reason = exc.strerror if isinstance(exc, OSError) and exc.strerror else "no such file"
         raise BevelError(Code.PRESET_MISSING, f"{preset_name} cannot be read: {reason}") from None
     shipped_preset = shipped.read(path_or_name)
@@ -176,7 +182,7 @@ def _read_preset(path_or_name: str) -> bytes:
 
 
 def _suggest_presets(path: Path) -> str:
-    """A file with a similar name in the same folder comes before a shipped preset."""
+    """Suggest a similarly named preset, preferring a file in the same folder to a shipped preset."""
     stem = path.name.removesuffix(".yaml").removesuffix(".yml")
     try:
         files = {file.stem: file for file in sorted(path.parent.iterdir()) if file.suffix in (".yaml", ".yml")}
@@ -211,8 +217,10 @@ def _decode_text(data: bytes, source: str) -> str:
 
 
 def _validate_tree(tree: Tree, folder: Path | None = None) -> tuple[Network | None, list[PresetProblem]]:
-    """The Network, if the document is valid, and all problems. Invalid values are replaced, so that the rules can
-    check the rest."""
+    """Return the Network (None if the document is invalid) and all problems.
+
+    Invalid values are replaced so that the rules can still check the rest of the document.
+    """
     problems = list(tree.problems)
     if not isinstance(tree.data, dict):
         problems.append(PresetProblem("error", "type", (), "must be a mapping of `key: value` lines at the top level"))
@@ -220,13 +228,14 @@ def _validate_tree(tree: Tree, folder: Path | None = None) -> tuple[Network | No
     network, errors = _build_network(tree.data, folder)
     if network is not None:
         return network, problems + rules.problems(network)
-    refused = validation_messages.translate_errors(_judge_intended_values(tree, errors), tree.texts)
+    refused = validation_messages.translate_errors(_check_intended_values(tree, errors), tree.texts)
     problems += refused
     patched = _replace_invalid_values(tree.data, refused)
     network = _build_network(patched)[0] if patched is not None else None
     if network is not None:
-        touched = [p.path for p in refused]
-        problems += [p for p in rules.problems(network) if not any(_do_overlap(p.path, t) for t in touched)]
+        # the rules must not report on the substituted values
+        replaced_paths = [p.path for p in refused]
+        problems += [p for p in rules.problems(network) if not any(_paths_overlap(p.path, t) for t in replaced_paths)]
     return None, validation_messages.without_echoes(problems)
 
 
@@ -237,8 +246,8 @@ def _build_network(data: object, folder: Path | None = None) -> tuple[Network | 
         return None, exc.errors(include_url=False)
 
 
-def _judge_intended_values(tree: Tree, errors: Sequence[ErrorDetails]) -> Sequence[ErrorDetails]:
-    """Where the right type would not help, replace the error about the type by the one that would follow."""
+def _check_intended_values(tree: Tree, errors: Sequence[ErrorDetails]) -> Sequence[ErrorDetails]:
+    """Replace a type error with the error that would follow it if correcting the type would not make the value valid."""
     retyped = _thaw_value(tree.data)
     locations = set()
     for error in errors:
@@ -255,19 +264,18 @@ def _judge_intended_values(tree: Tree, errors: Sequence[ErrorDetails]) -> Sequen
     return [following.get(error["loc"], error) for error in errors]
 
 
-def _do_overlap(first: YamlPath, second: YamlPath) -> bool:
-    """Whether one path contains the other. Rules must not report replaced values."""
+def _paths_overlap(first: YamlPath, second: YamlPath) -> bool:
+    """Return whether one path is a prefix of the other."""
     size = min(len(first), len(second))
     return first[:size] == second[:size]
 
 
 def _replace_invalid_values(data: object, refused: list[PresetProblem]) -> object:
-    """The document without invalid optional values, and with valid ones for some required fields. None if that is not
-    possible."""
+    """Remove invalid optional values and substitute valid ones for some required fields. Return None if that fails."""
     patched = _thaw_value(data)
     for problem in refused:
         path = problem.path
-        if problem.code == "missing":  # the path is the parent's
+        if problem.code == "missing":  # the path points to the parent
             path = (*path, problem.field)
         pattern = tuple("*" if isinstance(part, int) else part for part in path)
         parent = find_value(patched, path[:-1])
@@ -279,7 +287,7 @@ def _replace_invalid_values(data: object, refused: list[PresetProblem]) -> objec
             parent[name] = filler if filler is not None else "-".join(map(str, path))
         elif problem.code == "missing":
             return None
-        elif name == "name":  # required in the entries of lists, and valid in each of them
+        elif name == "name":  # list entries require a name, and this one is valid in any list
             parent[name] = "x" + "".join(str(part) for part in path if isinstance(part, int))
         else:
             parent.pop(name, None)
@@ -287,7 +295,7 @@ def _replace_invalid_values(data: object, refused: list[PresetProblem]) -> objec
 
 
 def find_value(data: Any, path: YamlPath) -> Any:
-    """The value at a path of plain data, or None."""
+    """Return the value at `path` in plain data, or None if there is none."""
     for part in path:
         try:
             data = data[part]

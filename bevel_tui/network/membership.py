@@ -1,6 +1,6 @@
-"""The one rule for a ledger's own lists of members: no change leaves one without its quorum for good. Pure.
+"""Ensure that a change never permanently breaks the quorum of a member list that is stored in the ledger.
 
-`stop_rule` is its counterpart for nodes that come back.
+`stop_rule` is the counterpart for nodes that stop only temporarily. All functions are pure.
 """
 
 from __future__ import annotations
@@ -15,17 +15,17 @@ from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.network import Network
 from bevel_tui.records.text.enumerations import join_names
 
-#: the beginning of the names that let listed nodes return; the organization follows
+#: prefix of the consent name that lets an organization's listed nodes rejoin; the organization's name follows
 KEYS = "keys/"
 
 
 def list_memberships(past: PermanentFacts, wanted: Network | None = None) -> list[Membership]:
-    """The lists that the ledger has on its way to `wanted`. Without `wanted`, those that it has now.
+    """Return the ledger's member lists during the change to `wanted`, or its current lists if `wanted` is None.
 
-    The ledger's answer (`past.listed`) outweighs the records.
+    What the ledger itself reports (`past.listed`) takes precedence over the records.
     """
     wanted = wanted or past.applied
-    return [_correct_by_ledger(recorded, past, wanted) for recorded in _list_recorded(past, wanted)]
+    return [_reconcile_with_ledger(recorded, past, wanted) for recorded in _list_recorded(past, wanted)]
 
 
 def _list_recorded(past: PermanentFacts, wanted: Network) -> list[Membership]:
@@ -34,7 +34,10 @@ def _list_recorded(past: PermanentFacts, wanted: Network) -> list[Membership]:
 
 
 def needs_ledger_lists(past: PermanentFacts, wanted: Network, replaced: Collection[str] = ()) -> bool:
-    """Whether the ledger's answer matters for a change. Any node that loses its key may have been voted in by hand."""
+    """Return whether the ledger must be queried for its member lists before a change.
+
+    This includes any change in which a node loses its key, because that node may have been voted in manually.
+    """
     kind = platform(past.founding.platform.type)
     module = kind.members()
     if module is None or "member_reader" not in kind.modules:
@@ -46,36 +49,46 @@ def needs_ledger_lists(past: PermanentFacts, wanted: Network, replaced: Collecti
 
 
 def list_absent_members(membership: Membership, network: Network, replaced: Collection[str] = ()) -> list[Member]:
-    """The members for which no node of `network` has the key. The organizations in `replaced` get new keys."""
+    """Return the members whose key is not held by any node in `network`.
+
+    The organizations in `replaced` get new keys.
+    """
     nodes = {node for node in list_nodes(network) if node[0] not in replaced}
-    return [one for one in membership.members if not (one.runs_until_removed or (one.has_key and one.node in nodes))]
+    return [
+        member
+        for member in membership.members
+        if not (member.runs_until_removed or (member.has_key and member.node in nodes))
+    ]
 
 
 def list_membership_effects(past: PermanentFacts, wanted: Network, replaced: Collection[str] = ()) -> list[Effect]:
-    """What a change of the preset does to the ledger's lists. The organizations in `replaced` get new keys."""
+    """Return the effects of a preset change on the ledger's member lists.
+
+    The organizations in `replaced` get new keys.
+    """
     present = set(list_nodes_with_keys(past))
     planned = set(list_nodes(wanted))
     effects: dict[tuple[str, str], Effect] = {}
     for recorded in _list_recorded(past, wanted):
-        membership = _correct_by_ledger(recorded, past, wanted)
+        membership = _reconcile_with_ledger(recorded, past, wanted)
         absent = list_absent_members(membership, wanted, replaced)
         leaving = [member for member in absent if member.node in present]
-        # a ledger remembers the keys of members that it no longer counts
+        # a ledger remembers the keys of its former members
         returning = [member for member in recorded.members if not member.has_key and member.node in planned]
-        for effect in (*_judge_departure(membership, absent, leaving), *_judge_return(membership, returning)):
+        for effect in (*_evaluate_departure(membership, absent, leaving), *_evaluate_return(membership, returning)):
             effects.setdefault((effect.code, effect.subject), effect)
     return list(effects.values())
 
 
-def _correct_by_ledger(recorded: Membership, past: PermanentFacts, wanted: Network) -> Membership:
-    """The list with the members that the ledger has, and with the changes that the deployment makes."""
+def _reconcile_with_ledger(recorded: Membership, past: PermanentFacts, wanted: Network) -> Membership:
+    """Rebuild a recorded list from the members that the ledger reports, plus the changes that the deployment makes."""
     listed = past.listed.members.get(recorded.list_name)
     if listed is None:
         return recorded
     planned = set(list_nodes(wanted))
     present = set(list_nodes_with_keys(past))
     joining = [member for member in recorded.members if member.node in planned - present]
-    # If the ledger lacks some of the members that only a count can recognize, it may still have those that leave.
+    # Members that can only be matched by count are ambiguous, so assume that the ledger still lists the departing ones.
     candidates = sorted((*recorded.members, *recorded.removed), key=lambda member: member.node in planned)
     members = _identify_members(listed, past.listed.node_keys, candidates, joining)
     members += [member for member in joining if member not in members]
@@ -90,10 +103,10 @@ def _identify_members(
     candidates: Sequence[Member],
     joining: Collection[Member],
 ) -> list[Member]:
-    """The member behind each listed key.
+    """Match each key listed in the ledger to a member.
 
-    A node is recognized by its key. If its key cannot be read, it is recognized by the ledger's name for it. If the ledger
-    has no names, it is taken for the owner of one of the remaining keys. All other keys are those of strangers.
+    A node is identified by its key or, if the key cannot be read, by its name in the ledger. If the ledger does not
+    store names, the node is assumed to own one of the remaining keys. Any keys left over belong to unknown members.
     """
     recorded = {member.node: member for member in candidates}
     remaining = dict(listed)
@@ -114,21 +127,25 @@ def _guess_key(member: Member, listed: Mapping[str, str], joining: Collection[Me
     return next((key for key, name in listed.items() if name.partition(".")[0] in names), None)
 
 
-def _judge_departure(membership: Membership, absent: list[Member], leaving: list[Member]) -> Iterator[Effect]:
-    """`absent` are the listed members that will not run, and `leaving` those of them that run now."""
+def _evaluate_departure(membership: Membership, absent: list[Member], leaving: list[Member]) -> Iterator[Effect]:
+    """Yield a risk if departing members would break the quorum, or a warning if they would stay listed.
+
+    `absent` are the listed members that will not be running, and `leaving` is the subset that is running now.
+    """
     departing = [*leaving, *membership.removed]
     if not departing or not membership.needed:
         return
     subject = membership.subject or ", ".join(dict.fromkeys(member.organization for member in departing))
     spare = len(membership.members) - len(absent) - membership.needed
     if spare < 0:
-        sentence = f"without {join_names(departing)}, {membership.service} would stop for good: "
-        sentence += _count_remaining(membership, absent) + membership.advice
+        sentence = f"without {join_names(departing)}, {membership.service} would stop permanently: "
+        sentence += _describe_remaining(membership, absent) + membership.advice
         yield make_effect(membership.code, subject, sentence, "risk", membership.consent)
-    elif kept := [member for member in leaving if _stays_listed(membership, member)]:
+    elif still_listed := [member for member in leaving if _stays_listed(membership, member)]:
+        tolerance = f"its fault tolerance drops to {spare}" if spare else "it cannot tolerate another failure"
         sentence = (
-            f"the ledger keeps {join_names(kept)} in its list of {len(membership.members)} {membership.role}s as failed, "
-            f"so it tolerates the failure of {spare or 'no'} more"
+            f"the ledger will still count {join_names(still_listed)} as failed among its {len(membership.members)} "
+            f"{membership.role}s, so {tolerance}"
         )
         yield make_effect("member-stays-listed", subject, sentence, "warning")
 
@@ -137,24 +154,24 @@ def _stays_listed(membership: Membership, member: Member) -> bool:
     return membership.keeps_leavers or not (member.is_recorded or membership.is_interim)
 
 
-def _count_remaining(membership: Membership, absent: Sequence[Member]) -> str:
-    """A clause that precedes the advice. A list with one member needs none."""
+def _describe_remaining(membership: Membership, absent: Sequence[Member]) -> str:
+    """Return a clause about the remaining members to precede the advice, or "" if the list has only one member."""
     total = len(membership.members)
     if total <= 1:
         return ""
     count = f"it needs {membership.needed} of the {total} {membership.role}s that the ledger lists, and {total - len(absent)} would remain"
-    strangers = [member.release for member in absent if not member.organization]
-    if strangers:
-        count += f" (bevel-tui does not count on {join_names(strangers)}, which no node of the preset owns)"
+    unknown_members = [member.release for member in absent if not member.organization]
+    if unknown_members:
+        count += f" (not counting {join_names(unknown_members)}, which no node in the preset owns)"
     return f"{count}; "
 
 
-def _judge_return(membership: Membership, returning: list[Member]) -> Iterator[Effect]:
+def _evaluate_return(membership: Membership, returning: list[Member]) -> Iterator[Effect]:
     for organization in dict.fromkeys(member.organization for member in returning):
         names = join_names([member for member in returning if member.organization == organization])
         sentence = (
-            f"the ledger knows {names} by keys that an earlier removal has deleted, and does not accept new ones; "
-            "consent only after you have restored these keys from a backup"
+            f"the ledger identifies {names} by keys that were deleted in an earlier removal, and it rejects new ones; "
+            "restore these keys from a backup before you allow this"
         )
         yield make_effect(
             "listed-keys-deleted", f"{organization}/{membership.role}", sentence, "risk", KEYS + organization
@@ -162,6 +179,9 @@ def _judge_return(membership: Membership, returning: list[Member]) -> Iterator[E
 
 
 def keeps_quorum(past: PermanentFacts, wanted: Network) -> bool:
-    """Whether every list of the ledger keeps its quorum on the way to `wanted`."""
+    """Return whether all of the ledger's member lists keep their quorum during the change to `wanted`."""
     memberships = list_memberships(past, wanted)
-    return all(len(one.members) - len(list_absent_members(one, wanted)) >= one.needed for one in memberships)
+    return all(
+        len(membership.members) - len(list_absent_members(membership, wanted)) >= membership.needed
+        for membership in memberships
+    )

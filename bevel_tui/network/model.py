@@ -1,7 +1,7 @@
-"""The Network with the settings of all platforms: the classes that read a preset.
+"""The classes that parse a preset, including the settings of all platforms.
 
-`records.network` describes the fields. Each platform adds its own ones from its folder, so read documents with the
-classes of this module; they are subclasses of those in `records.network`, which are for annotations below `network`.
+`records.network` defines the common fields, and each platform adds its own. Always parse documents with the classes in
+this module. Their base classes in `records.network` are meant for type annotations in the layers below `network`.
 """
 
 from __future__ import annotations
@@ -83,7 +83,7 @@ else:
 
     class Network(network.Network):
         __doc__ = network.Network.__doc__
-        # Screens read presets in several threads, and older versions of pydantic have no lock for a later build.
+        # Screens load presets from several threads, and older pydantic versions do not lock a deferred build.
         model_config = ConfigDict(defer_build=False)
 
         platform: Platform = Field(description=network.Network.model_fields["platform"].description)
@@ -92,7 +92,9 @@ else:
         )
 
     def __getattr__(name: str) -> object:
-        """Settings and roles of platforms, which users of the released version import from here."""
+        """Look up the platforms' settings and roles classes, which users of the released version import from this
+        module.
+        """
         for record in PLATFORMS.values():
             settings = import_module(record.settings.__module__)
             if name in vars(settings) and not name.startswith("_"):

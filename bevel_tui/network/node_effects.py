@@ -1,6 +1,8 @@
-"""What a deployment does to single nodes: which start, restart or leave, and what their new images do to their data. Pure.
+"""Describe how a deployment affects individual nodes: which start, restart or leave, and how new images affect their
+data.
 
-The facts are those of the clusters. A version that was asked for, but never opened a volume, forbids nothing.
+The input reflects the actual state of the clusters, so a version that was requested but never opened a volume does not
+restrict anything. All functions are pure.
 """
 
 from __future__ import annotations
@@ -12,10 +14,10 @@ from typing import Literal
 from bevel_tui.platforms.common.versions.data_versions import ImageChange, compare_images
 from bevel_tui.records.effects import Effect, make_effect
 
-#: the value for ``--allow-destructive`` that lets an older version open newer data
+#: the ``--allow-destructive`` value that lets an older version open newer data
 VERSION = "version"
 
-#: ``resume``: it starts again, with the volumes that it has left. ``keep``: its release changes, but its pods stay
+#: ``resume``: the node starts again with its retained volumes. ``keep``: its release changes, but its pods keep running
 NodeAction = Literal["add", "resume", "restart", "may-restart", "remove", "keep"]
 
 _VERBS: dict[NodeAction, tuple[str, str]] = {
@@ -30,9 +32,10 @@ _ROLE_NAMES = {"ca": "CA", "member": "member node", "chaincode": "chaincode serv
 
 @dataclass(frozen=True, slots=True)
 class NodeChange:
-    """A node that a deployment changes. The images are pairs (name of a container, image).
+    """A node that a deployment changes.
 
-    `opened` have started with its volumes. Of `possible`, this is unknown. `workloads` are for `Effect.objects`.
+    Images are (container name, image) pairs. Those in `opened` have run with the node's volumes, and those in
+    `possible` may have. `workloads` is used for `Effect.objects`.
     """
 
     step: str
@@ -47,16 +50,17 @@ class NodeChange:
 
 
 def list_node_effects(nodes: Sequence[NodeChange], lanes: Sequence[Collection[str]] = ()) -> Iterator[Effect]:
-    """Yield one effect for each action and role, then one for each change of a version.
+    """Yield one effect for each action and role, followed by one for each version change.
 
-    Each of `lanes` has the step ids of nodes that take turns. A node that is in no lane waits for no other node.
+    Each lane in `lanes` contains the step IDs of nodes that restart one at a time. A node that is not in any lane does
+    not wait for other nodes.
     """
     groups: dict[tuple[NodeAction, str], list[NodeChange]] = {}
     changed = (node for node in nodes if node.action != "keep")
     for node in sorted(changed, key=lambda node: list(_VERBS).index(node.action)):
         groups.setdefault((node.action, node.role), []).append(node)
     for (action, role), group in groups.items():
-        sentence = f"{_name_nodes(group)} {_describe_action(action, group, lanes)}"
+        sentence = f"{_format_nodes(group)} {_describe_action(action, group, lanes)}"
         yield replace(
             make_effect(f"nodes-{action.removeprefix('may-')}", role, sentence),
             objects=tuple(workload for node in group for workload in node.workloads),
@@ -83,22 +87,22 @@ def _has_data(nodes: Iterable[NodeChange]) -> bool:
 
 
 def _describe_restarts(nodes: Sequence[NodeChange], lanes: Sequence[Collection[str]]) -> str:
-    """The predicate for the restart of several nodes, with their order."""
+    """Return a verb phrase that describes the order in which several nodes restart."""
     lane_numbers = {step: number for number, lane in enumerate(lanes) for step in lane}
     lane_of = {node: lane_numbers.get(node.step, node.step) for node in nodes}
     lane_count = len(set(lane_of.values()))
     if lane_count == 1:
-        return "restart in turn"
+        return "restart one at a time"
     if lane_count == len(nodes):
         return "may restart at the same time"
     organization_count = len({node.organization for node in nodes})
     if len({(node.organization, lane) for node, lane in lane_of.items()}) == organization_count:
-        return "restart in turn within each organization"
+        return "restart one at a time per organization"
     return f"restart, up to {lane_count} at a time"
 
 
 def _list_image_changes(node: NodeChange) -> Iterator[tuple[ImageChange, bool]]:
-    """Yield for each container the gravest change from an earlier image, and whether that image has certainly run."""
+    """Yield the most serious image change for each container, and whether the earlier image is known to have run."""
     for container, image in sorted(node.planned):
         earlier = [
             (old, (name, old) in node.opened) for name, old in sorted(node.opened | node.possible) if name == container
@@ -108,26 +112,27 @@ def _list_image_changes(node: NodeChange) -> Iterator[tuple[ImageChange, bool]]:
         if newer:
             yield max(newer, key=lambda pair: (bool(pair[0].conversion), pair[1]))
         elif changes and (container, image) not in node.opened:
-            # the newest earlier image has made the other conversions
+            # the most recent earlier image has already made the other conversions
             yield min(changes, key=lambda pair: (not pair[1], bool(pair[0].conversion)))
 
 
 def _describe_image_change(change: ImageChange, nodes: Sequence[NodeChange], *, is_certain: bool) -> Effect:
     program = change.program
-    whose = _name_nodes(nodes)
+    node_names = _format_nodes(nodes)
     if change.is_downgrade and change.conversion:
-        doubt = ", and may be one of these" if change.is_unknown else ""
+        caveat = " and may be one of those versions" if change.is_unknown else ""
         sentence = (
-            f"{program} {change.new} cannot read the data of {whose}: {change.conversion}, and {change.old} "
-            f"{'has' if is_certain else 'may have'} opened it{doubt}. To go back, delete the volumes, restore a backup "
+            f"{program} {change.new} cannot read the data of {node_names}: {change.conversion}, and {change.old} "
+            f"{'has' if is_certain else 'may have'} opened it{caveat}. To downgrade, delete the volumes, restore a backup "
             "with volumes from before the upgrade, and deploy again"
         )
         return make_effect("data-too-new", program, sentence, "risk", VERSION)
-    versions = f"{program} on {whose} from {change.old} to {change.new}"
+    versions = f"{program} on {node_names} from {change.old} to {change.new}"
     if change.conversion:
+        outcome = "may be irreversible" if change.is_unknown else "cannot be undone"
         sentence = (
-            f"the upgrade of {versions} {'possibly ' if change.is_unknown else ''}cannot be undone: {change.conversion}. "
-            "Only a backup with volumes leads back (bevel-tui backup --volumes copy)"
+            f"upgrading {versions} {outcome}: {change.conversion}. "
+            "Rolling back requires a backup with volumes (bevel-tui backup --volumes copy)"
         )
         return make_effect("data-converted", program, sentence, "warning")
     if change.is_downgrade and not change.is_unknown:
@@ -135,11 +140,11 @@ def _describe_image_change(change: ImageChange, nodes: Sequence[NodeChange], *, 
     return make_effect("upgrade", program, f"the deployment changes {versions}")
 
 
-def _name_nodes(nodes: Iterable[NodeChange]) -> str:
-    """``validator-1 of alpha``, ``4 validators of alpha``, or ``6 nodes``."""
+def _format_nodes(nodes: Iterable[NodeChange]) -> str:
+    """Return a phrase such as ``alpha/validator-1``, ``4 validators of alpha`` or ``6 nodes of 4 organizations``."""
     first, *others = group = list(nodes)
     if not others:
-        return f"{first.name} of {first.organization}"
+        return f"{first.organization}/{first.name}"
     role = first.role if all(node.role == first.role for node in others) else "node"
     noun = _ROLE_NAMES.get(role, role.replace("-", " "))
     owners = sorted({node.organization for node in group})

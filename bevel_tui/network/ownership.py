@@ -1,7 +1,7 @@
-"""The organizations that an operator manages. All members of a consortium use the same preset.
+"""Select the organizations that an operator manages.
 
-Each operator names their own organizations (`--as`). The preset does not store this choice, so it stays the same for
-all.
+All members of a consortium use the same preset, and each operator selects their own organizations with `--as`. The
+choice is not stored in the preset, so the file is identical for everyone.
 """
 
 from __future__ import annotations
@@ -14,49 +14,50 @@ from bevel_tui.records.errors import BevelError, Code
 
 
 def seen_by(network: Network, organizations: Iterable[str]) -> Network:
-    """The Network for the operator of these organizations: only they are managed.
+    """Return the Network with only the given organizations marked as managed.
 
-    Without names, the preset's `managed` fields apply. Raises BevelError(USAGE) for an unknown name.
+    If none are given, the preset's `managed` fields apply. Raises BevelError(USAGE) if a name is unknown.
     """
-    ours = frozenset(organizations)
-    if not ours:
+    selected = frozenset(organizations)
+    if not selected:
         return network
-    unknown = ours - {organization.name for organization in network.organizations}
+    unknown = selected - {organization.name for organization in network.organizations}
     if unknown:
         raise BevelError(
             Code.USAGE,
             f"Network {network.name} has no organization {', '.join(sorted(unknown))}.",
             remedy=f"Specify one of: {', '.join(organization.name for organization in network.organizations)}.",
         )
-    return _manage_only(network, ours)
+    return _manage_only(network, selected)
 
 
 def organizations_in(network: Network, namespaces: Iterable[str], *, strict: bool = True) -> tuple[str, ...]:
-    """The organizations in these namespaces, in the Network's order. Organizations in several clusters can share a
-    namespace's name.
+    """Return the names of the organizations in the given namespaces, in the Network's order.
 
-    Raises BevelError(USAGE) for a namespace without an organization, if `strict`.
+    Organizations in different clusters can have the same namespace name. If `strict` is true, raises BevelError(USAGE)
+    for a namespace that has no organization.
     """
     chosen_namespaces = frozenset(namespaces)
-    homes = {organization.name: namespace_of(network, organization) for organization in network.organizations}
-    unknown = chosen_namespaces - set(homes.values())
+    namespace_by_name = {
+        organization.name: namespace_of(network, organization) for organization in network.organizations
+    }
+    unknown = chosen_namespaces - set(namespace_by_name.values())
     if unknown and strict:
         raise BevelError(
             Code.USAGE,
             f"Network {network.name} has no organization in namespace {', '.join(sorted(unknown))}.",
-            remedy=f"Specify one of: {', '.join(dict.fromkeys(homes.values()))}.",
+            remedy=f"Specify one of: {', '.join(dict.fromkeys(namespace_by_name.values()))}.",
         )
-    return tuple(name for name, home in homes.items() if home in chosen_namespaces)
+    return tuple(name for name, namespace in namespace_by_name.items() if namespace in chosen_namespaces)
 
 
 def seen_by_all(network: Network) -> Network:
-    """The Network with every organization managed. It is equal for all operators, whatever `managed` their presets
-    contain."""
+    """Return the Network with every organization marked as managed, so that it is identical for all operators."""
     return _manage_only(network, frozenset(organization.name for organization in network.organizations))
 
 
 def managed_organizations(network: Network) -> tuple[str, ...]:
-    """Names of the organizations that this operator manages."""
+    """Return the names of the organizations that this operator manages."""
     return tuple(organization.name for organization in network.organizations if organization.managed)
 
 

@@ -1,7 +1,7 @@
-"""What follows from the permanent facts of a running network for a changed Network, so that existing nodes are not affected.
+"""Carry the permanent facts of a running network over to a changed Network, so that existing nodes are not affected.
 
-A plan is a function of the Network, but some results are permanent: validators in a genesis, organizations in a
-channel's genesis block, the p2p port in an enode.
+A plan is a function of the Network, but some of its results are permanent, such as the validators in a genesis, the
+organizations in a channel's genesis block, and the p2p port in an enode.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ Facts = TypeVar("Facts", bound=PermanentFacts)
 
 
 def predict_facts(past: Facts, network: Network, taken: TakenPorts | None = None) -> Facts:
-    """The facts after a complete deployment of `network`. `taken` as in `grown_ports`."""
+    """Return the permanent facts as they will be after `network` is fully deployed. See `grown_ports` for `taken`."""
     network = resolve_defaults(network, past.deployed, past.founding)
     history = platform(network.platform.type).history()
     return replace(
@@ -43,7 +43,7 @@ def predict_facts(past: Facts, network: Network, taken: TakenPorts | None = None
 
 
 def _as_joined(past: PermanentFacts, organization: Organization) -> Organization:
-    """The organization as it was when it joined. If it has moved since, its nodes joined anew in the new place."""
+    """Return the organization as it was when it joined. Moving to a new location counts as joining again."""
     joined = past.joined.get(organization.name, organization)
     is_moved = (joined.cluster, joined.namespace) != (organization.cluster, organization.namespace)
     as_joined = organization if is_moved else joined
@@ -52,14 +52,14 @@ def _as_joined(past: PermanentFacts, organization: Organization) -> Organization
 
 
 def resolve_network(network: Network, past: PermanentFacts | None) -> Network:
-    """The network as the planners need it: with the defaults and the exposure that follow from its past, if it has one."""
+    """Prepare a network for the planners by resolving its defaults and exposure from its recorded state, if any."""
     if past is None:
         return resolve_defaults(network)
     return resolve_exposure(resolve_defaults(network, past.deployed, past.founding), past)
 
 
 def resolve_exposure(network: Network, past: PermanentFacts) -> Network:
-    """The network in which `Organization.is_closed` tells what the past says. `network` itself if that is so already."""
+    """Make each `Organization.is_closed` match the recorded state. Return `network` itself if they already match."""
     if all(organization.is_closed == past.is_closed(organization) for organization in network.organizations):
         return network
     organizations = tuple(
@@ -70,10 +70,12 @@ def resolve_exposure(network: Network, past: PermanentFacts) -> Network:
 
 
 def grown_ports(network: Network, known: PortMap, taken: TakenPorts | None = None) -> PortMap:
-    """The p2p port of every node whose peers store it: its present port, or else the lowest free one of its gateway.
+    """Return the p2p port of every node whose peers store it: its current port, or else the lowest free one on its
+    gateway.
 
-    Empty on platforms whose nodes discover changed ports. `taken` are ports of other networks at the same gateway, by
-    cluster. As in `names_and_ports.p2p_ports`, ports continue past the end of a range that is too short.
+    The result is empty on platforms whose nodes discover port changes. `taken` maps each cluster to the ports that
+    other networks use on the same gateway. As in `names_and_ports.p2p_ports`, numbering continues past the end of a
+    range that is too small.
     """
     record = platform(network.platform.type)
     if not record.keeps_ports:
@@ -84,7 +86,7 @@ def grown_ports(network: Network, known: PortMap, taken: TakenPorts | None = Non
         if release.chart in record.ports_per_chart
     ]
     ports = {node: port for node, port in given_ports(network).items() if node in port_nodes}
-    ports.update(known)  # a node that leaves keeps its route until the new ones run
+    ports.update(known)  # a departing node keeps its route until the new nodes are running
     for node in port_nodes:
         if node not in ports:
             ports[node] = _find_free_port(network, node[0], ports, taken or {})

@@ -1,7 +1,7 @@
-"""Domains `auto` of a preset, as the records of the deployed network have them.
+"""Resolve a preset's `auto` domains from the records of the deployed network.
 
-``--domain auto`` replaces a preset's example domains. Users do not repeat that option, so an example domain also yields to
-recorded names that contain an address.
+``--domain auto`` replaces a preset's example domains. Users do not repeat that option in later runs, so an example
+domain is also overridden by a recorded domain that contains an IP address.
 """
 
 from __future__ import annotations
@@ -14,15 +14,15 @@ from bevel_tui.records.text import address_names
 
 
 def has_example_domains(network: Network) -> bool:
-    """Whether a deployment with ``--domain auto`` may have replaced one of the Network's domains."""
+    """Return whether the Network has an example domain, which ``--domain auto`` may have replaced during deployment."""
     return any(address_names.is_example(cluster.domain) for cluster in network.clusters)
 
 
 def use_recorded_domains(network: Network, records: Iterable[Network], allowed: Container[str] = ()) -> Network:
-    """Return a preset's Network with the domains that records of the same network have decided. Later records count more.
+    """Apply the domains in a network's records to its preset. Later records take precedence.
 
-    `allowed` are the names of ``--allow-destructive``. An example domain stays if they permit the move to it. The result is the
-    same object if nothing changes.
+    `allowed` contains the ``--allow-destructive`` values. If they permit a move to an example domain, that domain is
+    kept. Returns the same object if nothing changes.
     """
     domains = {
         cluster.name: cluster.domain
@@ -47,7 +47,10 @@ def _may_move(network: Network, cluster: str, allowed: Container[str]) -> bool:
 
 
 def set_undecided_domains(network: Network, domains: Mapping[str, str]) -> Network:
-    """Return the Network with these domains, by cluster, where its own are undecided. The same object if nothing changes."""
+    """Replace placeholder domains with those in `domains`, keyed by cluster.
+
+    Return the same object if nothing changes.
+    """
     undecided = {cluster.name for cluster in network.clusters if address_names.is_placeholder(cluster.domain)}
     return _set_domains(network, {name: domain for name, domain in domains.items() if name in undecided})
 

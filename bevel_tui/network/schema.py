@@ -1,6 +1,6 @@
-"""The JSON Schema of a preset, made from the models, for editors and for `bevel-tui schema`.
+"""Generate the JSON Schema of a preset from the models, for editors and for `bevel-tui schema`.
 
-The reader's error messages use it, too, to list allowed values.
+Validation messages also use the schema to list the allowed values.
 """
 
 from __future__ import annotations
@@ -19,12 +19,12 @@ ID = "urn:bevel-tui:preset:v1"
 
 
 def schema() -> dict[str, Any]:
-    """JSON Schema (draft 2020-12) of a preset, as a new copy."""
+    """Return a fresh copy of the preset's JSON Schema (draft 2020-12)."""
     return copy.deepcopy(dict(_load_schema()))
 
 
 def render() -> str:
-    """The text of docs/preset.schema.json: JSON, two spaces, a final newline."""
+    """Return the contents of docs/preset.schema.json, indented by two spaces and with a trailing newline."""
     return json.dumps(schema(), indent=2, ensure_ascii=False) + "\n"
 
 
@@ -36,8 +36,7 @@ def _load_schema() -> JsonView:
 
 
 def _tidy_schema(node: object) -> None:
-    """Remove pydantic's additions without information: titles that repeat the field name, and defaults of whole
-    sections."""
+    """Remove the noise that pydantic adds: titles that repeat the field name, and defaults for whole sections."""
     if isinstance(node, list):
         for item in node:
             _tidy_schema(item)
@@ -55,9 +54,9 @@ def _tidy_schema(node: object) -> None:
 
 
 def at(path: YamlPath) -> list[JsonView]:
-    """The object schemas for the value at `path`: several for a union, none for an unknown path.
+    """Return the schemas for the value at `path`, or an empty list if the path is unknown.
 
-    All branches of a union are returned, because only the caller knows the data.
+    All branches of a union are returned, because only the caller has the data to choose between them.
     """
     schemas = _resolve_node(_load_schema())
     for part in path:
@@ -69,7 +68,7 @@ def at(path: YamlPath) -> list[JsonView]:
 
 
 def list_settings(platform: str) -> JsonView:
-    """The schemas of a platform's settings, by their names. Empty for an unknown platform."""
+    """Return the schemas of a platform's settings, keyed by name. The result is empty for an unknown platform."""
     settings = (node.part("properties") for node in at(("platform",)))
     return next((own for own in settings if own.text("type", "const") == platform), JsonView())
 
@@ -81,7 +80,7 @@ def _find_child(node: JsonView, part: str | int) -> object:
 
 
 def _resolve_node(node: JsonView) -> list[JsonView]:
-    """Resolve references and split unions, without null branches. The field's description is kept."""
+    """Resolve references and split unions into their non-null branches, keeping the field's description."""
     if "$ref" in node:
         resolved = {**_load_schema().part("$defs", node.text("$ref").rpartition("/")[2]), **node}
         del resolved["$ref"]

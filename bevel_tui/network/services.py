@@ -1,4 +1,4 @@
-"""The nodes of a network, and the services that depend on them, for every platform. Pure."""
+"""List the nodes of a network and the services that depend on them, for any platform. All functions are pure."""
 
 from __future__ import annotations
 
@@ -12,21 +12,21 @@ from bevel_tui.records.network import Network
 
 
 def list_ledger_nodes(network: Network) -> tuple[LedgerNode, ...]:
-    """The nodes that some service depends on, those of other operators included, in the order of their installation."""
+    """Return the nodes that any service depends on, including other operators' nodes, in installation order."""
     candidates = _list_releases(network)
     needed = {node for service in list_services(network, candidates) for node in service.quorum.list_nodes()}
     return tuple(node for node in candidates if node in needed)
 
 
 def list_services(network: Network, nodes: Sequence[LedgerNode] | None = None) -> tuple[Service, ...]:
-    """The services of a valid network. `nodes` are those that its ledger has, if they differ from the preset's.
+    """Return the services of a valid network. Pass `nodes` if the ledger's nodes differ from those in the preset.
 
-    A service that would not work even with all nodes does not exist yet, and is left out.
+    A service that would not work even with all nodes running does not exist yet, so it is omitted.
     """
     nodes = _list_releases(network) if nodes is None else nodes
-    everybody = frozenset(nodes)
+    all_nodes = frozenset(nodes)
     services = platform(network.platform.type).list_services(network, nodes)
-    return tuple(service for service in services if service.quorum.parts and service.quorum.is_met(everybody))
+    return tuple(service for service in services if service.quorum.parts and service.quorum.is_met(all_nodes))
 
 
 def _list_releases(network: Network) -> list[LedgerNode]:

@@ -1,7 +1,8 @@
-"""The presets of the package: ``bevel_tui/presets`` in the wheel, the top level in a checkout.
+"""Access the presets that ship with the package: in ``bevel_tui/presets`` in the wheel, or at the top level of a
+checkout.
 
-A network can run from a shipped preset by its name. So a setting that a preset gains later is marked in its file, and
-a running network gets it only if it has it already (`network.defaults`).
+A network can be deployed from a shipped preset by name. Settings that are added to such a preset later are therefore
+marked in its file, and apply to a running network only if it already has them (see `network.defaults`).
 """
 
 from __future__ import annotations
@@ -10,12 +11,12 @@ from importlib import resources
 from importlib.resources.abc import Traversable
 from pathlib import Path
 
-#: the comment of a line that earlier versions did not ship
+#: comment that marks a line which earlier versions did not ship
 _MARK = "# for new networks"
 
 
 def _list_files() -> dict[str, Traversable]:
-    """The files by the names of their presets. Those in the package count before those of a checkout."""
+    """Return the preset files by name. Files in the package take precedence over those in a checkout."""
     checkout = Path(__file__).resolve().parents[2]
     folders: list[Traversable] = [checkout / "presets"] if (checkout / "pyproject.toml").is_file() else []
     folders.append(resources.files("bevel_tui").joinpath("presets"))
@@ -24,23 +25,23 @@ def _list_files() -> dict[str, Traversable]:
 
 
 def names() -> tuple[str, ...]:
-    """Names of the shipped presets, without `.yaml`, sorted."""
+    """Return the sorted names of the shipped presets, without `.yaml`."""
     return tuple(sorted(_list_files()))
 
 
 def read(name: str) -> bytes | None:
-    """The content of a shipped preset. `name` can have the suffix. None if there is no such preset."""
+    """Return the contents of a shipped preset, or None if it does not exist. `name` may include the file extension."""
     entry = _list_files().get(name.removesuffix(".yaml").removesuffix(".yml"))
     return None if entry is None else entry.read_bytes()
 
 
 def remove_new_settings(text: str) -> str:
-    """The text of a shipped preset as it applies to networks that earlier versions deployed."""
+    """Remove the lines of a shipped preset that do not apply to networks deployed by earlier versions."""
     return "".join(line for line in text.splitlines(keepends=True) if _MARK not in line)
 
 
 def about(name: str) -> str:
-    """The purpose of a shipped preset: the first sentence of its first comment. Raises KeyError."""
+    """Return the first sentence of a shipped preset's opening comment. Raises KeyError if the preset does not exist."""
     data = read(name)
     if data is None:
         raise KeyError(name)

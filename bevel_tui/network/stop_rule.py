@@ -1,10 +1,11 @@
-"""The one rule for stopping a ledger node, for every command and every platform. Pure.
+"""Decide whether a ledger node may be stopped. The same rule applies to every command and platform.
 
-- A node that does not work may always stop, and goes first, so that a correction reaches it.
-- A node that works may stop if each service that depends on it keeps its quorum. A node whose state is unknown does not count.
-- A service that cannot spare the node even when all nodes work pauses instead.
+- A node that is down may always be stopped, and goes first so that it can receive a fix.
+- A working node may be stopped if every service that depends on it keeps its quorum. Nodes in an unknown state do not
+  count towards the quorum.
+- If a service needs the node even when all other nodes are working, the service pauses instead.
 
-`clusters.nodes.node_stops` reads the states, and waits until the rule permits a stop.
+All functions are pure. `clusters.nodes.node_stops` reads the node states and waits until the rule permits a stop.
 """
 
 from __future__ import annotations
@@ -21,13 +22,15 @@ from bevel_tui.records.text.enumerations import join_names
 
 State = Literal["working", "down", "unknown"]
 
-#: `Effect.code` and `Notice.code`: a service stops while a node restarts
+#: the `Effect.code` and `Notice.code` for a service that stops while a node restarts
 PAUSES = "ledger-pauses"
 
 
 @dataclass(frozen=True, slots=True)
 class Objection:
-    """A service that a stop would leave without its quorum, and its nodes that are down or unknown."""
+    """A reason not to stop a node: the service that would lose its quorum, and its nodes that are down or in an unknown
+    state.
+    """
 
     service: Service
     missing: Mapping[LedgerNode, State]
@@ -47,15 +50,15 @@ class Objection:
 def find_objection(
     services: Iterable[Service], node: LedgerNode, states: Mapping[LedgerNode, State]
 ) -> Objection | None:
-    """Why the node may not stop now, or None if it may. A node that is not in `states` is unknown."""
+    """Return why the node cannot be stopped now, or None if it can. Nodes missing from `states` count as unknown."""
     if states.get(node) == "down":
         return None
     remaining = {other for other, state in states.items() if state == "working"} - {node}
     for service in services:
         if not _is_broken_by(service.quorum, node, remaining):
             continue
-        missing = _describe_missing(service, {node, *remaining}, states)
-        # the last voters may hold the only copies
+        missing = _collect_missing_states(service, {node, *remaining}, states)
+        # the last working voters may hold the only copies of the data
         is_among_last_voters = service.kind == "consensus" and "down" in missing.values()
         if _can_spare(service, node) or is_among_last_voters:
             return Objection(service, missing)
@@ -65,26 +68,30 @@ def find_objection(
 def find_objection_to_removal(
     services: Iterable[Service], node: LedgerNode, states: Mapping[LedgerNode, State]
 ) -> Objection | None:
-    """Why the node may not leave for good now, or None if it may. `services` are those that it served, without it."""
+    """Return why the node cannot be removed permanently now, or None if it can.
+
+    `services` are the services that the node was part of, as they will be without it.
+    """
     if states.get(node) == "down":
         return None
     working = {other for other, state in states.items() if state == "working"}
     for service in services:
         if not service.quorum.is_met(working):
-            return Objection(service, _describe_missing(service, working, states))
+            return Objection(service, _collect_missing_states(service, working, states))
     return None
 
 
-def _describe_missing(
+def _collect_missing_states(
     service: Service, present: Collection[LedgerNode], states: Mapping[LedgerNode, State]
 ) -> dict[LedgerNode, State]:
     return {node: states.get(node, "unknown") for node in service.quorum.list_nodes() if node not in present}
 
 
 def sees_everybody(peer_counts: Sequence[int | None], node: LedgerNode, nodes: Collection[LedgerNode]) -> bool:
-    """Whether the peers that one node with the role of `node` counts, in each of its channels, must include that node.
+    """Return whether another node's per-channel peer counts prove that it is connected to `node`.
 
-    Orderers count each other, as do peers. Validators and members count the nodes of both roles.
+    The counts must come from a node with the same role. Orderers count other orderers and peers count other peers,
+    while validators and members count nodes of both roles.
     """
     roles = {"validator", "member"} if node.role in {"validator", "member"} else {node.role}
     other_count = sum(other.role in roles for other in nodes) - 1
@@ -92,7 +99,7 @@ def sees_everybody(peer_counts: Sequence[int | None], node: LedgerNode, nodes: C
 
 
 def _is_broken_by(quorum: NodeQuorum, node: LedgerNode, remaining: Collection[LedgerNode]) -> bool:
-    """Whether the quorum loses a part with the node, and then has too few."""
+    """Return whether stopping the node costs the quorum one of its parts and leaves it with too few."""
     return _loses_part(quorum, node, remaining) and not quorum.is_met(remaining)
 
 
@@ -107,12 +114,12 @@ def _can_spare(service: Service, node: LedgerNode) -> bool:
 
 
 def list_paused_services(services: Iterable[Service], node: LedgerNode) -> list[Service]:
-    """The services that can never spare the node."""
+    """Return the services that cannot run without the node, even if all other nodes are working."""
     return [service for service in services if not _can_spare(service, node)]
 
 
 def describe_pause(services: Iterable[Service], nodes: Sequence[LedgerNode]) -> str:
-    """A clause such as "the ledger pauses while validator-1 of alpha restarts"."""
+    """Return a clause such as "the ledger pauses while alpha/validator-1 restarts"."""
     names = list(dict.fromkeys(service.name for service in services))
     pause = "pause" if len(names) > 1 else "pauses"
     restart = "restart" if len(nodes) > 1 else "restarts"
@@ -120,14 +127,15 @@ def describe_pause(services: Iterable[Service], nodes: Sequence[LedgerNode]) -> 
 
 
 def make_sentence(clause: str) -> str:
-    """The clause with a capital letter and a full stop."""
+    """Capitalize a clause and add a full stop."""
     return f"{clause[0].upper()}{clause[1:]}."
 
 
 def list_pauses(network: Network, restarting: Collection[str]) -> list[Effect]:
-    """The services that pause although all nodes work, if the releases with these step ids restart in turn.
+    """Return an effect for each service that pauses, even with all nodes healthy, during a rolling restart.
 
-    Transactions of everybody fail during a warning, and only those of one organization during a note.
+    `restarting` contains the step IDs of the releases. The effect is a warning if everyone's transactions fail, and a
+    note if only one organization is affected.
     """
     nodes = [node for node in list_stoppable_nodes(network) if node.id in restarting]
     effects = []
@@ -142,20 +150,23 @@ def list_pauses(network: Network, restarting: Collection[str]) -> list[Effect]:
 
 
 def list_stoppable_nodes(network: Network) -> list[LedgerNode]:
-    """The nodes to which the rule applies."""
+    """Return the nodes that the stop rule applies to."""
     return list(filter(is_stoppable, list_ledger_nodes(network)))
 
 
 def is_stoppable(node: LedgerNode) -> bool:
-    """False for a chaincode server, because Kubernetes starts its new pod before it stops the old one."""
+    """Return whether the stop rule applies to a node.
+
+    Chaincode servers are exempt, because Kubernetes starts the new pod before it stops the old one.
+    """
     return node.role != "chaincode"
 
 
 def plan_lanes(services: Iterable[Service], nodes: Sequence[LedgerNode]) -> list[list[LedgerNode]]:
-    """Divide nodes into lanes. The nodes of a lane take turns, and different lanes may work at the same time.
+    """Group nodes into lanes. Nodes in the same lane restart one at a time, while different lanes can run in parallel.
 
-    Nodes share a lane if their stops weaken the same quorum. So all voters have one, as have the peers of an organization,
-    and the only peers of organizations that endorse together.
+    Nodes share a lane if stopping them weakens the same quorum. This puts all voters in one lane. The same goes for an
+    organization's peers, and for the sole peers of organizations that endorse together.
     """
     lane_of = {node: {node} for node in nodes}
     for top in {service.quorum for service in services}:
@@ -181,5 +192,7 @@ def _list_quorums(quorum: NodeQuorum) -> Iterable[NodeQuorum]:
 def sort_lane(
     lane: Iterable[LedgerNode], states: Mapping[LedgerNode, State], led_channels: Mapping[LedgerNode, int]
 ) -> list[LedgerNode]:
-    """Nodes that are down are first. Leaders are last, because each election stops a channel for seconds."""
+    """Sort a lane so that nodes that are down come first and leaders last, because each election stalls a channel for
+    seconds.
+    """
     return sorted(lane, key=lambda node: (states.get(node) != "down", led_channels.get(node, 0)))

@@ -1,7 +1,7 @@
-"""Apply the differences between two Networks to the text of a preset that a person has written.
+"""Apply the differences between two Networks to the text of a hand-written preset.
 
-Everything that the differences do not touch stays: comments, order, quotes, and settings that were added to the text in the
-meantime. Entries of a list are recognized by their names.
+Everything else is preserved, including comments, key order, quoting, and settings that have since been added to the
+text. List entries are matched by name.
 """
 
 from __future__ import annotations
@@ -16,15 +16,16 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
 from bevel_tui.records.text.strict_yaml_parser import read
 
-#: the place of a line: keys, and for entries of lists their names or positions
-_Place = tuple[object, ...]
-_END: _Place = ("end of the text",)
+#: identifies a line by its keys, using the name or index for list entries
+_Location = tuple[object, ...]
+_END: _Location = ("end of the text",)
 
 
 def update_text(text: str, before: Network, after: Network) -> str:
-    """`text` with the changes from `before` to `after`. `text` must be a valid preset; the result may not be one.
+    """Apply the changes from `before` to `after` to `text`, which must be a valid preset. The result may be invalid.
 
-    Where the text and `after` both differ from `before`, `after` wins. Comments above a removed setting go with it.
+    If both the text and `after` differ from `before`, `after` wins. Comments above a removed setting are removed with
+    it.
     """
     if before == after:
         return text
@@ -35,13 +36,13 @@ def update_text(text: str, before: Network, after: Network) -> str:
     yaml.indent(mapping=2, sequence=2 if is_list_flush else 4, offset=0 if is_list_flush else 2)
     yaml.explicit_start = bool(re.search(r"^---", text, re.MULTILINE))
     # ruamel.yaml attaches a comment to the line above it, so it would be lost or misplaced with that line's entry
-    bare_text, comments = _take_comments(text)
+    bare_text, comments = _extract_comments(text)
     document = yaml.load(bare_text)
     renamed: dict[object, object] = {}
     _update_mapping(document, _dump_all(before), _dump_all(after), yaml.load(dump(after).partition("\n")[2]), renamed)
     output = io.StringIO()
     yaml.dump(document, output)
-    return _put_comments(output.getvalue(), comments, renamed)
+    return _restore_comments(output.getvalue(), comments, renamed)
 
 
 def _dump_all(network: Network) -> dict[str, object]:
@@ -51,7 +52,11 @@ def _dump_all(network: Network) -> dict[str, object]:
 def _update_mapping(
     node: Any, before: dict[str, Any], after: dict[str, Any], written: Any, renamed: dict[object, object]
 ) -> None:
-    """`before` and `after` have all values. `written` is `after` as a preset has it: quoted, and without defaults."""
+    """Apply the changes from `before` to `after` to a YAML mapping in place.
+
+    `before` and `after` include default values. `written` is `after` as it would appear in a preset, with quoting and
+    without defaults.
+    """
     for key in before.keys() - after.keys():
         node.pop(key, None)
     for key, value in after.items():
@@ -64,7 +69,7 @@ def _update_mapping(
             _update_entries(node[key], old_value or [], value, written[key], renamed)
         elif key in written:
             node[key] = written[key]
-        elif key in node and value not in (None, [], {}):  # the default, where the user has a line for it
+        elif key in node and value not in (None, [], {}):  # keep the user's line, but reset it to the default
             node[key] = value
         else:
             node.pop(key, None)
@@ -88,17 +93,17 @@ def _update_entries(
         if name in text_entries:
             entries.append(text_entries.pop(name))
             _update_mapping(entries[-1], old_entries.get(name, {}), entry, written[index], renamed)
-        elif entry != old_entries.get(name):  # an unchanged entry that the text lacks was removed from it
+        elif entry != old_entries.get(name):  # if an unchanged entry is missing from the text, the user removed it
             entries.append(written[index])
     entries += [entry for name, entry in text_entries.items() if name not in old_entries]
     node.clear()
     node.extend(entries)
 
 
-def _find_places(text: str) -> dict[int, _Place]:
-    """The place of each line that begins a setting, by its index."""
+def _locate_settings(text: str) -> dict[int, _Location]:
+    """Map the index of each line that starts a setting to the location of that setting."""
     tree = read(text)
-    places: dict[int, _Place] = {}
+    places: dict[int, _Location] = {}
     for path, number in sorted(tree.lines.items(), key=lambda item: len(item[0])):
         node = tree.data
         place = []
@@ -110,12 +115,15 @@ def _find_places(text: str) -> dict[int, _Place]:
     return places
 
 
-def _take_comments(text: str) -> tuple[str, dict[_Place, list[str]]]:
-    """The text without lines that are empty or only a comment, and these lines by the place of the line below them."""
+def _extract_comments(text: str) -> tuple[str, dict[_Location, list[str]]]:
+    """Strip blank and comment-only lines.
+
+    Return the remaining text, and the stripped lines keyed by the setting below them.
+    """
     lines = text.splitlines()
-    places = _find_places(text)
+    places = _locate_settings(text)
     kept_lines: list[str] = []
-    comments: dict[_Place, list[str]] = {}
+    comments: dict[_Location, list[str]] = {}
     for index, line in enumerate([*lines, ""]):
         place = _END if index == len(lines) else places.get(index)
         while place is not None and kept_lines and kept_lines[-1].strip()[:1] in ("", "#"):
@@ -124,8 +132,8 @@ def _take_comments(text: str) -> tuple[str, dict[_Place, list[str]]]:
     return "\n".join(kept_lines), comments
 
 
-def _put_comments(text: str, comments: dict[_Place, list[str]], renamed: dict[object, object]) -> str:
-    places = _find_places(text)
+def _restore_comments(text: str, comments: dict[_Location, list[str]], renamed: dict[object, object]) -> str:
+    places = _locate_settings(text)
     lines = []
     for index, line in enumerate(text.splitlines()):
         place = places.get(index, ())

@@ -1,6 +1,6 @@
-"""Pydantic's errors as plain sentences, each with its YAML path.
+"""Translate pydantic's errors into plain messages, each with its YAML path.
 
-The sentences repeat a value only if its field cannot hold a secret.
+A message includes the offending value only if the field cannot hold a secret.
 """
 
 from __future__ import annotations
@@ -20,20 +20,20 @@ from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, pri
 from bevel_tui.records.text.spelling_suggestions import find_nearest, format_value, suggest_word
 from bevel_tui.records.text.strict_yaml_parser import scalar
 
-#: unions with a discriminator field: pydantic adds its value to the path, YAML paths do not contain it
+#: discriminated unions, for which pydantic's error location includes the tag but the YAML path does not
 TAGGED: dict[YamlPath, str] = {("platform",): "type"}
-#: ends the location of each error of a field that takes one of several patterns
+#: last element of the error location for a field that accepts one of several patterns
 _ALTERNATIVE = "constrained-str"
 
-#: what a value must be, by the type of pydantic's error
+#: pydantic error type -> description of the expected type
 _TYPES = {
     "string_type": "a string",
     **dict.fromkeys(("int_type", "int_parsing", "int_from_float"), "an integer"),
     **dict.fromkeys(("float_type", "float_parsing"), "a number"),
-    **dict.fromkeys(("tuple_type", "list_type"), "a list (lines beginning with `- `)"),
+    **dict.fromkeys(("tuple_type", "list_type"), "a list (lines starting with `- `)"),
     **dict.fromkeys(("model_type", "model_attributes_type", "dict_type"), "a mapping (lines of `key: value`)"),
 }
-#: the same for limits, each with its key in the error's context
+#: pydantic error type -> description of the bound, and its key in the error's context
 _BOUNDS = {
     "greater_than_equal": ("at least", "ge"),
     "greater_than": ("greater than", "gt"),
@@ -42,7 +42,7 @@ _BOUNDS = {
 
 _NAME = "can contain only lower-case letters, digits and hyphens, and must start and end with a letter or digit"
 _WORD = "can contain only lower-case letters, digits and hyphens, must start with a letter, and must end with a letter or digit"
-#: patterns of values that a message may repeat: names, domains and ports, which contain no credentials
+#: patterns whose values are safe to show in a message, because names, domains and ports contain no credentials
 _SHOWN = {
     r"^[a-z0-9]([-a-z0-9]*[a-z0-9])?$": _NAME,
     r"^([a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?\.)+[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$": (
@@ -56,18 +56,18 @@ PATTERNS: dict[str, str] = {
     **_SHOWN,
     r"^[a-z]([a-z0-9-]*[a-z0-9])?$": _WORD,
     r"^[A-Za-z_][A-Za-z0-9_]*$": "must be the name of an environment variable (letters, digits, underscores)",
-    r"^https?://": "must be a URL that begins with https:// or http://",
-    pods.MIRROR_PATTERN: "must be a registry with an optional path, such as registry.example.com/ledger (no scheme, no final slash)",
+    r"^https?://": "must be a URL that starts with https:// or http://",
+    pods.MIRROR_PATTERN: "must be a registry with an optional path, such as registry.example.com/ledger (no scheme, no trailing slash)",
     pods.IMAGE_PATTERN: "must be an image such as ghcr.io/example/server:1.0",
     pods.KEY_PATTERN: "must be a key such as team or example.com/team",
     pods.LABEL_PATTERN: "must be a label value: at most 63 letters, digits, dots, underscores and hyphens",
     pods.OBJECT_NAME_PATTERN: "can contain only lower-case letters, digits, dots and hyphens",
     r"^[a-z0-9][a-z0-9.-]*(:[0-9]{1,5})?(/[a-z0-9]+([._-]+[a-z0-9]+)*)*$": "must be a registry with an optional path, such as registry.example.com/team",
     r"^[^\x00-\x1f]+$": "must be a path without control characters",
-    r"^[A-Za-z0-9-][A-Za-z0-9_-]*$": "can contain only letters, digits, hyphens and underscores, and must not begin with an underscore",
+    r"^[A-Za-z0-9-][A-Za-z0-9_-]*$": "can contain only letters, digits, hyphens and underscores, and must not start with an underscore",
     r"^[1-9][0-9]{0,4}(ms|s|m)$": "must be a duration such as 500ms or 2s",
     r"^0x[0-9a-fA-F]{40}$": "must be an address in quotes: 0x followed by 40 hexadecimal digits",
-    r"^oci://": "must be a URL that begins with oci://",
+    r"^oci://": "must be a URL that starts with oci://",
     r"^sha256:[0-9a-f]{64}$": "must be sha256: followed by 64 hexadecimal digits",
     r"^[A-Za-z]+=[^,=]+(,[A-Za-z]+=[^,=]+)*$": "must be an X.509 subject such as O=Supplychain,L=London,C=GB",
     TAG_PATTERN: "must be an image tag such as 23.10.2",
@@ -91,14 +91,14 @@ PATTERNS: dict[str, str] = {
     r"^[a-z0-9][a-z0-9._/:-]*[a-z0-9]$": "must be an image registry and path, such as registry.example.com/corda",
     r"^[a-z]([-a-z0-9]*[a-z0-9])?$": _WORD,
     r"^[a-z]([a-z0-9]|-[a-z0-9])*$": "can contain only lower-case letters, digits and single hyphens, and must start with a letter",
-    r"^https?://[^\s'\"]+$": "must be a URL that begins with https:// or http://, without spaces or quotation marks",
+    r"^https?://[^\s'\"]+$": "must be a URL that starts with https:// or http://, without spaces or quotation marks",
 }
 
 
 def translate_errors(errors: Iterable[ErrorDetails], texts: Mapping[YamlPath, str]) -> list[PresetProblem]:
-    """Pydantic's `ValidationError.errors()` as problems, in the same order, without consequences of other errors.
+    """Convert pydantic's `ValidationError.errors()` to problems, keeping their order and dropping follow-on errors.
 
-    `texts` are numbers as the document writes them, by path.
+    `texts` maps the path of each number to its original spelling in the document.
     """
     problems: list[PresetProblem] = []
     for detail in errors:
@@ -113,7 +113,9 @@ def translate_errors(errors: Iterable[ErrorDetails], texts: Mapping[YamlPath, st
 
 
 def find_intended_value(detail: ErrorDetails, texts: Mapping[YamlPath, str]) -> object:
-    """The refused scalar in the type that its field needs, such as "3.1" for 3.1, or 4 for "4". None if it has no such form."""
+    """Convert a rejected scalar to the type that its field expects, such as 3.1 to "3.1". Return None if that is
+    impossible.
+    """
     value = detail["input"]
     path = path_of(detail["loc"])
     if not isinstance(value, str | int | float):
@@ -134,7 +136,7 @@ def find_intended_value(detail: ErrorDetails, texts: Mapping[YamlPath, str]) -> 
 
 
 def _read_integer(text: str) -> int | None:
-    """The integer in forms that YAML takes for a fraction or a string: 3e7, 1_000, or one with very many digits."""
+    """Parse an integer that YAML reads as a float or a string, such as 3e7, 1_000 or a very long number."""
     if re.fullmatch(r"0x[0-9a-fA-F]{1,64}", text):
         return int(text, 16)
     if not re.fullmatch(r"[-+]?[0-9][0-9_]{0,99}(\.[0-9]{0,40})?([eE]\+?[0-9]{1,2})?", text):
@@ -144,15 +146,18 @@ def _read_integer(text: str) -> int | None:
 
 
 def _list_choices(path: YamlPath, detail: ErrorDetails) -> list[object]:
-    """The values of a field with choices. Several platforms have a field of one name; the error is about one of them."""
+    """Return a field's allowed values.
+
+    If several platforms have a field with this name, the error determines which applies.
+    """
     constants = (c for node in schema.at(path) for c in node.get("enum", [node.get("const")]) if c is not None)
     keys = (c for node in schema.at(path[:-1]) for c in node.value("propertyNames", "enum") or ())
     candidates = keys if detail["loc"][-1] == "[key]" else constants
     return [c for c in dict.fromkeys(candidates) if repr(c) in str(detail["ctx"]["expected"])]
 
 
-def _advise_spelling(value: object, intended: object) -> str:
-    """How to write `value` so that YAML reads it as `intended`."""
+def _suggest_spelling(value: object, intended: object) -> str:
+    """Return a hint on how to write `value` so that YAML reads it as `intended`."""
     if intended is None:
         return ""
     if isinstance(intended, str):
@@ -163,19 +168,18 @@ def _advise_spelling(value: object, intended: object) -> str:
 
 
 def without_echoes(found: list[PresetProblem]) -> list[PresetProblem]:
-    """Remove problems that a mistyped key explains: the intended field is reported as missing, or a rule needs it."""
+    """Drop the problems caused by a misspelled key, such as the intended field being reported as missing."""
     mistyped = {(*p.path[:-1], p.field) for p in found if p.code == "unknown-key" and p.field}
     return [p for p in found if ((*p.path, p.field) if p.code == "missing" else p.path) not in mistyped]
 
 
 def _is_consequence(detail: ErrorDetails) -> bool:
-    """Whether the error follows from another one: pydantic also reports a list as too short if its entries are
-    invalid."""
+    """Return whether the error is a side effect of another: pydantic reports a list with invalid entries as too short."""
     return bool(detail["type"] == "too_short" and len(detail["input"]) >= detail["ctx"]["min_length"])
 
 
 def path_of(loc: tuple[int | str, ...]) -> YamlPath:
-    """The YAML path of a pydantic location, without union tags and the marks for keys of a mapping."""
+    """Convert a pydantic error location to a YAML path, dropping union tags and the markers for mapping keys."""
     path: YamlPath = ()
     parts = list(loc)
     while parts:
@@ -191,7 +195,7 @@ def path_of(loc: tuple[int | str, ...]) -> YamlPath:
 def _translate_error(detail: ErrorDetails, texts: Mapping[YamlPath, str]) -> PresetProblem:
     path = path_of(detail["loc"])
     kind = detail["type"]
-    advice = _advise_spelling(detail["input"], find_intended_value(detail, texts))
+    advice = _suggest_spelling(detail["input"], find_intended_value(detail, texts))
     if path in texts and isinstance(detail["input"], int | float):
         detail = {**detail, "input": _NumberAsWritten(texts[path])}
     if kind == "missing":
@@ -204,7 +208,7 @@ def _translate_error(detail: ErrorDetails, texts: Mapping[YamlPath, str]) -> Pre
         is_required = any(path[-1] in parent.get("required", ()) for parent in schema.at(path[:-1]) if path)
         return error("type", path, "is empty; add a value" + ("" if is_required else " or remove the line"))
     if _is_secret(path):
-        return error("type", path, _secret_words(detail))
+        return error("type", path, _explain_invalid_secret(detail))
     return error(
         "type" if kind.endswith(("_type", "_parsing", "_from_float")) else "value",
         path,
@@ -213,7 +217,7 @@ def _translate_error(detail: ErrorDetails, texts: Mapping[YamlPath, str]) -> Pre
 
 
 def _describe_field(path: YamlPath) -> str:
-    """The purpose of a field, from the schema: `: Name of the cluster...`."""
+    """Return a field's schema description as a message suffix, such as `: Name of the cluster...`."""
     descriptions = [node["description"] for node in schema.at(path) if node.get("description")]
     return f": {descriptions[0].rstrip('.')}" if descriptions else ""
 
@@ -221,12 +225,12 @@ def _describe_field(path: YamlPath) -> str:
 def _explain_unknown_key(path: YamlPath, detail: ErrorDetails) -> PresetProblem:
     parents = schema.at(path[:-1])
     key = str(path[-1])
-    if path[:-1] in TAGGED:  # only the branch that was chosen
+    if path[:-1] in TAGGED:  # consider only the selected branch
         tag = str(detail["loc"][len(path) - 1])
         branches = {parent.text("properties", "type", "const"): parent for parent in parents}
         owners = [name for name, branch in branches.items() if key in branch.part("properties")]
         if owners:
-            return error("unknown-key", path, f"`{key}` is a setting of {', '.join(owners)}, not of {tag}")
+            return error("unknown-key", path, f"`{key}` is a setting for {', '.join(owners)}, not for {tag}")
         parents = [branches[tag]]
     known_keys = dict.fromkeys(name for parent in parents for name in parent.part("properties"))
     nearest_key = find_nearest(key, sorted(known_keys))
@@ -238,7 +242,7 @@ def _explain_unknown_key(path: YamlPath, detail: ErrorDetails) -> PresetProblem:
 
 
 def _find_section_of(key: str, parent: YamlPath, sections: Iterable[str]) -> str | None:
-    """The section for a key that stands one level too high."""
+    """Return the section that a key belongs in if it is indented one level too little."""
     return next(
         (name for name in sections for below in schema.at((*parent, name)) if key in below.part("properties")), None
     )
@@ -261,14 +265,14 @@ def _is_secret(path: YamlPath) -> bool:
     return bool(nodes) and set(nodes[0].part("properties")) == {"env", "file"}
 
 
-def _secret_words(detail: ErrorDetails) -> str:
+def _explain_invalid_secret(detail: ErrorDetails) -> str:
     if detail["type"] == "value_error":
         return "must have exactly one of `env` and `file`"
     return "must be a reference, {env: NAME} or {file: path}; a preset must not contain secrets"
 
 
 class _NumberAsWritten(float):
-    """A number in the document's own form: 23.10, not 23.1."""
+    """A number that prints as it was written in the document, such as 23.10 instead of 23.1."""
 
     def __new__(cls, text: str) -> _NumberAsWritten:
         number = super().__new__(cls, 0.0)
@@ -282,7 +286,7 @@ class _NumberAsWritten(float):
 
 
 def _describe_type(value: object) -> str:
-    """The type of a value as text, without the value."""
+    """Describe the type of a value for an error message, without revealing the contents of a string."""
     if isinstance(value, bool):
         return f"the boolean {format_value(value)}"
     if isinstance(value, int | float):
@@ -315,15 +319,15 @@ def _explain_invalid_value(path: YamlPath, detail: ErrorDetails) -> str:
             return PATTERNS.get(pattern, f"must match {pattern}") + repeated
         case "value_error":
             return str(context.get("error", detail["msg"]))
-    return detail["msg"].lower()  # nothing the models ask for today
+    return detail["msg"].lower()  # fallback; no current model produces other error types
 
 
 def _explain_length(detail: ErrorDetails) -> str:
     if detail["type"] == "string_too_short":
         return "must not be empty"
     if detail["type"] == "too_short":
-        least = detail["ctx"]["min_length"]
-        return f"must have at least {least} entry" + ("" if least == 1 else "s")
+        minimum = detail["ctx"]["min_length"]
+        return f"must have at least {minimum} {'entry' if minimum == 1 else 'entries'}"
     unit = "entries" if detail["type"] == "too_long" else "characters"
     return f"must have at most {detail['ctx']['max_length']} {unit}; it has {len(detail['input'])}"
 

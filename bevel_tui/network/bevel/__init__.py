@@ -1,1 +1,1 @@
-"""Former place of `bevel_tui.network.bevel_yaml`; removed after one release."""
+"""Deprecated location of `bevel_tui.network.bevel_yaml`, to be removed after one release."""

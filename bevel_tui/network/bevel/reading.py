@@ -1,4 +1,4 @@
-"""Former place of the options of an import; import them from `bevel_tui.api`. Removed after one release."""
+"""Deprecated location of `Options`, to be removed after one release. Import it from `bevel_tui.api` instead."""
 
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options
 

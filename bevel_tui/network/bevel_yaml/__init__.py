@@ -1,5 +1,6 @@
-"""Bevel's network.yaml, the input of its playbooks: reading it into a Network, and writing it.
+"""Convert between a Network and network.yaml, the input file of Bevel's playbooks.
 
-`read.read_network_yaml` and `write.write_network_yaml` are the entry points. Each platform has a module for its own part of the file. The facts
-about the format come from Bevel's `platforms/network-schema.json` and its playbooks. All functions are pure.
+The entry points are `read.read_network_yaml` and `write.write_network_yaml`. Each platform has a module for its own
+part of the file. The format is defined by Bevel's `platforms/network-schema.json` and by its playbooks. All functions
+are pure.
 """

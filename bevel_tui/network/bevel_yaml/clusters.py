@@ -1,4 +1,4 @@
-"""The parts of a network.yaml that all platforms have: environment, images, Vault, clusters."""
+"""Read the parts of a network.yaml that are common to all platforms: environment, images, Vault and clusters."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ DEFAULT_PORTS = "15010-15050"
 NODE_PORTS = "30010-30050"
 PROVIDERS = ("aws", "aws-baremetal", "azure", "gcp", "minikube")
 DOCKER_HUB = "docker.io"
-#: other names of Docker Hub
+#: aliases of Docker Hub
 _HUB_NAMES = ("hub.docker.com", "index.docker.io", "registry.hub.docker.com", "registry-1.docker.io")
 _REGISTRY = re.compile(r"[A-Za-z0-9]([-A-Za-z0-9._]*[A-Za-z0-9])?(:[0-9]{1,5})?")
-#: annotation from which Kubernetes takes a Service's loadBalancerSourceRanges
+#: annotation that sets a Service's loadBalancerSourceRanges
 SOURCE_RANGES = "service.beta.kubernetes.io/load-balancer-source-ranges"
 #: mount point of the user's folder in the container that runs the playbooks, according to Bevel's guides
 _BUILD_CONTAINER = re.compile(r"/home/(bevel|blockchain-automation-framework)(/|$)")
@@ -36,14 +36,14 @@ _LOCAL = ".svc.cluster.local"
 
 
 def read_gateway(reading: YamlReading) -> dict[str, object]:
-    """The preset's `gateway`, from network.env."""
+    """Build the preset's `gateway` section from network.env."""
     env = reading.network.get("env")
     proxy = env.text("proxy", "none")
     if proxy == "ambassador":
         env.get("proxy").note(
             "changed",
             "Bevel installs Ambassador Edge Stack, which needs a licence; the preset installs Emissary-ingress, "
-            "which reads the same objects (to change this, set gateway.edition)",
+            "which uses the same resources (to change this, set gateway.edition)",
         )
     settings: dict[str, object] = {"type": proxy}
     ports = _read_port_range(reading, env)
@@ -53,7 +53,7 @@ def read_gateway(reading: YamlReading) -> dict[str, object]:
 
 
 def read_single_ports(ports_node: YamlValue) -> list[int]:
-    """The ports below `ports`: a list, one number, or numbers with commas between them, as in Bevel before 1.0."""
+    """Return the ports listed under `ports`, given as a list, a number or (before Bevel 1.0) a comma-separated string."""
     node = ports_node.get("ports")
     values = node.data if isinstance(node.data, tuple) else re.split(r"[,\s]+", str(node.data or ""))
     node.whole()
@@ -61,14 +61,14 @@ def read_single_ports(ports_node: YamlValue) -> list[int]:
 
 
 def read_port_bounds(ports_node: YamlValue) -> tuple[int, int] | None:
-    """The first and the last port below `portRange`. None unless both are stated."""
+    """Return the first and last port of `portRange`, or None if either is missing."""
     low = ports_node.get("portRange").number("from")
     high = ports_node.get("portRange").number("to")
     return None if low is None or high is None else (low, high)
 
 
 def read_opened_ports(ports_node: YamlValue) -> set[int]:
-    """The ports of the range, and the single ones."""
+    """Return all open ports: those in `portRange` and those listed individually."""
     bounds = read_port_bounds(ports_node)
     return {*(range(bounds[0], bounds[1] + 1) if bounds else ()), *read_single_ports(ports_node)}
 
@@ -81,7 +81,7 @@ def _read_port_range(reading: YamlReading, env: YamlValue) -> str:
         bounds = low, high = min(opened), max(opened)
         has_gaps = len(opened) < high - low + 1
         if has_gaps:
-            ports_node.note("changed", f"a preset has only one port range: {low}-{high}")
+            ports_node.note("changed", f"a preset supports only one port range, so it uses {low}-{high}")
     uses_node_ports = PLATFORMS[reading.network.text("type")].nodes_by_address and reading.gateway == "none"
     if uses_node_ports and (bounds is None or bounds[0] < 30000 or bounds[1] > 32767):
         text = f"without a gateway, stewards use node ports (30000-32767): the preset assigns {NODE_PORTS}"
@@ -91,13 +91,16 @@ def _read_port_range(reading: YamlReading, env: YamlValue) -> str:
 
 
 def read_dns(reading: YamlReading) -> dict[str, object]:
-    """The preset's `dns`, from network.env.external_dns."""
+    """Build the preset's `dns` section from network.env.external_dns."""
     env = reading.network.get("env")
     return {"mode": "external-dns"} if env.on("external_dns") and reading.gateway != "none" else {}
 
 
 def read_registry(reading: YamlReading, own_images: str | None) -> dict[str, object] | None:
-    """The preset's `registry`, from network.docker. `own_images`: the registry of the charts' images; None: any."""
+    """Build the preset's `registry` section from network.docker, or return None if there are no usable credentials.
+
+    `own_images` is the registry that hosts the charts' images, or None if they can come from any registry.
+    """
     docker = reading.network.get("docker")
     url = docker.text("url")
     if own_images is not None and url not in ("", own_images, own_images.split("/", maxsplit=1)[0]):
@@ -139,7 +142,7 @@ def _read_server(docker: YamlValue, own_images: str | None) -> str | None:
 
 
 def find_mirror(reading: YamlReading) -> str | None:
-    """The preset's `pods.mirror`: network.docker.url, if it is a private registry with copies of Bevel's images."""
+    """Return network.docker.url as the value for `pods.mirror` if it is a private registry that mirrors Bevel's images."""
     url = reading.network.get("docker").text("url")
     location = url.rpartition("://")[2].rstrip("/")
     has_own_images = PLATFORMS[reading.network.text("type")].bevel_yaml().own_images is not None
@@ -149,7 +152,7 @@ def find_mirror(reading: YamlReading) -> str | None:
 
 
 def read_labels(reading: YamlReading) -> dict[str, object]:
-    """The preset's `pods`, from network.env.labels.deployment."""
+    """Build the preset's `pods` section from network.env.labels.deployment."""
     node = reading.network.get("env", "labels", "deployment")
     if not isinstance(node.data, dict):
         if node.data:
@@ -161,10 +164,10 @@ def read_labels(reading: YamlReading) -> dict[str, object]:
 
 
 def registry_host(url: str) -> str | None:
-    """The registry in an image name or URL, by Docker's rule. None if the text contains none.
+    """Return the registry host of an image name or URL, or None if there is no valid host.
 
-    The part before the first slash is a host only if it contains a dot or a colon, or is localhost. Otherwise it is
-    an organization at Docker Hub. [distribution/reference: splitDockerDomain]
+    As in Docker, the part before the first slash is a host only if it contains a dot or a colon, or is localhost.
+    Otherwise, it is an organization on Docker Hub. [distribution/reference: splitDockerDomain]
     """
     scheme, _, location = url.rpartition("://")
     first = location.split("/", maxsplit=1)[0]
@@ -175,7 +178,7 @@ def registry_host(url: str) -> str | None:
 
 
 def read_vault(reading: YamlReading) -> dict[str, object] | None:
-    """The preset's `vault`, from the organizations' entries, which must be equal."""
+    """Build the preset's `vault` section from the organizations' Vault settings, which must all be the same."""
     entries: list[tuple[str, str, YamlValue]] = []
     token = None
     for organization in reading.organizations:
@@ -205,7 +208,7 @@ def read_vault(reading: YamlReading) -> dict[str, object] | None:
         url = NO_VAULT
     first.note(
         "changed",
-        "Bevel's playbooks keep secrets under <env.type><organization>; bevel-tui keeps them under <network>-<organization>",
+        "Bevel's playbooks store secrets under <env.type><organization>; bevel-tui stores them under <network>-<organization>",
     )
     settings: dict[str, object] = {"address": url, "token": token or {"env": "VAULT_TOKEN"}}
     return settings if path == "secretsv2" else {**settings, "secret_engine": path}
@@ -215,14 +218,14 @@ def _is_url(text: str) -> bool:
     try:
         parts = urlsplit(text)
         return parts.scheme in ("http", "https") and bool(_HOST.fullmatch(parts.hostname or "")) and parts.port != 0
-    except ValueError:  # a port that is no number
+    except ValueError:  # the port is not a number
         return False
 
 
 def read_clusters(reading: YamlReading, part: ImportedPlatform) -> tuple[list[dict[str, Any]], dict[str, str]]:
-    """The preset's `clusters`, one for each context, and the cluster of each organization."""
+    """Return the preset's `clusters` (one per context) and a mapping from organization name to cluster name."""
     clusters_by_context: dict[tuple[str, str], dict[str, Any]] = {}
-    homes: dict[str, str] = {}
+    cluster_names: dict[str, str] = {}
     ranges = _source_ranges(reading)
     for organization in reading.organizations:
         context = _read_context(reading, organization)
@@ -233,13 +236,13 @@ def read_clusters(reading: YamlReading, part: ImportedPlatform) -> tuple[list[di
             name = free_name(wanted_name, [cluster["name"] for cluster in clusters_by_context.values()])
             clusters_by_context[file, context] = _build_cluster(reading, organization, name, file, context)
         cluster = clusters_by_context[file, context]
-        homes[organization.text("name")] = cluster["name"]
-        _note_differences(cluster, organization)
+        cluster_names[organization.text("name")] = cluster["name"]
+        _note_provider_conflict(cluster, organization)
         _add_address(cluster, organization, part)
     if ranges:
         for cluster in clusters_by_context.values():
             cluster["gateway_annotations"] = {**cluster.get("gateway_annotations", {}), SOURCE_RANGES: ranges}
-    return list(clusters_by_context.values()), homes
+    return list(clusters_by_context.values()), cluster_names
 
 
 def _read_context(reading: YamlReading, organization: YamlValue) -> str:
@@ -256,7 +259,7 @@ def _read_context(reading: YamlReading, organization: YamlValue) -> str:
 
 
 def _read_kubeconfig(reading: YamlReading, k8s: YamlValue, context: str) -> str:
-    """The organization's kubeconfig file. Empty if it has none that could exist on this machine."""
+    """Return the path of the organization's kubeconfig, or "" if it is unset or cannot be a path on this machine."""
     file = k8s.text("config_file")
     node = k8s.get("config_file")
     if file == "cluster_config" or PLACEHOLDER.search(file):
@@ -272,7 +275,9 @@ def _read_kubeconfig(reading: YamlReading, k8s: YamlValue, context: str) -> str:
 
 
 def _source_ranges(reading: YamlReading) -> str | None:
-    """The networks that may reach the load balancers, as in the annotation. None: all."""
+    """Return the CIDR ranges that may reach the load balancers as an annotation value, or None if access is
+    unrestricted.
+    """
     node = reading.network.get("env", "loadBalancerSourceRanges")
     values = node.data if isinstance(node.data, tuple) else (node.data,)
     ranges = [part for item in values if item is not None for part in re.split(r"[,\s]+", str(item)) if part]
@@ -307,7 +312,7 @@ def _build_cluster(
 
 
 def _read_provider(reading: YamlReading, organization: YamlValue) -> str | None:
-    """None stands for the preset's default, ``other``."""
+    """Return the organization's cloud provider, or None to use the preset's default, ``other``."""
     provider = organization.text("cloud_provider")
     node = organization.get("cloud_provider")
     if provider not in ("", "other", *PROVIDERS):
@@ -322,20 +327,20 @@ def _read_domain(reading: YamlReading, organization: YamlValue) -> str | None:
     if reading.gateway == "none" and not PLATFORMS[reading.network.text("type")].nodes_by_address:
         if suffix and not suffix.endswith(_LOCAL):
             organization.get("external_url_suffix").note(
-                "left-out", "without a gateway, no name resolves to the cluster"
+                "left-out", "without a gateway, no DNS name points to the cluster"
             )
         return None
     return suffix or None
 
 
 def read_own_domain(reading: YamlReading, cluster: dict[str, object], organization: YamlValue) -> str | None:
-    """The domain of an organization, if it differs from that of its cluster (`organizations[].domain`)."""
+    """Return the value for `organizations[].domain`, or None if the organization uses its cluster's domain."""
     domain = _read_domain(reading, organization)
     return domain if domain != cluster.get("domain") else None
 
 
-def _note_differences(cluster: dict[str, object], organization: YamlValue) -> None:
-    """Note organizations of one context with different providers, because a preset has one for each cluster."""
+def _note_provider_conflict(cluster: dict[str, object], organization: YamlValue) -> None:
+    """Add a note if organizations that share a context have different providers, because a preset has one per cluster."""
     provider = organization.text("cloud_provider")
     if provider and provider != cluster.get("provider", provider if provider not in PROVIDERS else "other"):
         organization.get("cloud_provider").note(
@@ -345,7 +350,7 @@ def _note_differences(cluster: dict[str, object], organization: YamlValue) -> No
 
 
 def _add_address(cluster: dict[str, object], organization: YamlValue, part: ImportedPlatform) -> None:
-    """The address of a cluster (Indy), and the name under which the load balancer reserves it."""
+    """Set the cluster's public IP address (Indy) and, on Azure, the annotations that assign it to the load balancer."""
     node = part.addresses.get(organization.text("name"))
     if node is None:
         return

@@ -1,4 +1,4 @@
-"""The contexts and namespaces of the organizations in a network.yaml."""
+"""Read the organizations' kubeconfig contexts and namespaces from a network.yaml."""
 
 from __future__ import annotations
 
@@ -18,8 +18,11 @@ from bevel_tui.records.text.strict_yaml_parser import split_lines
 
 @dataclass(frozen=True, slots=True)
 class ImportedLocations:
-    """`name` is network.name as a preset can have it, or empty. `namespaces`: organization -> the namespace that Bevel's
-    playbooks create."""
+    """Where the organizations in a network.yaml are deployed.
+
+    `name` is network.name converted to a valid preset name, or empty. `namespaces` maps each organization to the
+    namespace that Bevel's playbooks create for it.
+    """
 
     platform: str
     name: str
@@ -28,10 +31,10 @@ class ImportedLocations:
 
 
 def read_places(text: str, source: str, contexts: Mapping[str, str]) -> ImportedLocations:
-    """Read a network.yaml. `contexts`: organization -> context, replacing those in the file.
+    """Read the contexts and namespaces from a network.yaml.
 
-    Raises BevelError: PRESET_SYNTAX if the file is not a YAML document, NETWORK_YAML if it has no platform or no
-    contexts.
+    `contexts` maps organizations to contexts and overrides those in the file. Raises BevelError with PRESET_SYNTAX if
+    the file is not a YAML document, or with NETWORK_YAML if the platform or a context is missing.
     """
     source_name = printable(source, 200)
     tree, _ = older_forms.normalize(read_tree(text, source_name))

@@ -1,4 +1,4 @@
-"""What in a network.yaml contradicts itself: the rules across fields that Bevel's schema does not check."""
+"""Find inconsistencies in a network.yaml, using cross-field rules that Bevel's schema does not check."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import printable
 
 _URL = re.compile(r"^(https?)://([^/:]+)(?::(\d+))?")
-#: Ambassador's raw TCP ports; HTTP is told apart by host names, so 80 and 443 may stand often
+#: HTTP is routed by hostname, so unlike Ambassador's raw TCP ports, these can be shared
 HTTP = (80, 443)
 
 
 def find_contradictions(reading: YamlReading) -> Iterator[Note]:
-    """Everything that contradicts itself, with its line."""
+    """Yield a note, with its line number, for each inconsistency in the file."""
     platform_checks = PLATFORMS[reading.network.text("type")].bevel_yaml().contradictions
     for check in (_check_suffixes, _check_urls, _check_gateway_ports, _check_paths, _check_booleans, *platform_checks):
         yield from check(reading)
@@ -35,7 +35,7 @@ def _read_suffixes(reading: YamlReading) -> dict[str, str]:
 
 
 def _check_suffixes(reading: YamlReading) -> Iterator[Note]:
-    """Rule 1: an address of an organization ends in its external_url_suffix."""
+    """Check that each of an organization's addresses ends in its external_url_suffix (rule 1)."""
     if reading.gateway == "none":
         return
     suffixes = _read_suffixes(reading)
@@ -50,7 +50,7 @@ def _check_suffixes(reading: YamlReading) -> Iterator[Note]:
 
 
 def _check_urls(reading: YamlReading) -> Iterator[Note]:
-    """Rule 1 for URLs: those of transaction managers and of Corda's services are under some organization's suffix."""
+    """Check that the URLs of transaction managers and Corda services end in some organization's suffix (rule 1)."""
     suffixes = _read_suffixes(reading).values()
     for node in PLATFORMS[reading.network.text("type")].bevel_yaml().urls(reading):
         url_match = _URL.match(node.data) if isinstance(node.data, str) else None
@@ -63,7 +63,7 @@ def _check_urls(reading: YamlReading) -> Iterator[Note]:
 
 
 def _check_gateway_ports(reading: YamlReading) -> Iterator[Note]:
-    """Rule 5: raw TCP ports are one per node at a gateway, and opened there."""
+    """Check that each raw TCP port is open on its gateway and is used by only one node (rule 5)."""
     if reading.gateway != "ambassador":
         return
     opened = read_opened_ports(reading.network.get("env").get("ambassadorPorts"))
@@ -87,7 +87,7 @@ def _is_tcp_port(node: YamlValue) -> bool:
 
 
 def _check_paths(reading: YamlReading) -> Iterator[Note]:
-    """Rule 11: paths are absolute."""
+    """Check that file paths are absolute (rule 11)."""
     config = reading.network.get("config")
     nodes = [config.get(key) for key in ("genesis", "staticnodes", "bootnodes", "ipfsbootnodes") if config.get(key)]
     nodes += [o.get("ca_data").get("certificate") for o in reading.organizations if o.get("ca_data")]
@@ -97,7 +97,7 @@ def _check_paths(reading: YamlReading) -> Iterator[Note]:
 
 
 def _check_booleans(reading: YamlReading) -> Iterator[Note]:
-    """Rule 13: on and off without quotes are true and false for Ansible, where its roles compare with a word."""
+    """Flag unquoted values such as on and off, which Ansible reads as booleans where Bevel expects strings (rule 13)."""
     for node in walk_values(reading.network):
         if node.path[-1] in ("tls", "tm_tls") and node.data in ("on", "off", "yes", "no"):
             line = node.source.lines[node.line - 1]

@@ -1,4 +1,4 @@
-"""Keys of network.yaml that bevel-tui ignores, with the reason. Other unread keys are reported as unknown."""
+"""The network.yaml keys that bevel-tui ignores, and why. Any other unused key is reported as unknown."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from bevel_tui.platforms.common.network_yaml import bevel_yaml_reasons
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import YamlPath
 
-#: components and marks that users miss in the network, if the file asks for them
+#: keys that request a component or metadata whose absence users would notice
 _MISSED = frozenset(
     {
         "acls",
@@ -33,7 +33,7 @@ _MISSED = frozenset(
         "prometheus",
     }
 )
-#: the same for keys whose name also occurs in places where it asks for nothing new
+#: like _MISSED, for keys that only matter under a specific parent
 _MISSED_BELOW = frozenset({("chaincodes", "tls")})
 _OFF = ("", "default", "disabled", "false", "no", "none", "off")
 
@@ -47,11 +47,11 @@ def _read_reasons() -> dict[tuple[str, ...], str]:
     }
 
 
-_OF_PLATFORMS = [record.bevel_yaml() for record in PLATFORMS.values() if "bevel_yaml" in record.modules]
-#: the end of a path -> the reason, from ignored_keys.toml and from the platforms
-REASONS = _read_reasons() | {path: why for one in _OF_PLATFORMS for path, why in one.ignored.items()}
-#: all keys that a reader or these reasons know; comments are compared with them
-KEYS = frozenset(part for path in REASONS for part in path).union(*(one.keys for one in _OF_PLATFORMS)) | {
+_PLATFORM_FORMATS = [record.bevel_yaml() for record in PLATFORMS.values() if "bevel_yaml" in record.modules]
+#: path suffix -> the reason for ignoring it, from ignored_keys.toml and from the platforms
+REASONS = _read_reasons() | {path: reason for spec in _PLATFORM_FORMATS for path, reason in spec.ignored.items()}
+#: all known keys, used to recognize settings that are commented out
+KEYS = frozenset(part for path in REASONS for part in path).union(*(spec.keys for spec in _PLATFORM_FORMATS)) | {
     "name", "network", "organizations", "organization", "services", "peers", "docker", "url", "username",
     "password", "vault", "root_token", "secret_path", "proxy", "env", "ambassadorPorts", "portRange", "from", "to",
     "config", "k8s", "context", "config_file", "cloud_provider",
@@ -59,21 +59,24 @@ KEYS = frozenset(part for path in REASONS for part in path).union(*(one.keys for
 
 
 def is_missed(path: YamlPath, value: object) -> bool:
-    """Whether an ignored key asks for something that the network then lacks. `value` is plain data."""
+    """Return whether an ignored key requests a feature that the imported network will not have.
+
+    `value` is plain data.
+    """
     names = tuple(part for part in path if isinstance(part, str))
-    return (path[-1] in _MISSED or names[-2:] in _MISSED_BELOW) and _is_asked_for(value)
+    return (path[-1] in _MISSED or names[-2:] in _MISSED_BELOW) and _is_enabled(value)
 
 
-def _is_asked_for(value: object) -> bool:
+def _is_enabled(value: object) -> bool:
     if isinstance(value, dict):
-        return _is_asked_for(value["enabled"]) if "enabled" in value else any(map(_is_asked_for, value.values()))
+        return _is_enabled(value["enabled"]) if "enabled" in value else any(map(_is_enabled, value.values()))
     if isinstance(value, tuple):
-        return any(map(_is_asked_for, value))
+        return any(map(_is_enabled, value))
     return value is not None and str(value).lower() not in _OFF
 
 
 def find_reason(path: YamlPath) -> str | None:
-    """The reason for ignoring a key. None if the key is unknown."""
+    """Return the reason why a key is ignored, or None if the key is unknown."""
     names = tuple(str(part) for part in path if isinstance(part, str))
     for size in (2, 1):
         explanation = REASONS.get(names[-size:])

@@ -1,6 +1,6 @@
-"""An imported network does not run yet, so it gets what every new network gets: current versions and hardened pods.
+"""Apply the defaults for new networks (current versions and hardened pods) to an import, which is not deployed yet.
 
-This is a step of its own, because `read_network_yaml` gives the network that Bevel's playbooks would deploy.
+This is a separate step because `read_network_yaml` returns the network that Bevel's playbooks would deploy.
 """
 
 from __future__ import annotations
@@ -16,44 +16,46 @@ from bevel_tui.platforms.common.versions.supported_node_versions import parse_ve
 from bevel_tui.records.network import CURRENT_DEFAULTS
 from bevel_tui.records.preset_problem import printable
 
-#: places of the notes about the version that the preset has in place of the file's
-_VERSION_PLACES = ("network.version", "network")
+#: paths of the notes that report a version different from the one in the file
+_VERSION_NOTE_PATHS = ("network.version", "network")
 
 
 def use_current_defaults(imported: Imported) -> Imported:
-    """Return the import with the defaults and the version of a new network, its mirror, and a note for each."""
+    """Apply the current defaults, the current version and the image mirror to an import, adding a note for each."""
     stated = imported.network
     notes = list(imported.notes)
     network = _choose_version(stated)
     version = network.platform.read_version()
-    former = stated.platform.read_version()
-    if version != former:
-        notes = [note for note in notes if (note.kind, note.path) not in {("changed", p) for p in _VERSION_PLACES}]
-        text = f"the preset uses the maintained version {version}; to deploy {former}, set platform.version and defaults: 2024"
-        if imported.file_version not in ("", former):
+    stated_version = stated.platform.read_version()
+    if version != stated_version:
+        notes = [note for note in notes if (note.kind, note.path) not in {("changed", p) for p in _VERSION_NOTE_PATHS}]
+        text = f"the preset uses the maintained version {version}; to deploy {stated_version}, set platform.version and defaults: 2024"
+        if imported.file_version not in ("", stated_version):
             text = f"bevel-tui cannot deploy the file's version {printable(imported.file_version)}, so the preset uses the maintained version {version}"
         notes.append(Note("changed", "network.version", text))
     if network.defaults == CURRENT_DEFAULTS:
-        text = "a new network gets the cluster's StorageClass and the pods and volumes of today; for those of Bevel's charts, set defaults: 2024"
+        text = "a new network uses the cluster's StorageClass and current pod and volume settings; for Bevel's, set defaults: 2024"
         notes.append(Note("changed", f"defaults: {CURRENT_DEFAULTS}", text))
     if imported.mirror is not None:
         network = network.model_copy(update={"pods": network.pods.model_copy(update={"mirror": imported.mirror})})
         notes = [note for note in notes if (note.kind, note.path) != ("changed", "network.docker.url")]
-        text = f"all images are pulled from {imported.mirror} (pods.mirror), at other paths than in the playbooks; `bevel-tui images` lists what to copy"
+        text = f"all images are pulled from {imported.mirror} (pods.mirror), with different paths than in the playbooks; `bevel-tui images` lists what to copy"
         notes.append(Note("fill-in", "network.docker.url", text))
     return replace(imported, network=network, notes=merge_notes(notes))
 
 
 def _choose_version(stated: Network) -> Network:
-    """Return the resolved network with the current version, unless the file's is newer or its settings need that."""
+    """Resolve the defaults and switch to the current version, unless the file's version is newer or its settings
+    require it.
+    """
     settings = {name: getattr(stated.platform, name) for name in stated.platform.model_fields_set - {"version"}}
     unversioned = stated.model_copy(update={"platform": type(stated.platform).model_construct(**settings)})
     current = resolve_defaults(unversioned)
-    kept = resolve_defaults(stated)
-    if "version" in current.platform.model_fields_set and _read_version(current) >= _read_version(kept):
-        candidates = [current, kept]
+    as_stated = resolve_defaults(stated)
+    if "version" in current.platform.model_fields_set and _read_version(current) >= _read_version(as_stated):
+        candidates = [current, as_stated]
     else:
-        candidates = [kept]
+        candidates = [as_stated]
     for candidate in candidates:
         if all(problem.severity != "error" for problem in rules.problems(candidate)):
             return candidate

@@ -1,8 +1,10 @@
-"""Older and mistaken forms of a network.yaml, brought into the present form before anything reads it.
+"""Normalize outdated or malformed network.yaml layouts before the file is read.
 
-- The keys of a list item below its first key (``- organization:``) instead of beside it.
-- The keys of the network at the top, without `network`.
-- Whole numbers with leading zeros, which Ansible reads as octal (YAML 1.1).
+The following cases are handled:
+
+- The keys of a list item are nested under its first key (``- organization:``) instead of being its siblings.
+- The network's keys are at the top level, without the `network` key.
+- An integer has a leading zero, so Ansible reads it as octal (YAML 1.1).
 """
 
 from __future__ import annotations
@@ -20,7 +22,7 @@ _OCTAL = re.compile(r"[-+]?0[0-7]+")
 
 
 def normalize(tree: Tree) -> tuple[Tree, list[Note]]:
-    """The document in the present form, with the lines of the file, and a note for each part that had another one."""
+    """Return the normalized document, with its original line numbers, and a note for each part that was changed."""
     normalized = _Copy(tree)
     data = tree.data
     top_keys = set(data) if isinstance(data, dict) else set()
@@ -35,7 +37,7 @@ def normalize(tree: Tree) -> tuple[Tree, list[Note]]:
 
 @dataclass(slots=True)
 class _Copy:
-    """A copy of a document whose parts can have another place than in the file."""
+    """Builds a copy of a document in which values can move to different paths while keeping their line numbers."""
 
     source: Tree
     tree: Tree = field(default_factory=lambda: Tree(None))
@@ -45,7 +47,7 @@ class _Copy:
         self.tree.problems = list(self.source.problems)
 
     def copy_value(self, data: object, place: YamlPath, new_place: YamlPath) -> Any:
-        """Copy a value with everything below it."""
+        """Copy a value recursively from `place` to `new_place`."""
         if place in self.source.lines:
             self.tree.lines[new_place] = self.source.lines[place]
         if isinstance(data, dict):
@@ -59,7 +61,7 @@ class _Copy:
         if not _OCTAL.fullmatch(text):
             return data
         number = int(text, 8)
-        doubt = f"Ansible reads the integer {text} as octal, which is {number}; write it without the leading zero, or in quotation marks"
+        doubt = f"Ansible reads the integer {text} as octal, which is {number}; write it without the leading zero, or put it in quotes"
         self.notes.append(Note("doubt", format_path(new_place), doubt, (self.tree.line(new_place),)))
         return number
 
@@ -70,10 +72,10 @@ class _Copy:
         text = f"the keys under `{marker}:` are one level too deep, so Bevel's playbooks ignore them; the preset still includes them"
         self.notes.append(Note("changed", format_path(new_place), text, (self.source.line((*place, marker)),)))
         lifted = self.copy_value(item[marker], (*place, marker), new_place)
-        beside = {
+        siblings = {
             key: self.copy_value(value, (*place, key), (*new_place, key))
             for key, value in item.items()
             if key != marker and key not in lifted
         }
         self.tree.lines[new_place] = self.source.line(place)
-        return {marker: None, **lifted, **beside}
+        return {marker: None, **lifted, **siblings}

@@ -1,8 +1,8 @@
-"""Read a network.yaml into the Network that Bevel would deploy, or list the obstacles.
+"""Convert a network.yaml to the Network that Bevel would deploy, or report the problems that prevent the import.
 
-Comments can hold information: settings that are switched off, and remarks. The new preset would lose them, so each
-gets a note. Comments of Bevel's own samples are skipped. The note for a switched-off setting has only its key,
-because the value may be a secret.
+Comments can contain useful information, such as disabled settings and remarks. The new preset would lose them, so each
+one gets a note, except for the comments from Bevel's own samples. The note for a disabled setting includes only the
+key, because the value may be a secret.
 """
 
 from __future__ import annotations
@@ -42,14 +42,14 @@ _SETTING = re.compile(r"^-?\s*([A-Za-z_][A-Za-z0-9_]{1,30})\s*:(\s|$)")
 _WORDS = re.compile(r"\b(TODO|FIXME|XXX|HACK|NOTE|WARNING|CAUTION|IMPORTANT|NEVER|DO NOT|DOES NOT)\b")
 #: advice in Bevel's samples that bevel-tui follows anyway
 _ADVICE = re.compile(r"check-in|directories should exist|NOT support|should exist", re.IGNORECASE)
-#: begin of the names of organizations without one, with which the rest of the file is checked
+#: name prefix for unnamed organizations, so that the rest of the file can still be checked
 _UNNAMED = "unnamed"
 _STATUS_KEYS = ("org_status", "status", "peerstatus", "channel_status")
 _SECRET = re.compile(r"\S*[0-9]\S{11,}|\S{24,}")
 
 
 def find_comment_notes(lines: list[str], keys: Iterable[str]) -> Iterator[Note]:
-    """Notes on comments. `keys` are the keys of network.yaml files."""
+    """Yield notes for commented-out settings and important remarks. `keys` are the known network.yaml keys."""
     known_keys = set(keys)
     for number, line in enumerate(lines, start=1):
         text = read_comment(line)
@@ -63,7 +63,7 @@ def find_comment_notes(lines: list[str], keys: Iterable[str]) -> Iterator[Note]:
 
 
 def read_comment(line: str) -> str | None:
-    """The comment at the end of a line, without its #, or None. A # inside quotes or inside a word starts no comment."""
+    """Return the text of a line's comment, or None. A # inside quotes or inside a word does not start a comment."""
     quote = ""
     for i, char in enumerate(line):
         if quote:
@@ -77,10 +77,10 @@ def read_comment(line: str) -> str | None:
 
 @dataclass(frozen=True, slots=True)
 class Imported:
-    """The Network from a network.yaml, and the notes for the user, sorted and merged.
+    """The result of importing a network.yaml: the Network, and the sorted and merged notes for the user.
 
-    `mirror` is the private registry from which the playbooks would pull Bevel's images. `file_version` is the version in
-    the file, which `network` lacks if no node starts with it.
+    `mirror` is the private registry from which the playbooks would pull Bevel's images. `file_version` is the version
+    in the file, which `network` does not use if nodes cannot start with it.
     """
 
     network: Network
@@ -90,10 +90,10 @@ class Imported:
 
 
 def read_network_yaml(text: str, *, source: str = "network.yaml", options: Options | None = None) -> Imported:
-    """Read a network.yaml.
+    """Import a network.yaml.
 
-    Raises BevelError: PRESET_SYNTAX if the file is not a YAML document, NETWORK_YAML with one line per obstacle in
-    `details`. No result, note or error contains a secret of the file.
+    Raises BevelError with PRESET_SYNTAX if the file is not a YAML document, or with NETWORK_YAML and one line per
+    problem in `details`. Secrets in the file never appear in the result, the notes or the errors.
     """
     source_name = printable(source, 200)
     tree, form_notes = older_forms.normalize(read_tree(text, source_name))
@@ -106,7 +106,7 @@ def read_network_yaml(text: str, *, source: str = "network.yaml", options: Optio
     notes = merge_notes(reading.source.notes)
     refused = [note for note in notes if note.kind == "refused"]
     if refused or network is None:
-        count = "1 obstacle" if len(refused) == 1 else f"{len(refused)} obstacles"
+        count = "1 problem" if len(refused) == 1 else f"{len(refused)} problems"
         raise BevelError(
             Code.NETWORK_YAML, f"{source_name} cannot be imported: {count}", details=tuple(map(str, refused))
         )
@@ -114,7 +114,7 @@ def read_network_yaml(text: str, *, source: str = "network.yaml", options: Optio
 
 
 def format_header(notes: tuple[Note, ...], source: str) -> str:
-    """The notes as comment lines for the top of the preset."""
+    """Format the notes as a comment block for the top of the preset."""
     lines = [f"# Imported from {printable(source, 200)}."]
     for kind in ("secret", "fill-in", "changed"):
         notes_of_kind = [note for note in notes if note.kind == kind]
@@ -153,7 +153,11 @@ def _read_network(reading: YamlReading, source: str) -> Network | None:
 
 
 def _read_platform(network: YamlValue) -> str | None:
-    """The file's platform. A mistyped one is refused, and replaced by the nearest, to find what else is wrong."""
+    """Return the file's platform.
+
+    A misspelled name is reported as an error and replaced with the closest match, so that the rest of the file can
+    still be checked.
+    """
     kind = network.text("type")
     supported = [name for name, record in PLATFORMS.items() if "bevel_yaml" in record.modules]
     if kind in supported:
@@ -168,8 +172,11 @@ def _read_platform(network: YamlValue) -> str | None:
 
 
 def _check_statuses(reading: YamlReading) -> None:
-    """Check the status of organizations. Bevel's playbooks created ``existing`` ones, under other names. ``deleted``
-    ones are left out."""
+    """Refuse statuses that describe a change to a running network.
+
+    ``delete`` is always refused. ``existing`` is refused without --as-new, because Bevel's playbooks have already
+    created those parts under different names.
+    """
     statuses = [node for node in walk_values(reading.network) if node.path[-1] in _STATUS_KEYS]
     for node in statuses:
         if node.data == "delete":
@@ -189,8 +196,8 @@ def _check_statuses(reading: YamlReading) -> None:
 
 
 def _build_document(reading: YamlReading, part: ImportedPlatform) -> tuple[dict[str, Any], dict[YamlPath, YamlValue]]:
-    """The preset as plain data, and the place in the file of each part."""
-    clusters, homes = shared.read_clusters(reading, part)
+    """Return the preset as plain data, and a mapping from each preset path to its source in the file."""
+    clusters, cluster_names = shared.read_clusters(reading, part)
     origins = dict(part.origins)
     origins["gateway",] = origins["gateway", "type"] = reading.network.get("env").get("proxy")
     origins["gateway", "p2p_ports"] = reading.network.get("env").get("ambassadorPorts")
@@ -202,14 +209,18 @@ def _build_document(reading: YamlReading, part: ImportedPlatform) -> tuple[dict[
     organizations = []
     clusters_by_name = {cluster["name"]: cluster for cluster in clusters}
     for i, node in enumerate(ordered):
-        organizations.append(_build_organization(reading, part, node, clusters_by_name[homes[node.text("name")]]))
+        organizations.append(
+            _build_organization(reading, part, node, clusters_by_name[cluster_names[node.text("name")]])
+        )
         origins["organizations", i] = node
         if "domain" in organizations[i]:
             origins["organizations", i, "domain"] = node.get("external_url_suffix")
     for i, cluster in enumerate(clusters):
-        home = next((node for node in ordered if homes[node.text("name")] == cluster["name"]), ordered[0])
-        origins["clusters", i] = home.get("k8s")
-        origins["clusters", i, "domain"] = home.get("external_url_suffix")
+        first_member = next(
+            (node for node in ordered if cluster_names[node.text("name")] == cluster["name"]), ordered[0]
+        )
+        origins["clusters", i] = first_member.get("k8s")
+        origins["clusters", i, "domain"] = first_member.get("external_url_suffix")
     kind = reading.network.text("type")
     built = {
         "apiVersion": API_VERSION,
@@ -256,7 +267,7 @@ def _choose_name(reading: YamlReading) -> str:
     name = simplify_name(chosen_name) or "network"
     if name != stated_name and chosen_name == stated_name:
         reading.network.get("name").note(
-            "changed", f"network names can contain only lower-case letters, digits and hyphens: {name}"
+            "changed", f"network names can contain only lower-case letters, digits and hyphens; using {name}"
         )
     return name
 
@@ -264,8 +275,8 @@ def _choose_name(reading: YamlReading) -> str:
 def _validate_document(
     reading: YamlReading, built: dict[str, Any], origins: dict[YamlPath, YamlValue]
 ) -> Network | None:
-    """The Network, or notes on all violated rules with their lines in the file."""
-    # a missing context has a note already, and with a placeholder the rules can check the rest
+    """Validate the preset and return the Network, adding a note with the line number for each violated rule."""
+    # a missing context has already been reported; a placeholder lets the rules check everything else
     clusters = [{**cluster, "context": cluster["context"] or "?"} for cluster in built["clusters"]]
     network, problems = validate_data({**built, "clusters": clusters})
     has_contexts = all(cluster["context"] for cluster in built["clusters"])
@@ -277,7 +288,7 @@ def _validate_document(
 
 
 def canonical(network: Network) -> Network:
-    """The shortest form of a Network: default node counts are left out, and members of channels are listed."""
+    """Return the canonical form of a Network, which omits default node counts and lists channel members explicitly."""
     record = PLATFORMS[network.platform.type]
     field = record.roles_field
     organizations = []
@@ -304,7 +315,7 @@ def _note_refusal(
 
 
 def _note_renamed_nodes(reading: YamlReading, network: Network, part: ImportedPlatform) -> None:
-    """Note nodes that get another name or number in the plan than in the file."""
+    """Add notes for nodes whose name or port in the plan differs from the one in the file."""
     ports = p2p_ports(network)
     renamed: list[tuple[YamlValue, str]] = []
     moved: list[tuple[YamlValue, str]] = []
@@ -317,9 +328,9 @@ def _note_renamed_nodes(reading: YamlReading, network: Network, part: ImportedPl
             port = part.ports.get(place)
             if node is not None and node.data != release.name and release.role != "identity":
                 renamed.append((node, f"{printable(str(node.data))} -> {release.name}"))
-            ours = ports.get((organization.cluster, namespace_of(network, organization), release.name))
-            if port and ours is not None and port.data != ours and _has_ports(network, release):
-                moved.append((port, f"{release.name} {port.data} -> {ours}"))
+            planned_port = ports.get((organization.cluster, namespace_of(network, organization), release.name))
+            if port and planned_port is not None and port.data != planned_port and _has_ports(network, release):
+                moved.append((port, f"{release.name} {port.data} -> {planned_port}"))
     _add_combined_note(reading, "names", renamed, "nodes are renamed, because Bevel's charts require specific names")
     _add_combined_note(reading, "ports", moved, "bevel-tui assigns gateway ports sequentially")
 
@@ -336,7 +347,7 @@ def _has_ports(network: Network, release: NamedRelease) -> bool:
 
 
 def _note_unread_keys(reading: YamlReading) -> None:
-    """Note the keys that no reader used: ignored or unknown ones."""
+    """Add notes for the keys that were never read, which are either ignored or unknown."""
     for path in list(reading.source.unread()):
         reason = ignored_keys.find_reason(path)
         line = reading.source.tree.line(path)

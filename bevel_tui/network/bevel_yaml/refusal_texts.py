@@ -1,4 +1,4 @@
-"""Problems of a preset in the terms of network.yaml, for users who have only that file."""
+"""Reword preset validation problems in terms of network.yaml, for users who only have that file."""
 
 from __future__ import annotations
 
@@ -8,23 +8,23 @@ from typing import Any
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import PresetProblem, printable
 
-#: rules about clusters that add nothing while an organization has no context
+#: cluster rules whose problems are just noise while an organization has no context
 ABOUT_CLUSTERS = frozenset(
     {"domain-duplicate", "domain-missing", "gateway-none-clusters", "p2p-too-few", "cluster-same"}
 )
 
-#: rule -> text and codes of the problems that only follow from its violation
+#: rule -> the message substring and the codes of the follow-on problems that violating it causes
 _CONSEQUENCES = {
     "validators-elsewhere": ("validator-", frozenset({"host-collision", "storage-class-collision"})),
     "channel-empty": ("", frozenset({"participant-unknown", "participant-without-peer"})),
     "orderers-missing": ("", frozenset({"participant-unknown"})),
 }
-#: rule -> role that no organization has, if the file describes only a part of a network
+#: rule -> the role that is missing if the file describes only part of a network
 _ROLES = {"orderers-missing": "orderers", "validators-missing": "validators", "channel-empty": "peers"}
 
 
 def without_consequences(problems: Iterable[PresetProblem]) -> list[PresetProblem]:
-    """The problems without those that only follow from another one."""
+    """Filter out the problems that are only a consequence of another problem."""
     all_problems = list(problems)
     causes = [_CONSEQUENCES[problem.code] for problem in all_problems if problem.code in _CONSEQUENCES]
     return [
@@ -35,14 +35,17 @@ def without_consequences(problems: Iterable[PresetProblem]) -> list[PresetProble
 
 
 def explain_refusal(problem: PresetProblem, preset: dict[str, Any], *, exact: bool) -> str:
-    """The text for a problem. `preset` is the document as plain data. `exact`: whether the note has the place of the
-    value itself, so that the text need not repeat the name of the preset's field."""
+    """Return the message for a preset problem, worded in terms of network.yaml.
+
+    `preset` is the document as plain data. If `exact` is true, the note already points to the offending value, so the
+    message does not need to include the field name.
+    """
     match problem.code:
         case "domain-missing":
             proxy = preset["gateway"]["type"]
-            return f"external_url_suffix is missing: with proxy {proxy}, every host name must end in this suffix"
+            return f"external_url_suffix is missing: with proxy {proxy}, every hostname must end in this suffix"
         case "domain-duplicate":
-            return _same_domain(problem, preset)
+            return _explain_duplicate_domain(problem, preset)
         case "gateway-none-clusters":
             places = ", ".join(_describe_cluster(preset, cluster) for cluster in preset["clusters"])
             supported_gateway = PLATFORMS[preset["platform"]["type"]].gateway
@@ -50,7 +53,7 @@ def explain_refusal(problem: PresetProblem, preset: dict[str, Any], *, exact: bo
                 f"proxy `none` works only within a single cluster, but this file has {len(preset['clusters'])}: "
                 f"{places}; use {supported_gateway}, or a single context"
             )
-        case code if code in _ROLES and not _has_any(preset, _ROLES[code]):
+        case code if code in _ROLES and not _has_role(preset, _ROLES[code]):
             return (
                 f"no organization has {_ROLES[code]}, so this file describes only part of a network, such as a "
                 "change to it. Import the file that describes the whole network, then edit the preset"
@@ -61,32 +64,32 @@ def explain_refusal(problem: PresetProblem, preset: dict[str, Any], *, exact: bo
                 "List all validators there, and use peers of type member for the other organizations"
             )
         case _:
-            return problem.message if exact else _name_field(problem)
+            return problem.message if exact else _prefix_with_field(problem)
 
 
-def _name_field(problem: PresetProblem) -> str:
+def _prefix_with_field(problem: PresetProblem) -> str:
     key = next((part for part in reversed(problem.path) if isinstance(part, str)), "")
     return problem.message if key in problem.message else f"{key}: {problem.message}"
 
 
-def _has_any(preset: dict[str, Any], role: str) -> bool:
-    """Whether an organization has nodes of a role, such as `orderers`."""
+def _has_role(preset: dict[str, Any], role: str) -> bool:
+    """Return whether any organization has nodes with the given role, such as `orderers`."""
     field = PLATFORMS[preset["platform"]["type"]].roles_field
     return any(organization.get(field, {}).get(role) for organization in preset["organizations"])
 
 
-def _same_domain(problem: PresetProblem, preset: dict[str, Any]) -> str:
+def _explain_duplicate_domain(problem: PresetProblem, preset: dict[str, Any]) -> str:
     second = preset["clusters"][problem.path[1]]
     first = next(cluster for cluster in preset["clusters"] if cluster.get("domain") == second["domain"])
-    apart = "k8s.config_file differs" if first["context"] == second["context"] else "k8s.context differs"
+    difference = "k8s.config_file differs" if first["context"] == second["context"] else "k8s.context differs"
     return (
-        f"{_describe_cluster(preset, first)} and {_describe_cluster(preset, second)} count as two clusters, because {apart}, and both have "
-        f"external_url_suffix {second['domain']}. A name can resolve to only one gateway. "
+        f"{_describe_cluster(preset, first)} and {_describe_cluster(preset, second)} count as two clusters, because {difference}, and both have "
+        f"external_url_suffix {second['domain']}. A DNS name can point to only one gateway. "
         "If these are the same cluster, use the same values in both; otherwise, use a different suffix for each"
     )
 
 
 def _describe_cluster(preset: dict[str, Any], cluster: dict[str, Any]) -> str:
     names = [o["name"] for o in preset["organizations"] if o["cluster"] == cluster["name"]]
-    file = f" of {printable(cluster['kubeconfig'], 200)}" if cluster.get("kubeconfig") else ""
+    file = f" in {printable(cluster['kubeconfig'], 200)}" if cluster.get("kubeconfig") else ""
     return f"{', '.join(names)} (context {printable(cluster['context'], 200)}{file})"

@@ -1,8 +1,8 @@
-"""Write a Network as network.yaml for Bevel's playbooks, and list the settings that the format cannot express.
+"""Export a Network as a network.yaml for Bevel's playbooks, and list the settings that the format cannot express.
 
-Reading the result gives the same Network except for the listed settings. The text is valid for Bevel's schema, except for
-long names, which are listed. If the schema requires a value that a Network does not have, the text has a placeholder, which is listed, too. Secrets
-are Ansible lookups where the schema allows it.
+Importing the result gives the same Network, except for the listed settings. The output conforms to Bevel's schema
+unless a name is too long, which is also listed. If the schema requires a value that a Network does not have, a
+placeholder is written and listed. Secrets are written as Ansible lookups where the schema allows it.
 """
 
 from __future__ import annotations
@@ -28,14 +28,14 @@ _REGISTRY = re.compile(
 
 @dataclass(frozen=True, slots=True)
 class Exported:
-    """A network.yaml. `lost` are the settings that it lacks or has only as a placeholder."""
+    """An exported network.yaml. `lost` lists the settings that were omitted or replaced with a placeholder."""
 
     text: str
     lost: tuple[PresetProblem, ...] = field(default=())
 
 
 def write_network_yaml(network: Network) -> Exported:
-    """The network.yaml of a Network. Never raises for a valid Network."""
+    """Export a Network as a network.yaml. This never raises an error for a valid Network."""
     writing = YamlWriting(network)
     kind = network.platform.type
     platform_writer = PLATFORMS[kind].bevel_yaml()
@@ -67,8 +67,9 @@ class _BevelYamlDumper(yaml.SafeDumper):
 
 
 def _quote_text(dumper: yaml.SafeDumper, value: str) -> yaml.ScalarNode:
-    """Quote all texts that are not plain words, because Ansible reads YAML 1.1, in which `on` and `12:30` are not
-    texts."""
+    """Quote every string that is not a plain word, because Ansible uses YAML 1.1, where `on` and `12:30` are not
+    strings.
+    """
     plain = re.fullmatch(r"[A-Za-z][A-Za-z0-9_-]*[A-Za-z0-9]|[a-z]", value) and value.lower() not in _WORDS
     return dumper.represent_scalar("tag:yaml.org,2002:str", value, style=None if plain else '"')
 
@@ -78,15 +79,15 @@ _BevelYamlDumper.add_representer(str, _quote_text)
 _BevelYamlDumper.add_representer(type(None), lambda dumper, _: dumper.represent_scalar("tag:yaml.org,2002:null", ""))
 
 
-# ---------------------------------------------------------------- what all platforms have
+# ---------------------------------------------------------------- common to all platforms
 
 
 def _write_env(writing: YamlWriting) -> dict[str, object]:
     network = writing.network
     mode = network.dns.mode
     if mode not in ("manual", "external-dns") or (mode == "external-dns" and network.gateway.type == "none"):
-        writing.lose(("dns", "mode"), "names are published by external-dns or manually")
-    for name in _list_stated(network.dns, "resolvers", "ttl", "rfc2136"):
+        writing.lose(("dns", "mode"), "Bevel supports only external-dns or manual DNS")
+    for name in _list_non_default(network.dns, "resolvers", "ttl", "rfc2136"):
         writing.lose(("dns", name), "only affects how bevel-tui waits for names to resolve")
     env: dict[str, object] = {
         "type": "bevel",
@@ -102,7 +103,7 @@ def _write_env(writing: YamlWriting) -> dict[str, object]:
         writing.lose(("gateway", "type"), f"Bevel's charts have routes only for {record.gateway}")
     if not record.ports_per_chart:
         if network.gateway.p2p_ports != DEFAULT_PORTS:
-            writing.lose(("gateway", "p2p_ports"), f"{record.title} needs none")
+            writing.lose(("gateway", "p2p_ports"), f"{record.title} does not use P2P ports")
         return env
     low, _, high = network.gateway.p2p_ports.partition("-")
     return {**env, "ambassadorPorts": {"portRange": {"from": int(low), "to": int(high)}}}
@@ -116,7 +117,7 @@ def _write_docker(writing: YamlWriting) -> dict[str, object]:
         return {"url": own_images}
     path = ("registry",)
     if registry.server is None or registry.username is None or registry.password is None:
-        writing.lose(path, "Bevel's playbooks create the pull secret, and need a login for it")
+        writing.lose(path, "Bevel's playbooks need credentials to create the pull secret")
         return {"url": own_images}
     host = registry.server if _REGISTRY.fullmatch(registry.server) else own_images
     if host.split("/", maxsplit=1)[0] != registry.server:
@@ -182,7 +183,7 @@ def _choose_suffix(writing: YamlWriting, organization: Organization, cluster: Cl
 
 
 def _note_lost_domain(writing: YamlWriting, index: int) -> None:
-    """Note domains that an import finds elsewhere: a cluster gets that of its first organization."""
+    """Report a domain that would not survive a re-import, which gives each cluster its first organization's domain."""
     network = writing.network
     organization = network.organizations[index]
     path: YamlPath = ("organizations", index, "domain")
@@ -195,7 +196,7 @@ def _note_lost_domain(writing: YamlWriting, index: int) -> None:
     cluster_domain = first.domain or cluster.domain
     own_domain = organization.domain or cluster.domain
     if (own_domain if own_domain != cluster_domain else None) != organization.domain:
-        writing.lose(path, f"an import uses {cluster_domain}, the domain of {first.name}, for the whole cluster")
+        writing.lose(path, f"an import would use {first.name}'s domain, {cluster_domain}, for the whole cluster")
 
 
 _GITOPS = {
@@ -214,9 +215,9 @@ _GITOPS = {
 
 
 def _note_lost_settings(writing: YamlWriting) -> None:
-    """Settings outside organizations that network.yaml cannot hold."""
+    """Report the settings outside `organizations` that network.yaml cannot express."""
     network = writing.network
-    for name in _list_stated(network, "charts", "placement", "pods", "probe"):
+    for name in _list_non_default(network, "charts", "placement", "pods", "probe"):
         writing.lose((name,), "only affects bevel-tui, not Bevel's playbooks")
     _note_lost_vault(writing)
     used_order = list(dict.fromkeys(organization.cluster for organization in network.organizations))
@@ -246,17 +247,17 @@ def _note_lost_vault(writing: YamlWriting) -> None:
 def _note_lost_cluster(writing: YamlWriting, path: YamlPath, cluster: Cluster) -> None:
     by_address = PLATFORMS[writing.network.platform.type].nodes_by_address
     if cluster.provider not in PROVIDERS:
-        lack = "requires a provider" if cluster.provider == "other" else f"does not support {cluster.provider}"
-        writing.lose((*path, "provider"), f"Bevel's schema {lack}; the file uses minikube")
+        limitation = "requires a provider" if cluster.provider == "other" else f"does not support {cluster.provider}"
+        writing.lose((*path, "provider"), f"Bevel's schema {limitation}; the file uses minikube")
     if cluster.domain and writing.network.gateway.type == "none" and not by_address:
         writing.lose((*path, "domain"), "it has no effect without a gateway")
     gateway_fields = ("gateway_annotations", "gateway_service", "gateway_address", "gateway_node_ports")
-    for name in _list_stated(cluster, "storage", "existing_gateway", *gateway_fields, "dns", "pods"):
+    for name in _list_non_default(cluster, "storage", "existing_gateway", *gateway_fields, "dns", "pods"):
         writing.lose((*path, name), "Bevel's playbooks have no such setting")
     if cluster.public_ip and not by_address:
         writing.lose((*path, "public_ip"), "the nodes use DNS names, not IP addresses")
 
 
-def _list_stated(model: BaseModel, *names: str) -> list[str]:
-    """Those of these fields that differ from their defaults."""
+def _list_non_default(model: BaseModel, *names: str) -> list[str]:
+    """Return the fields in `names` whose values differ from their defaults."""
     return [name for name in names if getattr(model, name) != type(model).model_fields[name].default]

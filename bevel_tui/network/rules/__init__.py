@@ -1,8 +1,8 @@
-"""Rules for several fields of a document, each with the reason for its refusal.
+"""Validation rules that involve several fields of a preset. Each problem explains why the preset is refused.
 
-A rule is a pure function Network -> problems. To add one, write it in the module of its subject and add it to that
-module's `RULES`. Rules get any Network that the models accept, for example with unknown references, without nodes, or
-with a range whose end is before its start. A platform's rules get only networks of that platform.
+A rule is a pure function from a Network to its problems. To add one, write it in the module for its topic and add it to
+that module's `RULES`. A rule must handle any Network that the models accept, including one with unknown references, no
+nodes, or a reversed range. A platform's rules only receive networks of that platform.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ Rule = Callable[[Network], Iterator[PresetProblem]]
 
 
 def list_rules(platform_name: str) -> tuple[Rule, ...]:
-    """The rules for a platform, in the display order of their problems."""
+    """Return the rules for a platform, in the order in which their problems are displayed."""
     own = platform(platform_name).rules()
     subjects = (
         load_balancers,
@@ -49,19 +49,19 @@ def list_rules(platform_name: str) -> tuple[Rule, ...]:
 
 
 #: codes of rules about names and counts that cannot change in a running organization
-_RUNNING = frozenset(
+_TOLERATED_IF_ADOPTED = frozenset(
     {"host-too-long", "members-many", "name-too-long", "storage-class-collision", "storage-word", "substring-trap"}
     | {"organization-msp", "stewards-few", "validators-many"}
 )
 
 
 def is_refusal(problem: PresetProblem) -> bool:
-    """Whether no network can have this problem. A running network may keep what a new one cannot start or work with."""
+    """Return whether the problem is fatal for any network. Some errors only block new networks, not running ones."""
     return problem.severity == "error" and problem.code not in (CANNOT_START, UNUSABLE)
 
 
 def problems(network: Network) -> list[PresetProblem]:
-    """All problems: errors first, otherwise in the order of `list_rules`."""
+    """Return all problems with a network, errors first and otherwise in the order of `list_rules`."""
     return list(_find_problems(network))
 
 
@@ -76,11 +76,13 @@ def _find_problems(network: Network) -> tuple[PresetProblem, ...]:
 
 
 def _tolerate_running_names(network: Network, problem: PresetProblem) -> PresetProblem:
-    """Turn an error about the names of an adopted organization into a warning, because it runs with these names."""
+    """Downgrade a naming error to a warning for an adopted organization, which is already running with those names."""
     match problem.path:
-        case ("organizations",) if problem.code in _RUNNING and network.organizations[0].state == "existing":
+        case ("organizations",) if (
+            problem.code in _TOLERATED_IF_ADOPTED and network.organizations[0].state == "existing"
+        ):
             return replace(problem, severity="warning")
-        case ("organizations", int(index), *_) if problem.code in _RUNNING:
+        case ("organizations", int(index), *_) if problem.code in _TOLERATED_IF_ADOPTED:
             if network.organizations[index].state == "existing":
                 fact = problem.message.rpartition("; ")[0] or problem.message
                 return replace(problem, severity="warning", message=f"{fact}; the running network keeps its names")

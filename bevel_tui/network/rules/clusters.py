@@ -1,4 +1,4 @@
-"""Rules for clusters: distinct, in use, and with a provisioner for volumes."""
+"""Validation rules for clusters, which must be distinct, be in use, and have a provisioner for their volumes."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
 
 def check_unique_clusters(network: Network) -> Iterator[PresetProblem]:
-    """Two entries must not share a name or a context: they would be one cluster with two inventories and gateways."""
+    """Refuse clusters that share a name or a context, which would give one cluster two inventories and two gateways."""
     earlier_names: set[str] = set()
     by_key: dict[tuple[str, str], str] = {}
     for i, cluster in enumerate(network.clusters):
@@ -44,19 +44,19 @@ def check_used_clusters(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_storage(network: Network) -> Iterator[PresetProblem]:
-    """Storage parameters need a provisioner. Without both, the settings of the cluster's default StorageClass apply."""
+    """Refuse storage parameters without a provisioner, because an existing StorageClass would be used instead."""
     for i, cluster in enumerate(network.clusters):
         if cluster.storage.parameters and not cluster.storage.provisioner:
             if cluster.storage.class_name:
-                consequence = "with `class`, those of that StorageClass apply"
+                consequence = "with `class`, that StorageClass's parameters apply"
             else:
-                consequence = "without one, those of the cluster's default StorageClass apply"
+                consequence = "without one, the cluster's default StorageClass is used"
             text = f"parameters need a `provisioner`; {consequence}"
             yield error("storage-parameters", ("clusters", i, "storage", "parameters"), text)
 
 
 def check_addresses(network: Network) -> Iterator[PresetProblem]:
-    """Only platforms whose nodes connect by IP address use the field `public_ip`."""
+    """Warn if `public_ip` is set on a platform whose nodes do not connect by IP address."""
     if platform(network.platform.type).nodes_by_address:
         return
     for i, cluster in enumerate(network.clusters):
@@ -66,12 +66,12 @@ def check_addresses(network: Network) -> Iterator[PresetProblem]:
             yield warning("public-ip-unused", ("clusters", i, "public_ip"), message)
 
 
-#: bytes; the most that Kubernetes accepts for all annotations of an object
+#: Kubernetes' limit on the total size of an object's annotations, in bytes
 MOST_ANNOTATIONS = 256 * 1024
 
 
 def check_annotations(network: Network) -> Iterator[PresetProblem]:
-    """Kubernetes refuses a Service with longer annotations. [apimachinery: TotalAnnotationSizeLimitB]"""
+    """Refuse gateway annotations that exceed Kubernetes' size limit. [apimachinery: TotalAnnotationSizeLimitB]"""
     for i, cluster in enumerate(network.clusters):
         size = sum(len(key.encode()) + len(text.encode()) for key, text in cluster.gateway_annotations.items())
         if size > MOST_ANNOTATIONS:

@@ -1,4 +1,4 @@
-"""Rules for DNS, Vault and chart sources: complete settings, and no secrets in URLs."""
+"""Validation rules for DNS, Vault and chart sources. Settings must be complete, and URLs must not contain secrets."""
 
 from __future__ import annotations
 
@@ -13,21 +13,23 @@ from bevel_tui.records.text.spelling_suggestions import suggest_word
 
 
 def check_rfc2136(network: Network) -> Iterator[PresetProblem]:
-    """Mode rfc2136 needs a DNS server."""
+    """Check that `dns.rfc2136` is set if and only if a cluster uses that DNS mode."""
     modes = {cluster.name: network.dns_mode(cluster) for cluster in network.clusters}
-    wanting = [name for name, mode in modes.items() if mode == "rfc2136"]
-    if wanting and network.dns.rfc2136 is None:
+    rfc2136_clusters = [name for name, mode in modes.items() if mode == "rfc2136"]
+    if rfc2136_clusters and network.dns.rfc2136 is None:
         yield error(
             "rfc2136-missing",
-            ("dns", "mode") if network.dns.mode == "rfc2136" else ("clusters", list(modes).index(wanting[0]), "dns"),
-            "mode rfc2136 needs `dns.rfc2136`: the server that accepts updates, and the key",
+            ("dns", "mode")
+            if network.dns.mode == "rfc2136"
+            else ("clusters", list(modes).index(rfc2136_clusters[0]), "dns"),
+            "mode rfc2136 requires `dns.rfc2136`, with the DNS server and the key for updates",
         )
-    elif network.dns.rfc2136 is not None and not wanting:
+    elif network.dns.rfc2136 is not None and not rfc2136_clusters:
         yield warning("rfc2136-unused", ("dns", "rfc2136"), "no cluster uses mode rfc2136, so this has no effect")
 
 
 def check_external_dns_mode(network: Network) -> Iterator[PresetProblem]:
-    """Settings for the installation of external-dns need its DNS mode."""
+    """Warn if `dns.external_dns` is set but no cluster uses that DNS mode."""
     if network.dns.external_dns is not None and all(network.dns_mode(c) != "external-dns" for c in network.clusters):
         yield warning(
             "external-dns-unused", ("dns", "external_dns"), "no cluster uses mode external-dns, so this has no effect"
@@ -35,28 +37,30 @@ def check_external_dns_mode(network: Network) -> Iterator[PresetProblem]:
 
 
 #: flags that the chart sets itself; external-dns exits if a flag is repeated
-_CHARTS_OWN = frozenset(
+_FLAGS_SET_BY_CHART = frozenset(
     ("interval", "events", "policy", "registry", "txt-owner-id", "provider", "log-level", "log-format")
 )
-#: flags with which the provider rfc2136 needs no TSIG key
+#: flags that let the rfc2136 provider run without a TSIG key
 _KEYLESS = frozenset({"rfc2136-insecure", "rfc2136-gss-tsig"})
 #: providers that cannot use the pod's own identity, and the keys that their Secret needs
 _NEED_SECRET = {"azure": "azure.json", "cloudflare": "token", "rfc2136": "tsig-secret"}
 
 
 def check_external_dns_flags(network: Network) -> Iterator[PresetProblem]:
-    """Report arguments with which external-dns exits. Its pod would never become ready, and the run would wait for
-    DNS records in vain."""
+    """Refuse arguments that make external-dns exit.
+
+    Otherwise, its pod would never become ready, and the run would wait for DNS records that never appear.
+    """
     settings = network.dns.external_dns
     if settings is None:
         return
     flags = [arg.partition("=")[0].removeprefix("--").removeprefix("no-") for arg in settings.args]
     for i, flag in enumerate(flags):
-        if flag in _CHARTS_OWN:
+        if flag in _FLAGS_SET_BY_CHART:
             yield error(
                 "external-dns-argument",
                 ("dns", "external_dns", "args", i),
-                f"bevel-tui already sets --{flag}, and external-dns does not start with a duplicate flag",
+                f"bevel-tui already sets --{flag}, and external-dns fails to start if a flag is repeated",
             )
     if settings.provider == "digitalocean":
         yield error(
@@ -70,7 +74,7 @@ def check_external_dns_flags(network: Network) -> Iterator[PresetProblem]:
         yield error(
             "external-dns-credentials",
             ("dns", "external_dns", "credentials"),
-            f"provider {settings.provider} does not start without a Secret that contains {_NEED_SECRET[settings.provider]}",
+            f"provider {settings.provider} requires a Secret that contains {_NEED_SECRET[settings.provider]}",
         )
     if settings.provider == "rfc2136":
         yield from _check_rfc2136_flags(flags)
@@ -80,17 +84,17 @@ def _check_rfc2136_flags(flags: list[str]) -> Iterator[PresetProblem]:
     needed = ["rfc2136-host", "rfc2136-zone"]
     if _KEYLESS.isdisjoint(flags):
         needed += ["rfc2136-tsig-keyname", "rfc2136-tsig-secret-alg"]
-    lacking = [f"--{name}=" for name in needed if name not in flags]
-    if lacking:
+    missing = [f"--{name}=" for name in needed if name not in flags]
+    if missing:
         yield error(
             "external-dns-server",
             ("dns", "external_dns", "args"),
-            f"provider rfc2136 does nothing without {', '.join(lacking)}",
+            f"provider rfc2136 requires {', '.join(missing)}",
         )
 
 
 def check_resolvers(network: Network) -> Iterator[PresetProblem]:
-    """Resolvers must be IP addresses, with or without a port."""
+    """Check that each resolver is an IP address with an optional port."""
     for i, resolver in enumerate(network.dns.resolvers):
         if not _is_resolver_address(resolver):
             yield error(
@@ -132,7 +136,7 @@ def _is_local(host: str) -> bool:
 
 
 def check_vault(network: Network) -> Iterator[PresetProblem]:
-    """The address of the Vault must be reachable for pods in every cluster, so it cannot be a loopback address."""
+    """Check the Vault settings. Pods in every cluster must be able to reach Vault, so loopback addresses are refused."""
     if network.vault is None:
         return
     path = ("vault", "address")
@@ -164,8 +168,7 @@ def check_vault(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_urls(network: Network) -> Iterator[PresetProblem]:
-    """URLs must not contain a user name or password, because presets hold no secrets. The message does not repeat the
-    URL."""
+    """Refuse URLs with credentials, because presets must not contain secrets. The message does not include the URL."""
     stated_urls: list[tuple[YamlPath, str | None]] = [
         (("vault", "address"), network.vault.address if network.vault else None)
     ]
@@ -181,7 +184,7 @@ def check_urls(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_empty_monitoring(network: Network) -> Iterator[PresetProblem]:
-    """YAML reads a key with nothing below it as null. That leaves monitoring off, as it always has."""
+    """Warn about an empty `monitoring` key, which YAML reads as null and which therefore leaves monitoring off."""
     if network.monitoring is None and "monitoring" in network.model_fields_set:
         yield warning(
             "monitoring-empty",

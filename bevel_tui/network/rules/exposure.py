@@ -1,4 +1,7 @@
-"""Rules for what a network offers to strangers. `plan.build` applies them with the exposure that the clusters have recorded."""
+"""Validation rules for what a network exposes publicly.
+
+`plan.build` runs them with the exposure recorded in the clusters.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +13,7 @@ from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, war
 
 
 def check_open_organizations(network: Network) -> Iterator[PresetProblem]:
-    """Open organizations get a warning. Adopted ones cannot be closed, because their releases keep their values."""
+    """Warn about open organizations, and refuse to close adopted ones, because their releases keep their values."""
     for index, organization in enumerate(network.organizations):
         path = ("organizations", index, "exposure")
         if organization.state == "existing" and organization.exposure == "closed":
@@ -23,13 +26,13 @@ def check_open_organizations(network: Network) -> Iterator[PresetProblem]:
             yield warning(
                 "exposure-open",
                 path,
-                f"{organization.name} has the defaults of Bevel's charts, with which anyone who reaches the gateway may be "
+                f"{organization.name} uses Bevel's chart defaults, so anyone who can reach the gateway may be "
                 "able to administer its nodes; run `bevel-tui close --preset FILE`",
             )
 
 
 def check_source_ranges(network: Network) -> Iterator[PresetProblem]:
-    """Source ranges are a field of the gateway's Service, so they need a gateway that bevel-tui installs."""
+    """Warn if source ranges are set for an existing gateway, because bevel-tui does not change that gateway's Service."""
     if not network.exposure.source_ranges or network.gateway.type == "none":
         return
     for cluster in network.clusters:
@@ -37,18 +40,18 @@ def check_source_ranges(network: Network) -> Iterator[PresetProblem]:
             yield warning(
                 "source-ranges-unused",
                 ("exposure", "source_ranges"),
-                f"bevel-tui does not change the existing gateway of cluster {cluster.name}, so it accepts every address; "
+                f"bevel-tui does not change the existing gateway in cluster {cluster.name}, so it accepts any source address; "
                 "ask its owner to set loadBalancerSourceRanges on its Service",
             )
 
 
 def check_rpc(network: Network) -> Iterator[PresetProblem]:
-    """JSON-RPC can be narrowed on platforms that support it, and only for closed organizations."""
+    """Check that JSON-RPC is restricted only on platforms that support it, and only for closed organizations."""
     exposure = network.exposure
     path = ("exposure", "rpc")
     if exposure.rpc_token is not None and exposure.rpc != "token":
         yield error(
-            "rpc-token-unused", ("exposure", "rpc_token"), "nothing uses this token; set `rpc: token`, or remove it"
+            "rpc-token-unused", ("exposure", "rpc_token"), "this token is not used; set `rpc: token`, or remove it"
         )
     if exposure.rpc == "public":
         return
@@ -60,7 +63,7 @@ def check_rpc(network: Network) -> Iterator[PresetProblem]:
         return
     if exposure.rpc == "token" and network.gateway.type == "none":
         yield error(
-            "rpc-gateway", path, "a token protects the routes of a gateway, but this network has none; remove `rpc`"
+            "rpc-gateway", path, "a token protects gateway routes, but this network has no gateway; remove `rpc`"
         )
     yield from _check_rpc_owners(network, path)
 

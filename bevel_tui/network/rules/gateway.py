@@ -1,4 +1,4 @@
-"""Rules for gateways: supported platforms and numbers of clusters, and required settings."""
+"""Validation rules for gateways: which platforms and how many clusters they support, and which settings they require."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from bevel_tui.records.text import address_names
 NODE_PORTS = range(30000, 32768)
 
 _PROVIDER = "it is the cloud provider's name for a load balancer or machine"
-#: domains below which users cannot create records, with the reason
+#: domains under which users cannot create records, with the reason
 NO_ZONES = {
     "cluster.local": "cluster.local is the internal DNS zone of every Kubernetes cluster",
     "localhost": "localhost always refers to the machine that resolves it",
@@ -35,52 +35,52 @@ NO_ZONES = {
 
 
 def check_gateway_support(network: Network) -> Iterator[PresetProblem]:
-    """The gateway must carry the platform's protocols, or be that of its charts."""
+    """Check that the gateway supports the platform's protocols or is the one that the platform's charts use."""
     gateway = network.gateway.type
-    served = platform(network.platform.type)
-    possible = served.list_gateways()
+    record = platform(network.platform.type)
+    possible = record.list_gateways()
     if gateway in ("none", *possible):
         return
-    within = "" if served.nodes_by_address else ", or `none` within a single cluster"
-    reason = f"there are no routes of {GATEWAYS[gateway].title} for {served.title}; use {' or '.join(possible)}{within}"
+    within = "" if record.nodes_by_address else ", or `none` within a single cluster"
+    reason = f"there are no {GATEWAYS[gateway].title} routes for {record.title}; use {' or '.join(possible)}{within}"
     if gateway == "istio" and "gateway-api" in possible:
-        reason = "use gateway-api, with a Gateway that Istio serves"
-    yield error("gateway-platform", ("gateway", "type"), f"{gateway} does not work with {served.name}: {reason}")
+        reason = "use gateway-api, with an Istio-managed Gateway"
+    yield error("gateway-platform", ("gateway", "type"), f"{gateway} does not work with {record.name}: {reason}")
 
 
 def check_single_cluster(network: Network) -> Iterator[PresetProblem]:
-    """Without a gateway, only node ports connect clusters, and only some platforms use them."""
+    """Refuse multiple clusters without a gateway, unless the platform's nodes can connect through node ports."""
     used = {o.cluster for o in network.organizations}
-    served = platform(network.platform.type)
-    if network.gateway.type == "none" and len(used) > 1 and not served.nodes_by_address:
+    record = platform(network.platform.type)
+    if network.gateway.type == "none" and len(used) > 1 and not record.nodes_by_address:
         yield error(
             "gateway-none-clusters",
             ("gateway", "type"),
             f"`none` works only within a single cluster, but the organizations run in {len(used)} clusters ({', '.join(sorted(used))}): "
-            f"without a gateway, their nodes cannot reach each other; use {served.gateway}",
+            f"without a gateway, their nodes cannot reach each other; use {record.gateway}",
         )
 
 
 def check_domains(network: Network) -> Iterator[PresetProblem]:
-    """With a gateway, each cluster needs its own domain. Networks whose nodes connect by IP address have no names."""
-    served = platform(network.platform.type)
+    """Check that each cluster behind a gateway has its own domain, unless the nodes connect by IP address."""
+    record = platform(network.platform.type)
     clusters_by_domain: dict[str, str] = {}
     for i, cluster in enumerate(network.clusters):
         path = ("clusters", i, "domain")
         if cluster.domain is None:
-            if network.gateway.type != "none" and not served.nodes_by_address:
-                text = f"cluster {cluster.name} needs a domain for the host names behind gateway {network.gateway.type}"
+            if network.gateway.type != "none" and not record.nodes_by_address:
+                text = f"cluster {cluster.name} needs a domain for the hostnames behind gateway {network.gateway.type}"
                 yield error("domain-missing", path, text)
             continue
-        if served.nodes_by_address:
-            text = f"{served.name} nodes use IP addresses, so they do not need a domain or DNS records"
+        if record.nodes_by_address:
+            text = f"{record.name} nodes use IP addresses, so they do not need a domain or DNS records"
             yield warning("domain-unused", path, text)
             continue
         if cluster.provider == "aws" and address_names.is_placeholder(cluster.domain):
             yield warning(
                 "domain-auto-aws",
                 path,
-                "AWS load balancers have only a host name, which cannot be embedded in a domain; specify a fixed address for the load "
+                "AWS load balancers have only a hostname, which cannot be embedded in a domain; specify a fixed address for the load "
                 "balancer (Elastic IP), such as 203-0-113-10.sslip.io, or use your own domain",
             )
         if cluster.domain in clusters_by_domain:
@@ -88,13 +88,13 @@ def check_domains(network: Network) -> Iterator[PresetProblem]:
                 "domain-duplicate",
                 path,
                 f"clusters {clusters_by_domain[cluster.domain]} and {cluster.name} have the same domain {cluster.domain}; "
-                "each cluster needs its own, because a name can resolve to only one gateway",
+                "each cluster needs its own, because a DNS name can point to only one gateway",
             )
         clusters_by_domain.setdefault(cluster.domain, cluster.name)
 
 
 def check_domain_zones(network: Network) -> Iterator[PresetProblem]:
-    """The cluster's domain must be one below which the user can create records."""
+    """Check that users can create DNS records under each cluster's domain."""
     if network.gateway.type == "none" or platform(network.platform.type).nodes_by_address:
         return
     for i, cluster in enumerate(network.clusters):
@@ -109,7 +109,7 @@ def check_domain_zones(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_existing_gateway(network: Network) -> Iterator[PresetProblem]:
-    """The field `existing_gateway` names what the gateway's type has: a Gateway, or a Service and maybe a class."""
+    """Check that `existing_gateway` fits the gateway type: it must name a Gateway, or a Service and an optional class."""
     kind = network.gateway.type
     own_clusters = {org.cluster for org in network.organizations if org.managed}
     for i, cluster in enumerate(network.clusters):
@@ -120,14 +120,14 @@ def check_existing_gateway(network: Network) -> Iterator[PresetProblem]:
                 text = "external-dns reads an annotation on the gateway's Service; bevel-tui will add the annotation to this existing Service"
                 yield warning("external-dns-existing", path, text)
         elif kind == "gateway-api" and cluster.name in own_clusters:
-            text = f"name the Gateway of cluster {cluster.name}: existing_gateway: {{namespace: ..., name: ...}}"
+            text = f"specify the Gateway for cluster {cluster.name}: existing_gateway: {{namespace: ..., name: ...}}"
             yield error("existing-gateway-name", path, text)
 
 
 def _check_gateway_fields(kind: str, path: YamlPath, gateway: ExistingGateway) -> Iterator[PresetProblem]:
     needed, unused = ("name", "service") if kind == "gateway-api" else ("service", "name")
     if getattr(gateway, needed) is None or getattr(gateway, unused) is not None:
-        text = f"with gateway.type {kind}, `{needed}` names the gateway, and `{unused}` is not used"
+        text = f"with gateway.type {kind}, identify the gateway with `{needed}`, not `{unused}`"
         yield error("existing-gateway-name", (*path, needed), text)
     if kind == "none":
         text = "gateway.type is none, so this gateway is not used; set gateway.type, or remove this field"
@@ -138,13 +138,13 @@ def _check_gateway_fields(kind: str, path: YamlPath, gateway: ExistingGateway) -
 
 
 def check_own_routes(network: Network) -> Iterator[PresetProblem]:
-    """Settings that the routes of bevel-tui, or a Gateway of another owner, cannot honour."""
-    served = platform(network.platform.type)
-    if not served.has_own_routes(network.gateway.type):
+    """Refuse settings that do not work with bevel-tui's own routes or with a Gateway that someone else owns."""
+    record = platform(network.platform.type)
+    if not record.has_own_routes(network.gateway.type):
         return
     for organization in network.organizations:
         if organization.state == "existing":
-            text = f"{organization.name} is adopted, so it keeps the routes of Bevel's charts; use {served.gateway}"
+            text = f"{organization.name} is adopted, so it keeps the routes from Bevel's charts; use {record.gateway}"
             yield error("gateway-setting", ("gateway", "type"), text)
     if network.exposure.source_ranges and any(cluster.existing_gateway for cluster in network.clusters):
         text = "bevel-tui does not change an existing gateway; remove this field, and ask its owner to restrict the sources"
@@ -152,14 +152,14 @@ def check_own_routes(network: Network) -> Iterator[PresetProblem]:
     clusters = [organization.cluster for organization in network.organizations]
     if network.gateway.type == "gateway-api" and network.exposure.rpc == "token" and len(set(clusters)) < len(clusters):
         text = (
-            "a Gateway has one certificate for a domain, but each organization has its own; with a token, run one "
-            "organization in each cluster, or set gateway.type to haproxy"
+            "a Gateway has one certificate per domain, but each organization has its own; with a token, run one "
+            "organization per cluster, or set gateway.type to haproxy"
         )
         yield error("gateway-setting", ("exposure", "rpc"), text)
 
 
 def check_edition(network: Network) -> Iterator[PresetProblem]:
-    """Only Ambassador has editions, and one of them needs a licence."""
+    """Warn if an edition is set for a gateway other than Ambassador, or if the edition requires a licence."""
     if "edition" not in network.gateway.model_fields_set:
         return
     if network.gateway.type != "ambassador":
@@ -177,8 +177,10 @@ def check_edition(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_p2p_ports(network: Network) -> Iterator[PresetProblem]:
-    """The range of p2p ports must be valid and long enough. Raw TCP has no host name, so every node needs its own
-    port at its gateway."""
+    """Check that the p2p port range is valid and large enough.
+
+    Raw TCP cannot be routed by hostname, so every node needs its own port on its gateway.
+    """
     path = ("gateway", "p2p_ports")
     ports = names_and_ports.p2p_range(network)
     if not ports:
@@ -197,10 +199,10 @@ def check_p2p_ports(network: Network) -> Iterator[PresetProblem]:
         )
         return
     if (network.gateway.type != "none" or nodes) and platform(network.platform.type).ports_per_chart:
-        yield from _check_p2p_supply(network, path, ports)
+        yield from _check_p2p_capacity(network, path, ports)
 
 
-def _check_p2p_supply(network: Network, path: YamlPath, ports: range) -> Iterator[PresetProblem]:
+def _check_p2p_capacity(network: Network, path: YamlPath, ports: range) -> Iterator[PresetProblem]:
     facts = GATEWAYS[network.gateway.type]
     taken = sorted(facts.taken_ports.intersection(ports))
     if taken:

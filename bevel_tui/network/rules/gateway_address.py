@@ -1,4 +1,4 @@
-"""Rules for gateways behind the user's own router or load balancer: node ports and the public address."""
+"""Validation rules for the node ports and public address of a gateway behind the user's own router or load balancer."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _RANGES_ANNOTATION = "service.beta.kubernetes.io/load-balancer-source-ranges"
 
 
 def check_gateway_addresses(network: Network) -> Iterator[PresetProblem]:
-    """Both settings describe a gateway that bevel-tui installs."""
+    """Check the gateway's address and node ports, which apply only to a gateway that bevel-tui installs."""
     clusters_by_address: dict[str, str] = {}
     for i, cluster in enumerate(network.clusters):
         if network.gateway.type == "none" or cluster.existing_gateway is not None:
@@ -30,7 +30,7 @@ def check_gateway_addresses(network: Network) -> Iterator[PresetProblem]:
         if first_cluster != cluster.name:
             text = (
                 f"clusters {first_cluster} and {cluster.name} have the same address, but a port can be forwarded to only "
-                "one of them, unless your load balancer routes by host name"
+                "one of them, unless your load balancer routes by hostname"
             )
             yield warning("gateway-address-duplicate", path, text)
 
@@ -75,12 +75,12 @@ def _check_address_form(network: Network, cluster: Cluster, path: YamlPath) -> I
         if address.startswith("0."):
             yield error("gateway-address-form", path, f"clients cannot connect to {address}; use the public address")
     elif address.rpartition(".")[2].isdigit():
-        yield error("gateway-address-form", path, f"{address} is neither an IPv4 address nor a host name")
+        yield error("gateway-address-form", path, f"{address} is neither an IPv4 address nor a hostname")
     elif platform(network.platform.type).nodes_by_address:
         if cluster.public_ip is None:
-            yield error("gateway-address-form", path, "the genesis needs an IPv4 address, not a host name")
+            yield error("gateway-address-form", path, "the genesis needs an IPv4 address, not a hostname")
     elif network.has_address_names(cluster):
-        text = "an automatic domain needs an IPv4 address, not a host name; use the address, or set your own domain"
+        text = "an automatic domain needs an IPv4 address, not a hostname; use the address, or set your own domain"
         yield error("gateway-address-form", path, text)
 
 

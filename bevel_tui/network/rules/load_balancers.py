@@ -1,4 +1,4 @@
-"""Rules for the annotations of the gateways' Services, from which clouds configure their load balancers."""
+"""Validation rules for the annotations on gateway Services, which cloud providers use to configure load balancers."""
 
 from __future__ import annotations
 
@@ -8,8 +8,8 @@ from collections.abc import Iterator, Mapping
 from bevel_tui.network.model import Network
 from bevel_tui.records.preset_problem import PresetProblem, warning
 
-#: Annotations of the cloud controllers of Alibaba, AWS, DigitalOcean, Hetzner, Linode, Naver, Oracle, OpenStack, Scaleway
-#: and Vultr. The clouds use similar names, so the patterns need no list of clouds.
+#: Annotations used by the cloud controllers of Alibaba, AWS, DigitalOcean, Hetzner, Linode, Naver, Oracle, OpenStack,
+#: Scaleway and Vultr. Their names are similar enough for the same patterns to cover all of them.
 _CERTIFICATE = re.compile(
     r"[-/](ssl(-cert)?|auto-ssl|cert(ificate)?-(ids?|name|type)|(http-)?certificates|managed-certificate-\w+"
     r"|tls-secret|tls-container-ref)$"
@@ -19,21 +19,23 @@ _PROXY_HEADER = re.compile(r"proxy-?protocol")
 _PASSED_THROUGH = re.compile(r"(tls|ssl)-pass-?through$")
 _OFF = ("", "false", "none", "0", "no")
 
-#: The AWS Load Balancer Controller and Auto Mode read the first, and the built-in controller of EKS only the second
+#: The AWS Load Balancer Controller and Auto Mode read AWS_SCHEME, but the built-in EKS controller reads only
+#: AWS_INTERNAL
 AWS_SCHEME = "service.beta.kubernetes.io/aws-load-balancer-scheme"
 AWS_INTERNAL = "service.beta.kubernetes.io/aws-load-balancer-internal"
 _AWS_TYPE = "service.beta.kubernetes.io/aws-load-balancer-type"
 AWS_TARGETS = "service.beta.kubernetes.io/aws-load-balancer-target-group-attributes"
 _AWS_TARGET_TYPE = "service.beta.kubernetes.io/aws-load-balancer-nlb-target-type"
-#: a value of `AWS_TARGETS`
+#: the `AWS_TARGETS` value that disables client IP preservation
 OWN_SOURCE = "preserve_client_ip.enabled=false"
 
 
 def drops_own_traffic(annotations: Mapping[str, str], *, has_controller: bool) -> bool:
-    """Whether annotations give an internal network load balancer that keeps the client's address.
+    """Return whether the annotations create an internal network load balancer that preserves client IPs.
 
-    It drops a connection that it sends back to the node it came from. `has_controller`: the cluster has the AWS Load Balancer
-    Controller, which makes network load balancers. [kubernetes/cloud-provider-aws: issue 1160]
+    Such a load balancer drops connections that it routes back to the node they came from. `has_controller` indicates
+    that the cluster runs the AWS Load Balancer Controller, which creates network load balancers.
+    [kubernetes/cloud-provider-aws: issue 1160]
     """
     if annotations.get(AWS_SCHEME) != "internal" and annotations.get(AWS_INTERNAL, "false") == "false":
         return False
@@ -46,18 +48,20 @@ def drops_own_traffic(annotations: Mapping[str, str], *, has_controller: bool) -
 
 
 def has_aws_scheme(annotations: Mapping[str, str]) -> bool:
-    """Whether annotations decide between a public and an internal load balancer."""
+    """Return whether the annotations explicitly select a public or an internal load balancer."""
     return AWS_SCHEME in annotations or AWS_INTERNAL in annotations
 
 
 def lacks_aws_internal(annotations: Mapping[str, str]) -> bool:
-    """Whether annotations ask for an internal load balancer, but the built-in controller of EKS would create a public one."""
+    """Return whether the annotations request an internal load balancer but the built-in EKS controller would create a
+    public one.
+    """
     is_for_other_controller = annotations.get(_AWS_TYPE) in ("external", "nlb-ip")
     return annotations.get(AWS_SCHEME) == "internal" and AWS_INTERNAL not in annotations and not is_for_other_controller
 
 
 def check_annotations(network: Network) -> Iterator[PresetProblem]:
-    """Annotations need a Service that bevel-tui installs, and a load balancer that forwards connections unchanged."""
+    """Warn about annotations that have no effect, or that stop the load balancer from forwarding connections unchanged."""
     for i, cluster in enumerate(network.clusters):
         path = ("clusters", i, "gateway_annotations")
         if not cluster.gateway_annotations:
@@ -76,8 +80,8 @@ def check_annotations(network: Network) -> Iterator[PresetProblem]:
             yield warning(
                 "balancer-may-be-public",
                 path,
-                f"if bevel-tui 0.3 or earlier installed the gateway of {cluster.name}, its load balancer may be public, because "
-                f'the built-in controller of EKS only reads {AWS_INTERNAL}: "true"; see docs/clusters.md',
+                f"if bevel-tui 0.3 or earlier installed the gateway in {cluster.name}, its load balancer may be public, because "
+                f'the built-in EKS controller only reads {AWS_INTERNAL}: "true"; see docs/clusters.md',
             )
         keys = _find_proxy_headers(cluster.gateway_annotations)
         if keys:
@@ -90,7 +94,7 @@ def check_annotations(network: Network) -> Iterator[PresetProblem]:
 
 
 def describe_ended_tls(annotations: Mapping[str, str]) -> str | None:
-    """Name the annotations of a Service with which its load balancer ends TLS or reads HTTP. None if there are none."""
+    """Return a warning about the annotations that make the load balancer terminate TLS or parse HTTP, or None."""
     enabled = {key: value.lower() for key, value in annotations.items() if value.lower() not in _OFF}
     if any(map(_PASSED_THROUGH.search, enabled)):
         return None

@@ -1,6 +1,7 @@
-"""Rules for the final names of releases and hosts: conflicts, and the length limits of Helm, Kubernetes and DNS.
+"""Validation rules for release names and hostnames, which must be unique and within Helm, Kubernetes and DNS length
+limits.
 
-The length of namespaces needs no rule: a name of 30 characters with the longest suffix has fewer than 63.
+Namespaces need no length rule, because a 30-character name plus the longest suffix is still under 63 characters.
 """
 
 from __future__ import annotations
@@ -21,17 +22,17 @@ HOST = 253
 
 
 def _locate_name(position: int, release: NamedRelease) -> YamlPath:
-    """The place in the document that determines a release's name."""
+    """Return the path of the preset field that determines a release's name."""
     return release.declared_at or ("organizations", position, "name")
 
 
 def check_unique_releases(network: Network) -> Iterator[PresetProblem]:
-    """A release name must be unique in its namespace."""
+    """Check that each release name is unique within its namespace."""
     for i, organization in enumerate(network.organizations):
         releases_by_name: dict[str, NamedRelease] = {}
         for release in names_and_ports.releases(network, organization):
             earlier_release = releases_by_name.setdefault(release.name, release)
-            # joins or chaincodes with equal names: equal channels or chaincodes, which have their own rules
+            # duplicate join or chaincode releases come from duplicate channels or chaincodes, which other rules report
             if earlier_release is not release and earlier_release.role not in ("join", "chaincode"):
                 roles = (earlier_release.role, release.role)
                 remedy = "rename the channel" if "channel" in roles else "correct release_names"
@@ -44,7 +45,7 @@ def check_unique_releases(network: Network) -> Iterator[PresetProblem]:
 
 
 def _list_class_creators(network: Network) -> list[tuple[int, Organization]]:
-    """The organizations whose charts create StorageClasses, with their positions."""
+    """Return (index, organization) for each organization whose charts create StorageClasses."""
     resolved = resolve_defaults(network)
     others = {cluster.name for cluster in network.clusters if uses_cluster_class(resolved, cluster)}
     return [
@@ -53,10 +54,10 @@ def _list_class_creators(network: Network) -> list[tuple[int, Organization]]:
 
 
 def check_storage_classes(network: Network) -> Iterator[PresetProblem]:
-    """The StorageClass ``storage-<release>`` is cluster-scoped and belongs to its release. Helm refuses a second
-    owner.
+    """Check that no two releases in a cluster create the same StorageClass.
 
-    Fabric peers are exempt: a second peer0 in a cluster is installed with storage.enabled=false.
+    ``storage-<release>`` is cluster-scoped and owned by its release, and Helm rejects a second owner. Fabric peers are
+    exempt, because a second peer0 in a cluster is installed with storage.enabled=false.
     """
     keys = {c.name: shared_names.cluster_key(c) for c in network.clusters}
     owners: dict[tuple[object, str], str] = {}
@@ -77,8 +78,7 @@ def check_storage_classes(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_storage_word(network: Network) -> Iterator[PresetProblem]:
-    """A release name must not contain `storage`: its volumes would request another StorageClass than the chart
-    creates."""
+    """Refuse release names that contain `storage`, because their volumes would request the wrong StorageClass."""
     alias = platform(network.platform.type).storage_alias
     for i, organization in _list_class_creators(network):
         for release in names_and_ports.releases(network, organization):
@@ -95,13 +95,13 @@ def check_storage_word(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_unique_hosts(network: Network) -> Iterator[PresetProblem]:
-    """A host must lead to one backend. Only Fabric's hosts contain the namespace."""
+    """Check that each host and port maps to only one backend. Only Fabric includes the namespace in its hostnames."""
     owners: dict[tuple[str, int], str] = {}
     ports = names_and_ports.p2p_ports(network)
     for i, organization in enumerate(network.organizations):
         for release in names_and_ports.releases(network, organization):
             for host in names_and_ports.hosts(network, organization, release, ports):
-                owner = f"{release.name} of {organization.name}"
+                owner = f"{organization.name}/{release.name}"
                 first_owner = owners.setdefault((host.host, host.port), owner)
                 if first_owner != owner:
                     yield error(
@@ -112,7 +112,9 @@ def check_unique_hosts(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_preserved_names(network: Network) -> Iterator[PresetProblem]:
-    """Preserved names and ports must belong to existing releases. Otherwise a deployment would install new ones."""
+    """Check that preserved names and ports refer to existing releases, since a deployment would otherwise install new
+    ones.
+    """
     for i, organization in enumerate(network.organizations):
         if not organization.release_names and not organization.release_ports:
             continue
@@ -137,27 +139,27 @@ def check_preserved_names(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_release_lengths(network: Network) -> Iterator[PresetProblem]:
-    """Report releases with a name that is too long: the worst one of each organization."""
+    """Report names that are too long, showing only the worst case for each organization."""
     list_objects = platform(network.platform.type).names().object_names
     for i, organization in enumerate(network.organizations):
         excesses = [
             (
-                len(name) - most,
+                len(name) - limit,
                 release,
-                f"{kind} {name} of {organization.name} would have {len(name)} characters, but the limit is {most}",
+                f"{organization.name}'s {kind} {name} would be {len(name)} characters long, but the limit is {limit}",
             )
             for release in names_and_ports.releases(network, organization)
-            for kind, name, most in (("Helm release", release.name, HELM_RELEASE), *list_objects(network, release))
-            if len(name) > most
+            for kind, name, limit in (("Helm release", release.name, HELM_RELEASE), *list_objects(network, release))
+            if len(name) > limit
         ]
         if excesses:
-            over, release, fact = max(excesses, key=lambda excess: excess[0])
-            cut = f"shorten the organization's name to {max(len(organization.name) - over, 1)} characters"
-            yield error("name-too-long", _locate_name(i, release), f"{fact}; {cut}")
+            excess_length, release, fact = max(excesses, key=lambda excess: excess[0])
+            advice = f"shorten the organization's name to {max(len(organization.name) - excess_length, 1)} characters"
+            yield error("name-too-long", _locate_name(i, release), f"{fact}; {advice}")
 
 
 def check_host_lengths(network: Network) -> Iterator[PresetProblem]:
-    """DNS allows 63 characters per label and 253 in total. Report one host for each organization."""
+    """Check the DNS limits of 63 characters per label and 253 in total, reporting at most one host per organization."""
     ports = names_and_ports.p2p_ports(network)
     for i, organization in enumerate(network.organizations):
         releases = names_and_ports.releases(network, organization)
@@ -167,7 +169,9 @@ def check_host_lengths(network: Network) -> Iterator[PresetProblem]:
             label = max(host.split("."), key=len)
             if len(host) > HOST:
                 position = [cluster.name for cluster in network.clusters].index(organization.cluster)
-                message = f"host {host} would have {len(host)} characters, but the limit is {HOST}; shorten the domain"
+                message = (
+                    f"host {host} would be {len(host)} characters long, but the limit is {HOST}; shorten the domain"
+                )
                 yield error("host-too-long", ("clusters", position, "domain"), message)
                 break
             if len(label) > LABEL:

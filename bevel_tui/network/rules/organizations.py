@@ -1,4 +1,6 @@
-"""Rules for organizations: unique names, existing clusters, separate namespaces, and nodes of the right platform."""
+"""Validation rules for organizations: unique names, existing clusters, separate namespaces, and nodes that fit the
+platform.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +14,7 @@ from bevel_tui.records.network_record import HOME
 from bevel_tui.records.preset_problem import PresetProblem, error, warning
 from bevel_tui.records.text.spelling_suggestions import suggest_word
 
-#: namespaces of Kubernetes, of gateways and of bevel-tui
+#: namespaces used by Kubernetes, the gateways and bevel-tui
 RESERVED_NAMESPACES = {
     "default": "shared by all applications; an organization's keys and roles need their own namespace",
     "kube-system": "reserved for Kubernetes",
@@ -27,7 +29,9 @@ RESERVED_NAMESPACES = {
 
 
 def check_unique_organizations(network: Network) -> Iterator[PresetProblem]:
-    """Names of organizations must be unique, because MSP ids, releases, hosts and exchanged files contain them."""
+    """Check that organization names are unique, because they appear in MSP IDs, releases, hostnames and exchanged
+    files.
+    """
     earlier_names: set[str] = set()
     for i, organization in enumerate(network.organizations):
         if organization.name in earlier_names:
@@ -40,7 +44,7 @@ def check_unique_organizations(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_clusters(network: Network) -> Iterator[PresetProblem]:
-    """The cluster of an organization must be in `clusters`."""
+    """Check that each organization's cluster is listed in `clusters`."""
     cluster_names = [c.name for c in network.clusters]
     for i, organization in enumerate(network.organizations):
         if organization.cluster not in cluster_names:
@@ -52,8 +56,11 @@ def check_clusters(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_namespaces(network: Network) -> Iterator[PresetProblem]:
-    """Each namespace can hold one organization, because the charts use fixed names (Service `ca`, release `genesis`,
-    ConfigMap `besu-peers`)."""
+    """Check that each organization has its own namespace, and that the namespace is not reserved.
+
+    Namespaces cannot be shared because the charts use fixed names (Service `ca`, release `genesis`, ConfigMap
+    `besu-peers`).
+    """
     keys = {c.name: shared_names.cluster_key(c) for c in network.clusters}
     owners: dict[tuple[object, str], str] = {}
     for i, organization in enumerate(network.organizations):
@@ -77,7 +84,7 @@ def check_namespaces(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_roles(network: Network) -> Iterator[PresetProblem]:
-    """Node counts must belong to the network's platform."""
+    """Refuse node counts that belong to a different platform."""
     platform_record = platform(network.platform.type)
     fields = dict.fromkeys(record.roles_field for record in PLATFORMS.values())
     for i, organization in enumerate(network.organizations):
@@ -91,7 +98,7 @@ def check_roles(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_subjects(network: Network) -> Iterator[PresetProblem]:
-    """Subjects must be printable, and are used only on platforms whose certificates contain them."""
+    """Check that subjects are printable, and warn if the platform's certificates do not use them."""
     for i, organization in enumerate(network.organizations):
         if organization.subject is None:
             continue
@@ -102,8 +109,8 @@ def check_subjects(network: Network) -> Iterator[PresetProblem]:
             yield warning(
                 "subject",
                 path,
-                "contains an accent as a separate character, which results in a different certificate name; type the "
-                "letter again",
+                "contains a combining accent, which results in a different certificate name; retype the "
+                "letter as a single character",
             )
         elif not platform(network.platform.type).subjects:
             yield warning(
@@ -115,7 +122,7 @@ def check_subjects(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_managed(network: Network) -> Iterator[PresetProblem]:
-    """At least one organization must be managed."""
+    """Warn if no organization is managed."""
     if not any(o.managed for o in network.organizations):
         yield warning(
             "nothing-managed",

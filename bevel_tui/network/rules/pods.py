@@ -1,4 +1,6 @@
-"""Rules for the settings of pods: what has no effect, and chart values that would break what bevel-tui relies on."""
+"""Validation rules for pod settings, which catch settings that have no effect and chart values that would break
+bevel-tui.
+"""
 
 from __future__ import annotations
 
@@ -12,23 +14,23 @@ from bevel_tui.records.pods import PUBLIC_REGISTRIES, RESOURCE_FIELDS, Pods, Pod
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 from bevel_tui.records.text.quantities import quantity
 
-#: the names of refused values at any depth, and what to do instead
+#: pattern for chart values that are refused at any depth -> the reason or the alternative
 _REFUSED_VALUES = {
     r"global|(full)?nameOverride|namespace(Override)?|serviceAccount(Name)?": "bevel-tui finds the objects by their names",
     r"images?|imagePullSecrets": "use `images`, `mirror` or `pull_secret`",
     r"resources": "use `resources`, `database_resources` or `sidecar_resources`",
     r"storage(Size|Class)?|persistence": "use `volume`, `database_volume` or clusters[].storage.class",
-    r"nodeSelector|tolerations|affinity|priorityClassName": "use the field of `pods` for it",
+    r"nodeSelector|tolerations|affinity|priorityClassName": "use the matching `pods` field",
     r"(pod)?securityContext": "the pod policy sets the security context",
     r"ports?|[a-z0-9]+(?-i:Ports?)": "routes, checks and NetworkPolicies use the charts' ports",
-    r"remove\w*OnDelete": "keys must stay until the data is purged",
+    r"remove\w*OnDelete": "keys must be retained until the data is purged",
     r"\w*password|privateKey": "a preset must not contain secrets",
 }
-#: labels by which the charts' Services and bevel-tui select pods
+#: labels that the charts' Services and bevel-tui use to select pods
 _SELECTING_LABELS = re.compile(r"bevel-tui\.dev/.*|(batch\.kubernetes\.io/)?(job-name|controller-uid)")
 #: amounts outside these bounds get a warning
-_LEAST_LIMITS = {"cpu": "10m", "memory": "16Mi"}
-_MOST_REQUESTS = {"cpu": "96", "memory": "200Gi"}
+_MIN_LIMITS = {"cpu": "10m", "memory": "16Mi"}
+_MAX_REQUESTS = {"cpu": "96", "memory": "200Gi"}
 _VOLUMES = ("100Mi", "64Ti")
 
 
@@ -38,20 +40,20 @@ def _list_pods(network: Network) -> Iterator[tuple[YamlPath, Pods]]:
         yield ("clusters", index, "pods"), cluster.pods
 
 
-def _list_places(network: Network) -> Iterator[tuple[YamlPath, PodSettings]]:
+def _list_pod_settings(network: Network) -> Iterator[tuple[YamlPath, PodSettings]]:
     for path, pods in _list_pods(network):
         yield path, pods
         yield from (((*path, "roles", role), settings) for role, settings in pods.roles.items())
 
 
 def check_roles(network: Network) -> Iterator[PresetProblem]:
-    """Settings for a role that the network lacks have no effect."""
+    """Warn about settings for a role that the network does not have."""
     stated_roles = [((*path, "roles", role), role) for path, pods in _list_pods(network) for role in pods.roles]
     if not stated_roles:
         return
     roles = {*find_roles(network).values(), "job"}
     roles |= {"transaction-manager"} if getattr(network.platform, "transaction_manager", "none") != "none" else set()
-    roles |= {"member"} if "validator" in roles else set()  # `adopt` states it for members that join later
+    roles |= {"member"} if "validator" in roles else set()  # `adopt` sets this role for members that join later
     roles |= {"gateway"} if network.gateway.type != "none" else set()
     roles |= {"external-dns"} if network.dns.external_dns is not None else set()
     for path, role in stated_roles:
@@ -61,14 +63,14 @@ def check_roles(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_values(network: Network) -> Iterator[PresetProblem]:
-    """Chart values must not change what bevel-tui relies on."""
+    """Refuse chart values that would override something that bevel-tui relies on."""
     for path, pods in _list_pods(network):
         for role, settings in pods.roles.items():
             if settings.env and role == "job":
-                yield error("values-refused", (*path, "roles", role, "env"), "`env` is only for pods that keep running")
+                yield error("values-refused", (*path, "roles", role, "env"), "`env` is only for long-running pods")
             values_path = (*path, "roles", role, "values")
             if settings.values and role in ("job", "transaction-manager"):
-                message = f"the role {role} has no chart of its own; use the values of the node's role"
+                message = f"the role {role} has no chart of its own; set the values on the node's role"
                 yield error("values-refused", values_path, message)
             else:
                 yield from _refuse_values(values_path, settings.values)
@@ -86,14 +88,14 @@ def _refuse_values(path: YamlPath, values: Mapping[str, object]) -> Iterator[Pre
 
 
 def check_labels(network: Network) -> Iterator[PresetProblem]:
-    """Labels must not change which pods a Job or a policy selects."""
-    for path, settings in _list_places(network):
+    """Refuse labels that would change which pods a Job or a policy selects."""
+    for path, settings in _list_pod_settings(network):
         for key in filter(_SELECTING_LABELS.fullmatch, settings.labels):
             yield error("label-reserved", (*path, "labels", key), "this label is reserved; choose another key")
 
 
 def check_platform(network: Network) -> Iterator[PresetProblem]:
-    """Only some platforms have policies and budgets. Adopted nodes keep their pods."""
+    """Refuse policies and budgets on platforms that do not support them, and warn that adopted nodes keep their pods."""
     record = platform(network.platform.type)
     adopted = [organization.name for organization in network.organizations if organization.state == "existing"]
     for path, pods in _list_pods(network):
@@ -102,17 +104,17 @@ def check_platform(network: Network) -> Iterator[PresetProblem]:
                 yield error("pod-policy-platform", (*path, field), f"is not available for {record.title}")
         if adopted and _has_more_than_volumes(pods):
             names = ", ".join(adopted)
-            message = f"`pods` applies to new nodes of adopted organizations ({names}); of their running nodes, it changes only the volumes"
+            message = f"`pods` applies to new nodes of adopted organizations ({names}); on their running nodes, it changes only the volumes"
             yield warning("pods-adopted", path, message)
 
 
 def check_mesh(network: Network) -> Iterator[PresetProblem]:
-    """A mesh's tunnel carries traffic for all ports of a pod, so the NetworkPolicy no longer tells them apart."""
+    """Warn that a mesh tunnels all of a pod's ports together, so the NetworkPolicy can no longer distinguish them."""
     for path, pods in _list_pods(network):
         if pods.allow_mesh:
             message = (
                 f"with allow_mesh: {pods.allow_mesh}, clients in the mesh can also reach the nodes' databases and "
-                "administration ports; restrict them with an authorization policy of the mesh"
+                "administration ports; restrict them with a mesh authorization policy"
             )
             yield warning("mesh-opens-ports", (*path, "allow_mesh"), message)
 
@@ -124,32 +126,36 @@ def _has_more_than_volumes(pods: Pods) -> bool:
 
 
 def check_mirror(network: Network) -> Iterator[PresetProblem]:
-    """A login to a private registry moves no image."""
+    """Warn if a private registry is set without a mirror, because credentials alone do not change where images come
+    from.
+    """
     server = network.registry.server if network.registry else None
     if server is None or server in PUBLIC_REGISTRIES:
         return
-    if not any(settings.mirror or settings.images for _, settings in _list_places(network)):
+    if not any(settings.mirror or settings.images for _, settings in _list_pod_settings(network)):
         yield warning(
             "registry-without-mirror",
             ("registry",),
-            "the charts' images come from public registries such as ghcr.io, because `registry` is only a login; "
+            "the charts' images come from public registries such as ghcr.io, because `registry` only sets credentials; "
             f"to pull them from {server}, set `pods.mirror`",
         )
 
 
 def check_amounts(network: Network) -> Iterator[PresetProblem]:
-    """An amount that is far too small or too large usually has the wrong unit."""
-    for path, settings in _list_places(network):
+    """Warn about quantities that are far too small or too large, which usually means that the unit is wrong."""
+    for path, settings in _list_pod_settings(network):
         for field in RESOURCE_FIELDS.values():
             resources: Resources = getattr(settings, field)
-            for name, most in _MOST_REQUESTS.items():
+            for name, maximum in _MAX_REQUESTS.items():
                 limit = getattr(resources.limits, name)
                 request = getattr(resources.requests, name)
-                if limit and quantity(limit) < quantity(least := _find_least_limit(network, path, field, name)):
-                    message = f"containers with a {name} limit of {limit} will hardly start; they need at least {least}"
+                if limit and quantity(limit) < quantity(minimum := _find_min_limit(network, path, field, name)):
+                    message = (
+                        f"containers with a {name} limit of {limit} are unlikely to start; they need at least {minimum}"
+                    )
                     yield warning("amount-unlikely", (*path, field, "limits", name), message)
-                if request and quantity(request) > quantity(most):
-                    message = f"hardly any Kubernetes node has room for a {name} request of {request}; check its unit"
+                if request and quantity(request) > quantity(maximum):
+                    message = f"few Kubernetes nodes can satisfy a {name} request of {request}; check its unit"
                     yield warning("amount-unlikely", (*path, field, "requests", name), message)
         for field in ("volume", "database_volume"):
             size = getattr(settings, field)
@@ -158,8 +164,8 @@ def check_amounts(network: Network) -> Iterator[PresetProblem]:
                 yield warning("amount-unlikely", (*path, field), message)
 
 
-def _find_least_limit(network: Network, path: YamlPath, field: str, name: str) -> str:
-    """The largest request with the size ``small`` among the containers that a place concerns."""
+def _find_min_limit(network: Network, path: YamlPath, field: str, name: str) -> str:
+    """Return the lowest plausible limit: the largest ``small`` request among the containers that `path` applies to."""
     defaults = platform(network.platform.type).pod_defaults
     sizes = []
     if defaults is not None and field == "resources":
@@ -169,7 +175,7 @@ def _find_least_limit(network: Network, path: YamlPath, field: str, name: str) -
         sizes = [by_size["small"] for role, by_size in defaults.resources.items() if role in roles]
     elif defaults is not None and field == "database_resources":
         sizes = [defaults.database_resources["small"]]
-    return max((_LEAST_LIMITS[name], *(str(getattr(size.requests, name)) for size in sizes)), key=quantity)
+    return max((_MIN_LIMITS[name], *(str(getattr(size.requests, name)) for size in sizes)), key=quantity)
 
 
 def _list_limited_roles(network: Network, name: str) -> set[Role]:

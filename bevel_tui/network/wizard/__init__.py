@@ -1,4 +1,6 @@
-"""Turns answers into a Network: the questions, the proposals, and the errors in answers.
+"""Build a Network from the user's answers. This package defines the questions, proposes defaults and validates the
+answers.
 
-The wizard on screen and `bevel-tui setup --plain` share these declarations. They come from the Network's models.
+The interactive wizard and `bevel-tui setup --plain` share these declarations, which are derived from the Network's
+models.
 """

@@ -1,7 +1,7 @@
-"""The answers of the wizard. They may have errors, and none is lost.
+"""Store the wizard's answers, including invalid ones, so that no input is lost.
 
-An answer whose question disappears, such as a setting of another platform, is kept until the question returns. Where
-there is no answer, a proposal applies. `document` returns what would be saved.
+If a question disappears, for example because the user switches platforms, its answer is kept in case the question
+returns. Unanswered questions use a proposed value. `Draft.document` returns the preset that would be saved.
 """
 
 from __future__ import annotations
@@ -25,9 +25,9 @@ from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error
 from bevel_tui.records.survey import SurveyRow
 from bevel_tui.records.text.address_names import AUTO
 
-#: first part of the path of answers that a preset does not store directly
+#: path prefix for answers that are not stored directly in a preset
 SWITCH = "~"
-#: switches and their answers; the first one is the default and leaves the section out of the preset
+#: switch -> its possible answers; the first is the default, which leaves the section out of the preset
 SWITCHES: Mapping[str, tuple[str, ...]] = {
     "keys": ("secrets", "vault"),
     "images": ("public", "private"),
@@ -43,7 +43,7 @@ SWITCHES: Mapping[str, tuple[str, ...]] = {
 _SECTIONS = {"keys": "vault", "images": "registry", "monitoring": "monitoring"}
 #: the switches for the fields of `charts`
 _CHART_SOURCES = {"charts": "ledger", "gateway-charts": "gateways"}
-#: the answers about who may reach the network that narrow JSON-RPC, and their values of `exposure.rpc`
+#: answers to the access question that restrict JSON-RPC -> their `exposure.rpc` values
 RPC_ANSWERS = {"token": "token", "no-rpc": "none"}
 
 
@@ -55,7 +55,7 @@ class Judgement:
     problems: tuple[PresetProblem, ...]
 
     def at(self, path: YamlPath) -> tuple[PresetProblem, ...]:
-        """The problems of one field. For lists and mappings, also those of the values in them."""
+        """Return the problems with one field, including those with its nested values."""
         return tuple(p for p in self.problems if place(p)[: len(path)] == path)
 
     @property
@@ -65,13 +65,14 @@ class Judgement:
 
 
 def place(problem: PresetProblem) -> YamlPath:
-    """The path of the field that a problem belongs to. For a missing value, the path where it should be."""
+    """Return the path of the field that a problem refers to. For a missing value, this is where the value should be."""
     return (*problem.path, problem.field) if problem.code == "missing" else problem.path
 
 
 class Draft:
-    """Answers by their path in the preset. Paths that start with `SWITCH` are switches; a switch of one cluster ends
-    with the position of the cluster.
+    """The wizard's answers, keyed by their path in the preset.
+
+    Paths that start with `SWITCH` are switches. The path of a per-cluster switch ends with the cluster's index.
     """
 
     def __init__(self) -> None:
@@ -81,17 +82,18 @@ class Draft:
         self._switches: dict[tuple[str, ...], str] = {}
         self._parked: dict[str, dict[str, Any]] = {}
         self._facts: dict[str, SurveyRow] = {}
-        self._judged: Judgement | None = None
-        #: False if the answers came from a preset. Its network may be running, and then keeps what the preset omits
+        self._cached_result: Judgement | None = None
+        #: False if the answers came from a preset, whose network may be running and then keeps its values for omitted
+        #: settings
         self.is_new = True
-        #: whether the answers came from a preset with the section `exposure`, which stays also without a gateway
+        #: whether the answers came from a preset with an `exposure` section, which is kept even without a gateway
         self._has_exposure = False
-        #: cluster and its organizations, while another cluster has the same name
+        #: cluster index -> its organizations, tracked while another cluster has the same name
         self._residents: dict[int, list[dict[str, Any]]] = {}
 
     @classmethod
     def of(cls, network: Network) -> Draft:
-        """The answers that lead to a Network. None of them is a proposal."""
+        """Create a draft from an existing Network. All values are stored as explicit answers rather than proposals."""
         draft = cls()
         tree = to_tree(network)
         draft.is_new = False
@@ -105,7 +107,7 @@ class Draft:
             tree["gateway"].pop("edition")
         tree["dns"].setdefault("mode", network.dns.mode)
         draft._tree = tree
-        _state_nodes(network, tree["organizations"])
+        _add_node_counts(network, tree["organizations"])
         draft._has_exposure = bool(tree.get("exposure"))
         draft._switches = _read_switches(network)
         if all(entry.get("domain") == AUTO for entry in tree["clusters"]):
@@ -115,12 +117,15 @@ class Draft:
         return draft
 
     def load(self, network: Network | None) -> None:
-        """Replace all answers with those that lead to a Network, or with none. The facts about clusters stay."""
+        """Replace all answers with those for `network`, or clear them if it is None.
+
+        Cluster survey results are kept.
+        """
         other = Draft() if network is None else Draft.of(network)
         vars(self).update(vars(other), _facts=self._facts)
 
     def export(self) -> dict[str, Any]:
-        """The answers as plain data for `restore`, including invalid ones. The result is not a copy."""
+        """Return all answers, including invalid ones, as plain data for `restore`. The result is not a copy."""
         return {
             "tree": {**self._tree, "organizations": self.organizations},
             "platform": self._platform,
@@ -131,7 +136,7 @@ class Draft:
         }
 
     def restore(self, exported: Mapping[str, Any]) -> None:
-        """Replace all answers with exported ones. The facts about clusters stay."""
+        """Replace all answers with the output of `export`. Cluster survey results are kept."""
         self.load(None)
         self._tree = copy.deepcopy(exported["tree"])
         self._platform = exported["platform"]
@@ -159,36 +164,41 @@ class Draft:
 
     @property
     def organizations(self) -> Sequence[Mapping[str, object]]:
-        """The answers for each organization, without proposals. Without any answer, as many as are proposed."""
+        """The answers for each organization, without proposals.
+
+        If there are none, the proposed number of empty entries.
+        """
         organizations: list[dict[str, Any]] = self._tree["organizations"]
         if not organizations and self.clusters:
             organizations.extend({} for _ in range(proposals.organization_count(len(self.clusters))))
         return organizations
 
     def get(self, path: YamlPath) -> Any:
-        """The answer at a path, else the proposal, else None."""
+        """Return the answer at `path`, falling back to the proposal and then to None."""
         if path[0] == SWITCH:
             return self._switches.get(tuple(map(str, path[1:]))) or self._propose_switch(str(path[1]))
         answer = self.find_answer(path)
         return proposal(self, path) if answer is None else answer
 
     def show(self, asked: Field) -> str:
-        """The answer, else the proposal, else the default of the model, as text."""
+        """Return a field's answer as text, falling back to the proposal and then to the model's default."""
         value = self.get(asked.path)
         return asked.show(asked.default if value is None else value)
 
     def list_names(self, key: Literal["clusters", "organizations"]) -> list[str]:
-        """The chosen or proposed name of each entry."""
+        """Return the chosen or proposed name of each cluster or organization."""
         count = len(self.clusters if key == "clusters" else self.organizations)
         return [str(self.get((key, index, "name"))) for index in range(count)]
 
     def _propose_switch(self, name: str) -> str:
-        """Without a token, everybody who reaches the gateway of a real cluster can send transactions."""
+        """Return a switch's default. Real clusters default to a token, or anyone who can reach the gateway could send
+        transactions.
+        """
         needs_token = name == "reach" and platform(self.platform).narrows_rpc and not proposals.is_trial(self)
         return "token" if needs_token else SWITCHES[name][0]
 
     def find_answer(self, path: YamlPath) -> Any:
-        """The user's answer at a path, else None."""
+        """Return the user's answer at `path`, or None if there is none."""
         if path == ("platform", "type"):
             return self._platform
         node: Any = self._tree
@@ -203,8 +213,8 @@ class Draft:
         return node
 
     def set(self, path: YamlPath, value: object) -> None:
-        """Set an answer; None removes it. When a cluster is renamed, its organizations follow."""
-        self._judged = None
+        """Set an answer, or remove it if `value` is None. Renaming a cluster also updates the organizations in it."""
+        self._cached_result = None
         if path[0] == SWITCH:
             self._switches[tuple(map(str, path[1:]))] = "" if value is None else str(value)
             return
@@ -224,11 +234,11 @@ class Draft:
         else:
             node[path[-1]] = value
         if renames:
-            self._move_residents(int(path[1]), old)
+            self._update_cluster_references(int(path[1]), old)
 
-    def _move_residents(self, index: int, old: str) -> None:
-        """Let organizations follow a renamed cluster. While the user types, two clusters may have the same name for a
-        moment.
+    def _update_cluster_references(self, index: int, old: str) -> None:
+        """Update the organizations in a renamed cluster, allowing for two clusters to briefly share a name while the
+        user types.
         """
         new = str(self.get(("clusters", index, "name")))
         if index in self._residents:
@@ -245,28 +255,31 @@ class Draft:
     # ------------------------------------------------------------ clusters
 
     def learn(self, row: SurveyRow) -> None:
-        """Store what the survey found in a cluster. Proposals for the cluster use it."""
-        self._judged = None
+        """Store a cluster's survey result, which is used to propose values for that cluster."""
+        self._cached_result = None
         self._facts[row.context] = row
 
     def facts(self, index: int) -> SurveyRow | None:
-        """The known facts of the cluster at a position."""
+        """Return the survey result for the cluster at `index`, if there is one."""
         return self._facts.get(str(self.clusters[index].get("context", "")))
 
     def pick(self, contexts: Sequence[str]) -> None:
-        """Use these contexts, in this order. The answers for a removed context are kept in case it returns."""
-        self._judged = None
+        """Select these contexts, in this order.
+
+        The answers for a deselected context are kept in case it is selected again.
+        """
+        self._cached_result = None
         self._residents.clear()
         organizations = self._tree["organizations"]
         if not any(organizations) and len(organizations) == proposals.organization_count(len(self.clusters)):
-            organizations.clear()  # they are only proposed, so their number follows the clusters
-        former_contexts = self.contexts
-        of_clusters = {key: self._switches.pop(key) for key in list(self._switches) if len(key) > 1}
+            organizations.clear()  # they are only proposals, so their number should follow the number of clusters
+        previous_contexts = self.contexts
+        cluster_switches = {key: self._switches.pop(key) for key in list(self._switches) if len(key) > 1}
         for entry in self._tree["clusters"]:
             self._parked[entry["context"]] = entry
         self._tree["clusters"] = [self._parked.get(context, {"context": context}) for context in contexts]
-        for (name, position), answer in of_clusters.items():  # a switch follows its cluster to the new position
-            context = former_contexts[int(position)]
+        for (name, position), answer in cluster_switches.items():  # move each switch to its cluster's new index
+            context = previous_contexts[int(position)]
             if context in contexts:
                 self._switches[name, str(contexts.index(context))] = answer
 
@@ -278,29 +291,31 @@ class Draft:
     # ------------------------------------------------------------ organizations
 
     def add_organization(self) -> int:
-        """Add an organization with proposed answers. Returns its position."""
-        self._judged = None
+        """Add an organization with proposed values and return its index."""
+        self._cached_result = None
         self._tree["organizations"] = [*self.organizations, {}]
         return len(self._tree["organizations"]) - 1
 
     def remove_organization(self, index: int) -> None:
-        """Remove an organization, unless it is the last one."""
-        self._judged = None
+        """Remove an organization, unless it is the only one."""
+        self._cached_result = None
         if len(self.organizations) > 1:
-            self._fix_names()
+            self._pin_names()
             del self._tree["organizations"][index]
 
     def move_organization(self, index: int, by: int) -> int:
-        """Move an organization up or down; the first one founds the network. Returns its new position."""
-        self._judged = None
+        """Move an organization up or down and return its new index. The first organization is the network's founder."""
+        self._cached_result = None
         organizations = self._tree["organizations"] = list(self.organizations)
         target = min(max(index + by, 0), len(organizations) - 1)
-        self._fix_names()
+        self._pin_names()
         organizations.insert(target, organizations.pop(index))
         return target
 
-    def _fix_names(self) -> None:
-        """Turn proposed names and clusters into answers. They depend on the position, and must not change when it does."""
+    def _pin_names(self) -> None:
+        """Store the proposed names and clusters as answers, so that they do not change when the organizations are
+        reordered.
+        """
         for i, entry in enumerate(self._tree["organizations"]):
             for key in ("name", "cluster"):
                 entry.setdefault(key, self.get(("organizations", i, key)))
@@ -308,10 +323,10 @@ class Draft:
     # ------------------------------------------------------------ the document
 
     def document(self) -> dict[str, Any]:
-        """The preset as plain data: answers and proposals."""
+        """Return the preset as plain data, combining the answers with the proposals."""
         tree = copy.deepcopy(self._tree)
         preset = {"apiVersion": API_VERSION, "kind": "Network", "name": self.get(("name",))}
-        if self.is_new:  # with these, an export of the preset is the same network
+        if self.is_new:  # set these explicitly, so that an exported preset describes the same network
             preset["defaults"] = self.get(("defaults",))
             tree["pods"] = {"size": self.get(("pods", "size")), **tree.get("pods", {})}
         preset["platform"] = self._platform_settings()
@@ -339,17 +354,20 @@ class Draft:
 
     @property
     def by_address(self) -> bool:
-        """Whether nodes find each other by address, so that no domain is needed."""
+        """Whether the nodes connect by IP address and so do not need a domain."""
         return platform(self.platform).nodes_by_address
 
     @property
     def has_address_names(self) -> bool:
-        """Whether the clusters have no domain, and their names contain the address of the gateway."""
+        """Whether hostnames are derived from the gateway's IP address instead of a cluster domain."""
         return self.get((SWITCH, "names")) == "address" and self.gateway != "none" and not self.by_address
 
     @property
     def reach(self) -> str:
-        """Who may reach the network. An answer about JSON-RPC waits while the platform has none."""
+        """Who may connect to the network.
+
+        A JSON-RPC answer is ignored, but kept, while the platform does not support it.
+        """
         answer = str(self.get((SWITCH, "reach")))
         if answer in RPC_ANSWERS and not platform(self.platform).narrows_rpc:
             return "ranges" if self.find_answer(("exposure", "source_ranges")) else "everyone"
@@ -384,7 +402,7 @@ class Draft:
                 settings[key] = self.get(("platform", key))
 
     def _entry(self, root: YamlPath, entry: dict[str, object]) -> dict[str, object]:
-        """An entry of a platform's list with its proposed name, and without sections whose answers were all removed."""
+        """Return an entry of a platform list with its proposed name filled in and its empty sections removed."""
         return _without_empty({"name": self.get((*root, "name")), **entry})
 
     def _cluster(self, index: int, entry: dict[str, Any]) -> dict[str, object]:
@@ -400,7 +418,9 @@ class Draft:
         if self.gateway == "none" or self.list_existing_keys(index):
             for key in ("gateway_service", "gateway_address", "gateway_node_ports"):
                 entry.pop(key, None)
-        is_mapping = isinstance(entry.get("gateway_annotations", {}), dict)  # not while the user types the first key
+        is_mapping = isinstance(
+            entry.get("gateway_annotations", {}), dict
+        )  # still a string while the user types the first key
         if is_mapping and self.asks_for_scheme(index) and self.get((SWITCH, "scheme", index)) == "internal":
             internal = {AWS_SCHEME: "internal", AWS_INTERNAL: "true", AWS_TARGETS: OWN_SOURCE}
             entry["gateway_annotations"] = {**entry.get("gateway_annotations", {}), **internal}
@@ -413,7 +433,7 @@ class Draft:
         return _without_empty(entry, keep=("existing_gateway",))
 
     def asks_for_scheme(self, index: int) -> bool:
-        """Whether a cluster gets a new load balancer of EKS, whose scheme no annotation decides."""
+        """Return whether a cluster gets a new EKS load balancer whose scheme is not already set by an annotation."""
         row = self.facts(index)
         if self.gateway == "none" or self.list_existing_keys(index) or (row and self.get(("name",)) in row.networks):
             return False
@@ -423,7 +443,7 @@ class Draft:
         return self.get(("clusters", index, "provider")) == "aws" and not has_aws_scheme(annotations)
 
     def list_existing_keys(self, index: int) -> tuple[str, ...]:
-        """The fields that name the existing gateway of a cluster. Empty if it uses none."""
+        """Return the fields that identify a cluster's existing gateway, or an empty tuple if it does not use one."""
         if self.gateway == "gateway-api":
             return ("namespace", "name")
         if self.gateway == "none" or self.get((SWITCH, "edge", index)) == "install":
@@ -455,7 +475,7 @@ class Draft:
         return _without_empty(entry, keep=("rfc2136",))
 
     def dns_modes(self) -> frozenset[str]:
-        """The DNS modes in use, of the network and of clusters with a mode of their own."""
+        """Return the DNS modes in use, taking per-cluster overrides into account."""
         network = self.get(("dns", "mode")) or "manual"
         cluster_modes = [self.get(("clusters", i, "dns")) or network for i in range(len(self.clusters))]
         return frozenset([*cluster_modes] or [network])
@@ -469,20 +489,22 @@ class Draft:
         return chart_sources
 
     def judge(self) -> Judgement:
-        """Validate the answers. Returns the same object until an answer changes."""
-        if self._judged is None:
+        """Validate the answers. The result is cached until an answer changes."""
+        if self._cached_result is None:
             network, problems = validate_data(self.document())
             ranges = ("exposure", "source_ranges")
             if self.gateway != "none" and self.reach == "ranges" and not self.find_answer(ranges):
-                problems.append(error("ranges-missing", ranges, "needs at least one range, or everyone can connect"))
+                problems.append(
+                    error("ranges-missing", ranges, "needs at least one range; otherwise anyone can connect")
+                )
             if any(p.severity == "error" for p in problems):
                 network = None
-            self._judged = Judgement(network, tuple(problems))
-        return self._judged
+            self._cached_result = Judgement(network, tuple(problems))
+        return self._cached_result
 
 
-def _state_nodes(network: Network, entries: Sequence[dict[str, Any]]) -> None:
-    """Add the default numbers of nodes to the entries of the organizations, so that no proposal replaces them."""
+def _add_node_counts(network: Network, entries: Sequence[dict[str, Any]]) -> None:
+    """Write the default node counts into the organizations' entries, so that proposals do not replace them."""
     record = platform(network.platform.type)
     key = record.roles_field
     for entry, organization in zip(entries, network.organizations, strict=True):
@@ -493,7 +515,7 @@ def _state_nodes(network: Network, entries: Sequence[dict[str, Any]]) -> None:
 
 
 def _read_switches(network: Network) -> dict[tuple[str, ...], str]:
-    """The answers of the switches that lead to a Network, except for that of its host names."""
+    """Return the switch answers that correspond to a Network, except for the hostnames switch."""
     switches: dict[tuple[str, ...], str] = {("reach",): _read_reach(network)}
     for name, section in _SECTIONS.items():
         off, on = SWITCHES[name]
@@ -514,7 +536,7 @@ def _read_reach(network: Network) -> str:
 
 
 def _get_or_create(node: Any, part: str | int, empty: object) -> Any:
-    """The value at `part`. Missing lists and mappings are created."""
+    """Return the value at `part`, creating missing lists and mappings as needed."""
     if isinstance(node, list):
         while len(node) <= int(part):
             node.append({})
@@ -523,5 +545,5 @@ def _get_or_create(node: Any, part: str | int, empty: object) -> Any:
 
 
 def _without_empty(entry: dict[str, object], keep: tuple[str, ...] = ()) -> dict[str, object]:
-    """The data without empty values, except for the sections in `keep`."""
+    """Return `entry` without its empty values, except for the sections in `keep`."""
     return {k: v for k, v in entry.items() if k in keep or (v is not None and v not in ({}, [], ""))}

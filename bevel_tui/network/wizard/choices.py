@@ -1,7 +1,7 @@
-"""Descriptions of platforms and gateways, and the ways to add a network.
+"""Descriptions of the platforms, the gateways and the ways to add a network.
 
-The rules decide which gateways a platform supports; this module only asks them. Functions import the Network's models
-only when they run, so that the module loads quickly.
+The validation rules decide which gateways a platform supports, and this module only queries them. The Network's models
+are imported inside the functions so that the module loads quickly.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ _DESCRIPTIONS = {
         "The gateway that Bevel's own guides use",
         "80 or 443, and one P2P port for each node",
     ),
-    "gateway-api": ("Traefik, Envoy Gateway, Istio or Cilium", "those of its listeners"),
+    "gateway-api": ("Traefik, Envoy Gateway, Istio or Cilium", "its listener ports"),
     "istio": ("A service mesh", ""),
     "none": ("One cluster, no outside access and no DNS", "none"),
 }
@@ -42,44 +42,49 @@ _EDITIONS = {"emissary": GATEWAYS["ambassador"].title, "edge-stack": "Ambassador
 
 
 def name_gateway(gateway: str, edition: str | None = None) -> str:
-    """The name of the product that is installed for a gateway. `edition` None is the default one."""
+    """Return the name of the product that is installed for a gateway.
+
+    If `edition` is None, the default edition is used.
+    """
     if gateway == "ambassador":
         return _EDITIONS.get(edition or "emissary", str(edition))
     return GATEWAYS[gateway].title if gateway in GATEWAYS else gateway
 
 
 def group_platforms() -> dict[str, tuple[str, ...]]:
-    """All platforms in the order of the wizard, by a heading that says how far they were tried."""
+    """Return all platforms in the wizard's order, grouped by whether they have been tested on real nodes."""
     from bevel_tui.platforms.common.versions.trials import TRIED_VERSIONS
     from bevel_tui.platforms.registry import PLATFORMS
 
     return {
-        "Tried on real nodes": tuple(name for name in PLATFORMS if name in TRIED_VERSIONS),
+        "Tested on real nodes": tuple(name for name in PLATFORMS if name in TRIED_VERSIONS),
         "Never run on real nodes": tuple(name for name in PLATFORMS if name not in TRIED_VERSIONS),
     }
 
 
 def describe_trials(platform: str, version: str) -> tuple[bool, str]:
-    """Whether this version has run on real nodes, and a sentence about the versions that have."""
+    """Return whether a version has been tested on real nodes, and a short message about its test status."""
     from bevel_tui.platforms.common.versions.trials import TRIED_VERSIONS
 
     tried = TRIED_VERSIONS.get(platform, ())
     if not tried:
-        return False, "Tried only on simulated clusters"
+        return False, "Tested only in simulation"
     if version in tried:
-        return True, "Tried on real nodes"
-    return False, f"{version} is untried. Tried: {tried[-1]}"
+        return True, "Tested on real nodes"
+    return False, f"{version} untested (tested: {tried[-1]})"
 
 
 @cache
 def refusals_by_gateway(platform: str, clusters: int) -> Mapping[str, str | None]:
-    """For each gateway: the reason why it cannot serve this platform on this number of clusters, or None."""
+    """Map each gateway to the reason why it does not support this platform and number of clusters, or to None if it
+    does.
+    """
     from bevel_tui.network.model import GatewayName
 
-    return {name: _reason_to_refuse(platform, name, max(clusters, 1)) for name in get_args(GatewayName)}
+    return {name: _find_refusal_reason(platform, name, max(clusters, 1)) for name in get_args(GatewayName)}
 
 
-def _reason_to_refuse(platform: str, gateway: str, clusters: int) -> str | None:
+def _find_refusal_reason(platform: str, gateway: str, clusters: int) -> str | None:
     from bevel_tui.network.model import Network
     from bevel_tui.network.rules import gateway as rules
 
@@ -101,7 +106,7 @@ def _reason_to_refuse(platform: str, gateway: str, clusters: int) -> str | None:
 
 
 class StartEntry(NamedTuple):
-    """A way to add a network. `heading` and `title` together are its name in a list of all ways."""
+    """A way to add a network. Its full name in a list is `heading` followed by `title`."""
 
     heading: str
     title: str
@@ -112,11 +117,11 @@ _NEW = "New network"
 _RUNNING = "Running network"
 
 START_ENTRIES: dict[str, StartEntry] = {
-    "new": StartEntry(_NEW, "In your clusters", "From the contexts of your kubeconfig"),
-    "sandbox": StartEntry(_NEW, "In simulated clusters", "Needs no cluster and no container"),
+    "new": StartEntry(_NEW, "In your clusters", "Using your kubeconfig contexts"),
+    "sandbox": StartEntry(_NEW, "In simulated clusters", "No cluster or container needed"),
     "local": StartEntry(_NEW, "On this machine", "Real nodes in kind clusters"),
     "open": StartEntry(_NEW, "From a preset", "Your saved answers, or an example"),
-    "import": StartEntry(_NEW, "From network.yaml", "The input of Bevel's playbooks"),
+    "import": StartEntry(_NEW, "From network.yaml", "Bevel's playbook input file"),
     "adopt": StartEntry(_RUNNING, "Adopt from another tool", "Deployed with Helm, Flux or Ansible"),
-    "restore": StartEntry(_RUNNING, "Restore a backup", "Keys and data, also into a new cluster"),
+    "restore": StartEntry(_RUNNING, "Restore a backup", "Keys and data, even into a new cluster"),
 }

@@ -1,6 +1,6 @@
-"""The declaration of each option, taken from the Network's models: label, help, choices and default.
+"""Derive each wizard field's label, help, choices and default from the Network's models.
 
-A field converts typed text into a value and back. It does not validate: `network.wizard.answers` does.
+A field converts between user input and values. Validation is left to `network.wizard.answers`.
 """
 
 from __future__ import annotations
@@ -48,13 +48,13 @@ _LABELS = {
     "type": "Type",
     "block_period": "Block period",
 }
-#: fields whose name means something else in another section
+#: labels by full path, for field names that mean different things in different sections
 _LABELS_AT: dict[YamlPath, str] = {
     ("name",): "Network name",
     ("platform", "type"): "Ledger",
     ("gateway", "type"): "Gateway",
     ("dns", "mode"): "DNS mode",
-    ("dns", "service"): "Service for names",
+    ("dns", "service"): "Hostname service",
     ("registry", "server"): "Registry",
     ("vault", "address"): "Vault address",
     ("platform", "password"): "Passwords",
@@ -63,10 +63,10 @@ _LABELS_AT: dict[YamlPath, str] = {
 
 @dataclass(frozen=True, slots=True)
 class Field:
-    """One option at one place of the preset.
+    """An option at a specific path in the preset.
 
-    `help` is the schema's description. `default` applies without an answer; None means that there is none. `advanced`
-    fields have a default that suits most networks.
+    `help` is the description from the schema. `default` applies if there is no answer, and is None if the option has no
+    default. `advanced` fields have a default that suits most networks.
     """
 
     path: YamlPath
@@ -78,25 +78,25 @@ class Field:
     example: str = ""
     advanced: bool = False
     whole: bool = True
-    #: the cluster that `question` names, if it is asked once for each cluster
+    #: the cluster that `question` refers to, if it is asked once per cluster
     cluster: str = ""
 
     @property
     def id(self) -> str:
-        """The path as one word, for widget ids: ``clusters-0-domain``."""
+        """The path as a widget ID, such as ``clusters-0-domain``."""
         return "-".join(str(part) for part in self.path).replace("_", "-").replace("~", "switch")
 
     @property
     def question(self) -> str:
-        """The question of a choice whose values are listed with their help. Empty for other fields."""
+        """The question for a choice whose values are listed with help text, or "" for other fields."""
         return find_question(self.path).format(cluster=self.cluster) if self.kind == "choice" else ""
 
     def describe(self, value: str) -> Label:
-        """The label and the help of one of `choices`."""
+        """Return the label and help text for one of the `choices`."""
         return find_label(self.path, value)
 
     def show(self, value: object) -> str:
-        """A value as text; None is the empty text."""
+        """Format a value as text. None becomes an empty string."""
         if value is None:
             return ""
         if isinstance(value, bool):
@@ -109,8 +109,9 @@ class Field:
         return str(value)
 
     def read(self, text: str) -> object:
-        """The value of a typed text; None for an empty one. Text that does not fit the kind stays text, and the models
-        report it.
+        """Parse user input into a value, or return None if it is empty.
+
+        Input that does not match the field's kind is returned as a string, so that model validation reports it.
         """
         text = text.strip()
         if not text:
@@ -150,7 +151,7 @@ def _parse_number(text: str, whole: bool) -> int | float | str:
 
 @cache
 def field(path: YamlPath, platform: str = "", *, advanced: bool = False) -> Field:
-    """The declaration of the option at `path`. `platform` is needed for paths below ``platform``.
+    """Return the Field for the option at `path`. `platform` is required for paths under ``platform``.
 
     Raises KeyError if presets have no such option.
     """

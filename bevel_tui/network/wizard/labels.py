@@ -1,7 +1,7 @@
-"""The wizard's choices in the user's words: a question, and a label with one line of help for each value.
+"""User-facing text for the wizard's choices: a question, plus a label and one line of help for each value.
 
-The preset's values appear in the review and in the help. A value without an entry is its own label, so a new value of a
-model can be chosen at once. The texts are in labels.toml.
+The raw preset values appear in the review and in the help. A value without an entry is used as its own label, so new
+model values can be selected immediately. The text is in labels.toml.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from bevel_tui.records.preset_problem import YamlPath
 
 
 class Label(NamedTuple):
-    """The name of a value, and what it means."""
+    """The display name and help text for a value."""
 
     title: str
     help: str = ""
@@ -29,17 +29,17 @@ def _read_texts() -> JsonView:
 
 
 def name_field(path: YamlPath) -> str:
-    """A path without its positions, such as ``clusters.domain``."""
+    """Return a path in dotted form without list indexes, such as ``clusters.domain``."""
     return ".".join(part for part in path if isinstance(part, str))
 
 
 def find_question(path: YamlPath) -> str:
-    """The question that a choice answers. Empty for a choice that only has a label."""
+    """Return the question for a choice, or "" if the choice only has a label."""
     return _read_texts().text("questions", name_field(path))
 
 
 def find_label(path: YamlPath, value: str) -> Label:
-    """The label of a value of the field at `path`."""
+    """Return the label for a value of the field at `path`."""
     texts = _read_texts()
     name = name_field(path)
     for field_name in (name, texts.text("inherits", name)):

@@ -1,7 +1,7 @@
-"""The wizard's proposals: names, domains, gateways, and the nodes of each organization.
+"""Propose default answers for the wizard: names, domains, gateways and each organization's nodes.
 
-A proposal depends on other answers and follows them until the user gives an answer. All proposals together make a valid
-network; tests prove it for each platform and many sizes.
+A proposal is recomputed from the other answers until the user overrides it. Accepting all proposals gives a valid
+network, which the tests verify for each platform and many sizes.
 """
 
 from __future__ import annotations
@@ -20,9 +20,9 @@ from bevel_tui.records.survey import SurveyRow
 
 PLATFORM = next(iter(PLATFORMS))
 
-_OTHERS = ("supplychain", "carrier", "manufacturer", "warehouse", "store", "bank", "auditor", "customs")
+_FALLBACK_NAMES = ("supplychain", "carrier", "manufacturer", "warehouse", "store", "bank", "auditor", "customs")
 
-#: names of providers in the survey, and in presets
+#: provider name in the survey -> provider name in a preset
 PROVIDERS: Mapping[str, str] = {
     "EKS": "aws",
     "AKS": "azure",
@@ -36,9 +36,9 @@ PROVIDERS: Mapping[str, str] = {
 }
 
 
-_ON_LAPTOPS = ("kind", "minikube", "k3s")
+_LOCAL_PROVIDERS = ("kind", "minikube", "k3s")
 
-#: names for simulated clusters, which have numbers
+#: friendly names for the numbered simulated clusters
 _SIMULATED_CLUSTERS = {1: "east", 2: "west", 3: "north", 4: "south"}
 
 
@@ -61,23 +61,23 @@ class Answers(Protocol):
 
 
 def organization_name(platform: str, index: int, taken: Iterable[str] = ()) -> str:
-    """A free name for the organization at a position."""
-    usual_names = tuple(registry.platform(platform).proposed_organizations) or _OTHERS
+    """Propose an unused name for the organization at `index`."""
+    usual_names = tuple(registry.platform(platform).proposed_organizations) or _FALLBACK_NAMES
     used = set(taken)
     numbered = (f"member{n}" for n in range(index + 1, index + 200))
-    for name in (*usual_names[index:], *usual_names[:index], *_OTHERS, *numbered):
+    for name in (*usual_names[index:], *usual_names[:index], *_FALLBACK_NAMES, *numbered):
         if name not in used:
             return name
     return f"member{index}"
 
 
 def organization_count(clusters: int) -> int:
-    """The number of organizations: at least two, and at least one in each cluster."""
+    """Propose the number of organizations: one per cluster, but at least two."""
     return max(2, clusters)
 
 
 def cluster_name(context: str, taken: Iterable[str] = ()) -> str:
-    """A short cluster name, made from the last part of an EKS ARN or of a GKE, kind or sandbox context."""
+    """Derive a short cluster name from the last part of an EKS ARN, or of a GKE, kind or sandbox context."""
     text = context.rpartition("/")[2].lower()
     simulated = re.fullmatch(r"sandbox-(\d+)", text)
     if simulated:
@@ -90,8 +90,11 @@ def cluster_name(context: str, taken: Iterable[str] = ()) -> str:
 
 
 def _propose_domain(draft: Answers, index: int) -> str | None:
-    """A domain like those of the other clusters; None if there are none. On simulated and local clusters, each network has
-    its own domains, because nodes of two networks may have the same names."""
+    """Propose a domain that follows the pattern of the other clusters' domains, or return None if there is no pattern.
+
+    On simulated and local clusters, each network gets its own domains, because nodes in different networks can have the
+    same name.
+    """
     name = draft.get(("clusters", index, "name"))
     row = draft.facts(index)
     number = _network_number(draft)
@@ -105,7 +108,11 @@ def _propose_domain(draft: Answers, index: int) -> str | None:
 
 
 def propose_gateway(draft: Answers) -> str:
-    """None for one cluster, else the recommended one. Only the charts have routes for a transaction manager."""
+    """Propose ``none`` for a single cluster, and the recommended gateway otherwise.
+
+    With a transaction manager, propose the gateway that Bevel's charts support, because only the charts have routes for
+    it.
+    """
     if len(draft.clusters) < 2:
         return "none"
     record = registry.platform(draft.platform)
@@ -114,8 +121,10 @@ def propose_gateway(draft: Answers) -> str:
 
 
 def _propose_p2p_ports(draft: Answers) -> str | None:
-    """Node ports for nodes that are reached by address without a gateway, and ports of their own for each further
-    network. None keeps the model's default."""
+    """Propose a p2p port range, or return None to keep the model's default.
+
+    Nodes that connect by IP address without a gateway get node ports, and each additional network gets its own range.
+    """
     has_gateway = draft.gateway != "none"
     number = _network_number(draft)
     by_node_port = registry.platform(draft.platform).nodes_by_address and not has_gateway
@@ -126,14 +135,15 @@ def _propose_p2p_ports(draft: Answers) -> str | None:
 
 
 def roles(platform: str, index: int, count: int) -> dict[str, object]:
-    """The nodes of the organization at a position, among `count`. Together they make the smallest network that survives
-    the loss of one node.
+    """Propose the nodes for the organization at `index`, out of `count` organizations.
+
+    Together, the proposals form the smallest network that survives the loss of one node.
     """
     return dict(registry.platform(platform).proposed_nodes(index, count))
 
 
 def proposal(draft: Answers, path: YamlPath) -> object:
-    """The proposal for a path, or None."""
+    """Return the proposed value for a path, or None if there is none."""
     match path:
         case ("platform", *keys):
             return _propose_for_platform(draft, keys)
@@ -153,7 +163,7 @@ def _propose_for_network(draft: Answers, path: YamlPath) -> object:
         case ("name",):
             return free_name(f"{draft.platform}-network", _existing_networks(draft))
         case ("defaults",):
-            return registry.platform(draft.platform).new_defaults(_sketch_network(draft))
+            return registry.platform(draft.platform).new_defaults(_build_stub_network(draft))
         case ("pods", "size") if draft.is_new:
             return "small" if is_trial(draft) else "production"
         case ("gateway", "type"):
@@ -193,12 +203,12 @@ def _has_external_dns(draft: Answers) -> bool:
 
 
 def is_trial(draft: Answers) -> bool:
-    """Whether a cluster is simulated, or runs on this machine."""
-    return any(row and (row.simulated or row.provider in _ON_LAPTOPS) for row in _list_facts(draft))
+    """Return whether any selected cluster is simulated or runs on this machine."""
+    return any(row and (row.simulated or row.provider in _LOCAL_PROVIDERS) for row in _list_facts(draft))
 
 
 def _propose_setting(draft: Answers, keys: Sequence[str | int]) -> object:
-    """A single value of `Platform.proposed_settings`. All entries of a list get the same one."""
+    """Look up a single value in `Platform.proposed_settings`. All entries in a list get the same value."""
     value: object = registry.platform(draft.platform).proposed_settings if draft.is_new else {}
     for key in keys:
         if isinstance(key, str):
@@ -207,12 +217,12 @@ def _propose_setting(draft: Answers, keys: Sequence[str | int]) -> object:
 
 
 def new_settings(draft: Answers) -> Mapping[str, object]:
-    """The settings that a new network of the chosen platform gets, such as its version."""
-    return registry.platform(draft.platform).new_settings(_sketch_network(draft))
+    """Return the settings for a new network on the chosen platform, such as its version."""
+    return registry.platform(draft.platform).new_settings(_build_stub_network(draft))
 
 
-def _sketch_network(draft: Answers) -> Network:
-    """A Network with only the platform's plain settings, which the version of a new network depends on."""
+def _build_stub_network(draft: Answers) -> Network:
+    """Build a stub Network with only the platform's string settings, which determine the version of a new network."""
     model = registry.platform(draft.platform).settings
     answers = {key: draft.find_answer(("platform", key)) for key in model.model_fields} | {"type": draft.platform}
     settings = model.model_construct(None, **{key: text for key, text in answers.items() if isinstance(text, str)})
@@ -231,7 +241,7 @@ def _propose_for_cluster(draft: Answers, index: int, key: str) -> object:
     if key == "domain":
         return _propose_domain(draft, index)
     if key == "provider":
-        # another provider would change the releases of a running network
+        # changing the provider would change the releases of a running network
         return PROVIDERS.get(row.provider or "") if row and draft.find_answer(("name",)) not in row.networks else None
     return None
 
@@ -239,7 +249,7 @@ def _propose_for_cluster(draft: Answers, index: int, key: str) -> object:
 def _propose_for_organization(draft: Answers, index: int, key: str) -> object:
     organizations = draft.organizations
     if key == "name" and index < len(organizations):
-        # only earlier clusters count: a name that the user types must not change another one
+        # consider only earlier organizations, so that typing one name does not change the others
         earlier_names = [draft.get(("organizations", i, "name")) for i in range(index)]
         number = _network_number(draft)
         if number > 1:  # an existing network has probably taken the usual names
@@ -252,18 +262,20 @@ def _propose_for_organization(draft: Answers, index: int, key: str) -> object:
 
 
 def _existing_networks(draft: Answers) -> set[str]:
-    """The other networks that exist on the selected clusters."""
+    """Return the names of the other networks on the selected clusters."""
     return {name for row in _list_facts(draft) if row for name in row.networks} - {draft.find_answer(("name",))}
 
 
 def _network_number(draft: Answers) -> int:
-    """A number that no network on the selected clusters has: 1 for the first. Proposed names contain it, so that they
-    are free, also after some of the earlier networks were removed."""
+    """Return a number that no network on the selected clusters uses, starting at 1.
+
+    Proposed names include this number so that they stay unique, even after some earlier networks have been removed.
+    """
     names = _existing_networks(draft)
     numbers = [int(match[0]) for name in names if (match := re.search(r"[0-9]{1,3}$", name))]
     return max([len(names), *numbers]) + 1
 
 
 def role_field(platform: str) -> str:
-    """The key of an organization that holds its nodes."""
+    """Return the name of the organization field that holds the platform's nodes."""
     return registry.platform(platform).roles_field

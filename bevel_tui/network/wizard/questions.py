@@ -1,6 +1,6 @@
-"""The wizard's questions, in order. They depend on the answers so far.
+"""The wizard's questions, in order. Which questions are asked depends on the earlier answers.
 
-A section is one step of the wizard on screen, and one part of `bevel-tui setup --plain`.
+Each section is one step of the interactive wizard, and one part of `bevel-tui setup --plain`.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from bevel_tui.records.preset_problem import PresetProblem, YamlPath
 
 @dataclass(frozen=True, slots=True)
 class FieldGroup:
-    """Fields under one heading. `index` is the position of their cluster or organization."""
+    """A group of fields under one heading. `index` identifies the cluster or organization that they belong to."""
 
     title: str
     fields: tuple[Field, ...]
@@ -31,8 +31,10 @@ class FieldGroup:
 
 @dataclass(frozen=True, slots=True)
 class Section:
-    """The questions of one step. Problems that no field shows belong to it if they are in the part of the preset that `id`
-    names, or in one of `other_roots`.
+    """The questions in one step of the wizard.
+
+    A problem that is not tied to a field is shown in this section if its path starts with `id` or with one of
+    `other_roots`.
     """
 
     id: str
@@ -42,7 +44,7 @@ class Section:
     other_roots: tuple[str, ...] = ()
 
     def list_fields(self, draft: Draft) -> list[Field]:
-        """Those of all its groups."""
+        """Return the fields of all groups in this section."""
         return [asked for group in self.groups(draft) for asked in group.fields]
 
 
@@ -56,7 +58,7 @@ def _new_switch(name: str, label: str, *, advanced: bool = False) -> Field:
 
 
 def clusters(draft: Draft) -> tuple[FieldGroup, ...]:
-    """Name and storage of each selected cluster."""
+    """Return the questions about the name and storage of each selected cluster."""
     groups = []
     for i, name in enumerate(draft.list_names("clusters")):
         asked = (
@@ -72,7 +74,7 @@ def clusters(draft: Draft) -> tuple[FieldGroup, ...]:
 
 
 def platform(draft: Draft) -> tuple[FieldGroup, ...]:
-    """The ledger and its settings."""
+    """Return the questions about the ledger and its settings."""
     kind = draft.platform
     record = record_of(kind)
     names = [n for n in schema.list_settings(kind) if n not in ("type", *record.settings_not_asked)]
@@ -90,10 +92,10 @@ def platform(draft: Draft) -> tuple[FieldGroup, ...]:
 
 
 def gateway(draft: Draft) -> tuple[FieldGroup, ...]:
-    """The gateway, and its settings for each cluster."""
+    """Return the questions about the gateway and its per-cluster settings."""
     groups = [FieldGroup("", tuple(_ask_for_gateway(draft)))]
     for i, name in enumerate(draft.list_names("clusters")):
-        cluster_fields = tuple(_ask_for_entrance(draft, i))
+        cluster_fields = tuple(_ask_for_ingress(draft, i))
         if cluster_fields:
             groups.append(FieldGroup(f"Cluster {name}", cluster_fields, f"context {draft.contexts[i]}", i))
     return tuple(groups)
@@ -111,18 +113,18 @@ def _ask_for_gateway(draft: Draft) -> Iterator[Field]:
     if draft.has_address_names:
         yield field(("dns", "service"), advanced=True)
     if has_gateway:
-        yield from _ask_who_reaches(draft)
+        yield from _ask_for_access(draft)
 
 
 def _ask_for_host_names(draft: Draft) -> Iterator[Field]:
-    yield _new_switch("names", "Host names")
+    yield _new_switch("names", "Hostnames")
     if not draft.has_address_names:
         for i, name in enumerate(draft.list_names("clusters")):
             yield replace(field(("clusters", i, "domain")), label=f"Domain of {name}", example=f"{name}.example.com")
 
 
-def _ask_for_entrance(draft: Draft, index: int) -> Iterator[Field]:
-    """How connections enter one cluster."""
+def _ask_for_ingress(draft: Draft, index: int) -> Iterator[Field]:
+    """Yield the questions about how traffic enters one cluster."""
     if draft.gateway not in ("none", "gateway-api"):
         yield replace(_new_switch("edge", "Gateway", advanced=True), path=(SWITCH, "edge", index))
     keys = draft.list_existing_keys(index)
@@ -139,23 +141,23 @@ def _ask_for_entrance(draft: Draft, index: int) -> Iterator[Field]:
 
 
 def _ask_for_public_address(draft: Draft, index: int) -> Iterator[Field]:
-    """Both questions are advanced settings, unless the cluster seems to need them or they have an answer."""
+    """Yield the Service type and public address questions, as advanced ones unless they seem necessary or are answered."""
     row = draft.facts(index)
     service_path = ("clusters", index, "gateway_service")
     address_path = ("clusters", index, "gateway_address")
     has_node_ports = draft.get(service_path) == "NodePort"
-    lacks_balancer = row is not None and row.load_balancer is False
-    service = field(service_path, advanced=not (lacks_balancer or has_node_ports))
+    has_no_balancer = row is not None and row.load_balancer is False
+    service = field(service_path, advanced=not (has_no_balancer or has_node_ports))
     yield replace(service, cluster=draft.list_names("clusters")[index])
     may_be_behind_nat = row is not None and row.has_private_addresses
     yield field(address_path, advanced=not (has_node_ports or may_be_behind_nat or draft.get(address_path)))
 
 
-#: the answers to the question who may connect, the safest first
+#: answers to the access question, safest first
 _REACH = ("token", "ranges", "no-rpc", "everyone")
 
 
-def _ask_who_reaches(draft: Draft) -> list[Field]:
+def _ask_for_access(draft: Draft) -> list[Field]:
     has_rpc = record_of(draft.platform).narrows_rpc and bool(schema.at(("exposure", "rpc")))
     answers = tuple(answer for answer in _REACH if has_rpc or answer not in RPC_ANSWERS)
     asked = [replace(_new_switch("reach", "Access"), choices=answers)]
@@ -171,13 +173,13 @@ def _ask_who_reaches(draft: Draft) -> list[Field]:
 
 
 def organizations(draft: Draft) -> tuple[FieldGroup, ...]:
-    """The organizations with their nodes, then the entries of the platform's other tables."""
+    """Return the questions about the organizations and their nodes, followed by those for the platform's other tables."""
     roots = (root for table in tables.list_tables(draft) for root in tables.list_entries(draft, table))
     return tuple(entry(draft, root) for root in roots)
 
 
 def entry(draft: Draft, root: YamlPath) -> FieldGroup:
-    """The questions about one row of a table."""
+    """Return the questions for one row of a table."""
     if root[:-1] == tables.ORGANIZATIONS.path:
         return organization(draft, int(root[-1]))
     note = tables.ListTable(root[:-1]).noun
@@ -187,7 +189,7 @@ def entry(draft: Draft, root: YamlPath) -> FieldGroup:
 
 
 def organization(draft: Draft, index: int) -> FieldGroup:
-    """The questions about one organization."""
+    """Return the questions about one organization."""
     root: YamlPath = ("organizations", index)
     cluster_field = replace(field((*root, "cluster")), kind="choice", choices=tuple(draft.list_names("clusters")))
     roles = role_field(draft.platform)
@@ -208,7 +210,7 @@ def _role_keys(field_name: str) -> list[str]:
 
 
 def counted(draft: Draft) -> tuple[str, ...]:
-    """The node counts that are columns of the table."""
+    """Return the node count fields that appear as table columns."""
     return tuple(key for key in _role_keys(role_field(draft.platform)) if key in _COUNTED)
 
 
@@ -216,7 +218,7 @@ def counted(draft: Draft) -> tuple[str, ...]:
 
 
 def services(draft: Draft) -> tuple[FieldGroup, ...]:
-    """DNS records, keys, images and charts."""
+    """Return the questions about DNS records, pod sizes, keys, images, monitoring, charts and checks."""
     needs_records = draft.gateway != "none" and not draft.by_address and not draft.has_address_names
     size = field(("pods", "size"))
     checks = (
@@ -257,7 +259,9 @@ def _ask_for_keys(draft: Draft) -> Iterator[Field]:
 def _ask_for_images(draft: Draft) -> Iterator[Field]:
     is_private = draft.get((SWITCH, "images")) == "private"
     yield _new_switch("images", "Registry login")
-    yield field(("pods", "mirror"), advanced=not is_private)  # a login alone moves no image
+    yield field(
+        ("pods", "mirror"), advanced=not is_private
+    )  # credentials alone do not change where images are pulled from
     if is_private:
         yield from (field(("registry", key)) for key in ("pull_secret", "server", "username", "password"))
 
@@ -271,7 +275,7 @@ def _ask_for_charts(draft: Draft) -> Iterator[Field]:
 
 
 def _ask_for_monitoring(draft: Draft) -> Iterator[Field]:
-    """The question about Prometheus, for ledgers whose nodes publish metrics."""
+    """Yield the Prometheus questions if the ledger's nodes expose metrics."""
     if any(chart.endswith("monitoring") for chart in record_of(draft.platform).planner().behaviours):
         yield _new_switch("monitoring", "Prometheus")
         if draft.get((SWITCH, "monitoring")) == "prometheus":
@@ -282,29 +286,31 @@ _OPTIONS = ("dns", "vault", "registry", "monitoring", "charts", "probe", "placem
 SECTIONS: tuple[Section, ...] = (
     Section("clusters", "Clusters", "Which clusters does the network run on?", clusters),
     Section("platform", "Ledger", "Which ledger do you need?", platform, ("name",)),
-    Section("gateway", "Gateway", "Which gateway leads into each cluster?", gateway, ("exposure",)),
-    Section("organizations", "Organizations", "Who takes part, and with which nodes?", organizations),
+    Section("gateway", "Gateway", "Which gateway should each cluster use?", gateway, ("exposure",)),
+    Section("organizations", "Organizations", "Who takes part, with which nodes?", organizations),
     Section("services", "Options", "DNS records, sizes, keys, images and monitoring", services, _OPTIONS),
     Section("review", "Review", "Review your answers, then deploy.", lambda _: ()),
 )
 
 
 def unasked(draft: Draft) -> tuple[str, ...]:
-    """Parts of the preset that the wizard does not ask for, such as `placement.tolerations`. They stay as they are."""
+    """Return the parts of the preset that the wizard does not ask about and leaves unchanged, such as
+    `placement.tolerations`.
+    """
     asked_paths = {asked.path for section in SECTIONS for asked in section.list_fields(draft)}
     unasked_parts = (
         ".".join(str(part) for part in path if not isinstance(part, int))
         for path in _unasked_paths(draft.document(), (), asked_paths)
-        # the wizard asks for gateway and DNS only where they matter
+        # the wizard asks about the gateway and DNS only when they are relevant
         if path[0] not in ("apiVersion", "kind", "defaults", "gateway", "dns")
         and path[-1] not in ("context", "kubeconfig", "service_names")
-        and path != ("exposure", "rpc")  # the switch `reach` answers it
+        and path != ("exposure", "rpc")  # covered by the `reach` switch
     )
     return tuple(dict.fromkeys(unasked_parts))
 
 
 def _unasked_paths(node: object, path: YamlPath, asked_paths: set[YamlPath]) -> Iterator[YamlPath]:
-    """Yield the shortest paths that have a value and that no question asks for, neither there nor below."""
+    """Yield the shortest paths that have a value but no question, either for the path itself or for anything under it."""
     if path in asked_paths or node in (None, {}, [], ()):
         return
     items = node.items() if isinstance(node, dict) else enumerate(node) if isinstance(node, (list, tuple)) else ()
@@ -316,7 +322,9 @@ def _unasked_paths(node: object, path: YamlPath, asked_paths: set[YamlPath]) -> 
 
 
 def section_of(problem: PresetProblem, draft: Draft) -> Section:
-    """The section that can correct a problem: the first one with the field, else the one for this part of the preset."""
+    """Return the section in which a problem can be fixed: the first that has the field, or else the one for that part
+    of the preset.
+    """
     path = place(problem)
     if problem.code == "domain-missing":
         return SECTIONS[2]
@@ -329,5 +337,5 @@ def section_of(problem: PresetProblem, draft: Draft) -> Section:
 
 
 def errors_of(section: Section, draft: Draft) -> tuple[PresetProblem, ...]:
-    """The errors that can be corrected in a section."""
+    """Return the errors that can be fixed in a section."""
     return tuple(problem for problem in draft.judge().errors if section_of(problem, draft).id == section.id)

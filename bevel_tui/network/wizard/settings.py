@@ -1,6 +1,7 @@
-"""The answers of a running network as one flat list, and those that cannot change. Pure.
+"""Present the settings of a running network as a flat list, and determine which of them cannot be changed.
 
-No list says which settings are permanent. The rules for changes are asked what they would say to another value.
+There is no hard-coded list of permanent settings. Instead, other values are tried against the change rules. All
+functions are pure.
 """
 
 from __future__ import annotations
@@ -25,9 +26,10 @@ _ORDER = ("platform", "organizations", "services", "gateway", "clusters")
 
 @dataclass(frozen=True, slots=True)
 class Setting:
-    """A field with its value in words. `owner` is its organization, its cluster, or the title of its step.
+    """A field with its value as display text.
 
-    `is_table`: it stands for the rows of a table, such as the organizations.
+    `owner` is the field's organization or cluster, or the title of its step. `is_table` is true if the setting
+    represents a whole table, such as the organizations.
     """
 
     owner: str
@@ -37,7 +39,10 @@ class Setting:
 
     @property
     def is_common(self) -> bool:
-        """Whether operators often change it: a main question or a setting of the ledger, but no name or location."""
+        """Whether operators often change this setting.
+
+        This covers main questions and ledger settings, but not names or locations.
+        """
         path = self.field.path
         if not self.text:
             return self.is_table
@@ -47,7 +52,7 @@ class Setting:
 
 
 def list_settings(draft: Draft) -> dict[str, Setting]:
-    """All settings, by a key that stays the same when other organizations come or go."""
+    """Return all settings, using keys that stay stable when other organizations are added or removed."""
     settings = {}
     for section in sorted(questions.SECTIONS[:-1], key=lambda section: _ORDER.index(section.id)):
         for table in tables.list_tables(draft) if section.id == "organizations" else ():
@@ -69,7 +74,7 @@ def _show_value(draft: Draft, field: Field) -> str:
 
 
 def describe_default(running: Draft, setting: Setting) -> str:
-    """The value that a running network has for a setting that its preset omits."""
+    """Describe the value that a running network uses for a setting that its preset omits."""
     field = setting.field
     network = running.judge().network
     if network is None or field.kind in ("list", "map"):
@@ -86,22 +91,25 @@ def describe_default(running: Draft, setting: Setting) -> str:
 
 
 def find_lock(running: Draft, field: Field) -> str:
-    """Why a field of the running network cannot change without the loss of its ledger. Empty if it may."""
+    """Return why a field of a running network cannot be changed without losing the ledger, or "" if it can."""
     path = field.path
     network = running.judge().network
     if path[-1] == "name" and (len(path) == 1 or (len(path) == 3 and path[0] != "platform")):
-        return "the clusters know it by this name"
-    if path == ("platform", "type"):  # the other answers may fit no other ledger
+        return "this name identifies it in the clusters"
+    if path == (
+        "platform",
+        "type",
+    ):  # trying other values would not work, since the remaining answers may be invalid for any other ledger
         return "a different ledger requires a new network"
-    # only the clusters tell whether another organization is in the genesis, and which versions have opened the data
-    is_of_another = path[0] in ("organizations", "clusters") and path[1] != 0
-    if network is None or is_of_another or path[-1] == "version":
+    # only the clusters can show whether another organization is in the genesis, and which versions have opened the data
+    is_after_first = path[0] in ("organizations", "clusters") and path[1] != 0
+    if network is None or is_after_first or path[-1] == "version":
         return ""
     return _try_other_values(running, field, resolve_defaults(network))
 
 
 def _try_other_values(running: Draft, field: Field, network: Network) -> str:
-    """The first reason against another value, if the rules refuse all valid ones."""
+    """Return the first reason for refusal if the change rules refuse every other valid value, or "" otherwise."""
     past = PermanentFacts(applied=network, founding=network)
     reason = ""
     for value in _list_other_values(running, field):

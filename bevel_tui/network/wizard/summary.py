@@ -1,4 +1,4 @@
-"""The answers of each step in one line, for the review on screen and for `setup --plain`."""
+"""Summarize each step's answers in one line, for the review screen and for `setup --plain`."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ _DNS = {
     "manual": "you create the DNS records",
     "external-dns": "external-dns creates the DNS records",
     "rfc2136": "bevel-tui creates the DNS records",
-    "skip": "no wait for DNS",
+    "skip": "DNS wait skipped",
 }
 
 
 def summarize_section(draft: Draft, section: str) -> str:
-    """The answers of the section with this id. Empty for the review."""
+    """Summarize the answers in the given section. The review section has an empty summary."""
     match section:
         case "clusters" | "organizations":
             return ", ".join(draft.list_names(section)) or "none"
@@ -36,19 +36,22 @@ def summarize_section(draft: Draft, section: str) -> str:
 
 
 def judge_version(draft: Draft) -> tuple[str, str]:
-    """A state and a sentence that say whether the chosen version has run on real nodes. Our own proposal gets no warning."""
+    """Return a status and a message about whether the chosen version has been tested on real nodes.
+
+    The version that the wizard itself proposes does not get a warning.
+    """
     path = ("platform", "version")
     version = str(draft.get(path) or field(path, draft.platform).default or "")
     is_tried, sentence = describe_trials(draft.platform, version)
     if not is_tried and draft.platform in TRIED_VERSIONS and version == new_settings(draft).get("version"):
-        return "info", f"Recommended. Our last trial used {TRIED_VERSIONS[draft.platform][-1]}"
+        return "info", f"Recommended. Last tested with {TRIED_VERSIONS[draft.platform][-1]}"
     return "ok" if is_tried else "warning", sentence
 
 
 def _list_options(draft: Draft) -> list[str]:
     options = []
     if draft.has_address_names:
-        options.append("host names from the gateway's address")
+        options.append("hostnames from the gateway's address")
     elif draft.gateway != "none" and not draft.by_address:
         mode = str(draft.get(("dns", "mode")) or "manual")
         options.append(_DNS.get(mode, f"DNS by {mode}"))

@@ -1,6 +1,7 @@
-"""The lists of a preset that the wizard shows as tables: the organizations, and what the platform's schema has beside them.
+"""The preset lists that the wizard shows as tables: the organizations, and any other lists in the platform's schema.
 
-A list of the platform or of an organization's nodes gets a table if its entries have names. No platform is named here.
+A list in the platform's settings or in an organization's nodes gets a table if its entries have names. This module
+contains no platform-specific code.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from bevel_tui.network.wizard.proposals import role_field, roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.preset_problem import YamlPath
 
-#: the fields of an entry that are columns of its table. The others are advanced settings
+#: entry fields that are shown as table columns; all others are advanced settings
 _MAIN_FIELDS = frozenset(
     {"name", "participants", "version", "sequence", "channel", "source", "registry", "url", "image", "attributes"}
 )
@@ -25,27 +26,30 @@ _MAIN_FIELDS = frozenset(
 
 @dataclass(frozen=True, slots=True)
 class ListTable:
-    """`path` is the place of the list. For a list that each organization has, it is that of the first organization."""
+    """A preset list that is shown as a table.
+
+    For a per-organization list, `path` points to the first organization's list.
+    """
 
     path: YamlPath
 
     @property
     def title(self) -> str:
-        """Such as ``Channels``."""
+        """The table's title, such as ``Channels``."""
         return str(self.path[-1]).capitalize()
 
     @property
     def noun(self) -> str:
-        """Such as ``channel``."""
+        """The singular noun for an entry, such as ``channel``."""
         return str(self.path[-1]).removesuffix("s")
 
     @property
     def is_by_organization(self) -> bool:
-        """Whether each organization has such a list."""
+        """Whether each organization has its own list."""
         return len(self.path) > 1 and self.path[0] == "organizations"
 
     def of_organization(self, index: int) -> YamlPath:
-        """The place of the list to which an organization's entries are added."""
+        """Return the path of the list that holds the entries of the organization at `index`."""
         return ("organizations", index, *self.path[2:]) if self.is_by_organization else self.path
 
 
@@ -53,13 +57,13 @@ ORGANIZATIONS = ListTable(("organizations",))
 
 
 def list_tables(draft: Draft) -> tuple[ListTable, ...]:
-    """The tables of the chosen platform. The organizations come first."""
+    """Return the tables for the draft's platform, starting with the organizations."""
     return list_platform_tables(draft.platform)
 
 
 @cache
 def list_platform_tables(platform_name: str) -> tuple[ListTable, ...]:
-    """The tables of a platform. The organizations come first."""
+    """Return the tables for a platform, starting with the organizations."""
     nodes: YamlPath = ("organizations", 0, role_field(platform_name))
     paths: list[YamlPath] = [("platform", name) for name in platform(platform_name).settings_not_asked]
     paths += [(*nodes, key) for key in schema.at(nodes)[0].part("properties")]
@@ -67,7 +71,7 @@ def list_platform_tables(platform_name: str) -> tuple[ListTable, ...]:
 
 
 def list_entries(draft: Draft, table: ListTable) -> list[YamlPath]:
-    """The place of each row. An empty list has one row if the platform creates an entry by default."""
+    """Return the path of each row. An empty list still has one row if the platform creates an entry by default."""
     if table == ORGANIZATIONS:
         return [("organizations", index) for index in range(len(draft.organizations))]
     roots: list[YamlPath] = []
@@ -79,16 +83,16 @@ def list_entries(draft: Draft, table: ListTable) -> list[YamlPath]:
 
 
 def name_entry(draft: Draft, root: YamlPath) -> str:
-    """The name of a row."""
+    """Return the name of the row at `root`."""
     return str(draft.get((*root, "name")) or "")
 
 
 def list_fields(path: YamlPath, section: str = "") -> Iterator[Field]:
-    """The fields of a row that is not an organization, with those of its nested sections."""
+    """Yield the fields of a row other than an organization, including the fields of its nested sections."""
     for key in schema.at(path)[0].part("properties"):
         declared = field((*path, key), advanced=key not in _MAIN_FIELDS)
         if schema.at((*declared.path, 0, "name")):
-            continue  # a table within a row: only the preset's file has it
+            continue  # a table nested in a row can only be edited in the preset file
         if declared.kind == "map" and schema.at(declared.path)[0].get("properties"):
             yield from list_fields(declared.path, key.capitalize())
         else:
@@ -96,13 +100,15 @@ def list_fields(path: YamlPath, section: str = "") -> Iterator[Field]:
 
 
 def fix_names(draft: Draft, table: ListTable) -> None:
-    """Turn proposed names into answers, so that an entry that exists by default stays beside others."""
+    """Store the proposed names as answers, so that a default entry is kept when others are added."""
     for root in list_entries(draft, table):
         draft.set((*root, "name"), draft.get((*root, "name")))
 
 
-def _fix_nodes(draft: Draft) -> None:
-    """Turn the proposed nodes into answers. They depend on the number of organizations, and the user has seen them."""
+def _pin_nodes(draft: Draft) -> None:
+    """Store the proposed nodes as answers, so that what the user has seen does not change with the number of
+    organizations.
+    """
     for index in range(len(draft.organizations)):
         for role in roles(draft.platform, index, len(draft.organizations)) if draft.is_new else ():
             path = ("organizations", index, role_field(draft.platform), role)
@@ -110,9 +116,9 @@ def _fix_nodes(draft: Draft) -> None:
 
 
 def add_entry(draft: Draft, table: ListTable, organization: int = 0) -> YamlPath:
-    """Add a row with a free name, and return its place."""
+    """Add a row with an unused name and return its path."""
     if table == ORGANIZATIONS:
-        _fix_nodes(draft)
+        _pin_nodes(draft)
         return ("organizations", draft.add_organization())
     fix_names(draft, table)
     path = table.of_organization(organization)
@@ -123,9 +129,9 @@ def add_entry(draft: Draft, table: ListTable, organization: int = 0) -> YamlPath
 
 
 def remove_entry(draft: Draft, root: YamlPath) -> None:
-    """Remove a row. The last organization stays."""
+    """Remove a row, unless it is the only organization."""
     if root[:-1] == ORGANIZATIONS.path:
-        _fix_nodes(draft)
+        _pin_nodes(draft)
         draft.remove_organization(int(root[-1]))
         return
     entries = [entry for index, entry in enumerate(draft.find_answer(root[:-1]) or ()) if index != root[-1]]
