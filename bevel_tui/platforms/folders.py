@@ -1,6 +1,6 @@
-"""The folders of this version's platforms. To add one, create a folder beside this module and add its name to `FOLDERS`.
+"""The list of platform folders. To add a platform, create a folder next to this module and add its name to `FOLDERS`.
 
-Names need only a part of a platform's record. `registry` has the whole records.
+This module exposes only the part of each platform's record that naming needs. See `registry` for the full records.
 """
 
 from __future__ import annotations
@@ -22,5 +22,5 @@ RECORDS: dict[str, PlatformNaming] = {
 
 
 def naming_of(network: Network) -> PlatformNaming:
-    """What the names of this network depend on."""
+    """Return the platform properties that determine a network's names."""
     return RECORDS[network.platform.type]

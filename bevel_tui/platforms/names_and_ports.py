@@ -1,7 +1,7 @@
-"""The final names of a network: releases, hosts and ports of all platforms.
+"""Compute a network's final release names, hostnames and ports, for any platform.
 
-Rules, planners and screens take names only from here or from the platform's `names` module, so all of them use the
-same ones. All functions are pure.
+Rules, planners and screens get names only from here or from the platform's `names` module, so they always agree. All
+functions are pure.
 """
 
 from __future__ import annotations
@@ -17,22 +17,22 @@ from bevel_tui.records.network import Network, Organization
 
 
 def releases(network: Network, organization: Organization) -> tuple[NamedRelease, ...]:
-    """Ledger releases of an organization, in the order in which they are installed."""
+    """Return an organization's ledger releases in installation order."""
     return naming_of(network).names().releases(network, organization)
 
 
 def p2p_range(network: Network) -> range:
-    """The range of p2p ports at a gateway. Empty if its end is before its start."""
+    """Return the range of p2p ports on a gateway. It is empty if the configured range is reversed."""
     low, _, high = network.gateway.p2p_ports.partition("-")
     return range(int(low), int(high) + 1)
 
 
 def p2p_ports(network: Network) -> PortMap:
-    """The first p2p port at the gateway of every node that has one, by (cluster, namespace, release).
+    """Return the first gateway p2p port of every node that has one, keyed by (cluster, namespace, release).
 
-    Each cluster assigns ports from the start of its range, in the order of organizations and releases, with IPFS
-    nodes last. The platform defines the number of ports for a node. Ports continue past the end of a range that is
-    too short; a rule reports that.
+    Each cluster assigns ports from the start of its range, in the order of organizations and releases, with IPFS nodes
+    last. The platform defines how many ports a node needs. If the range is too small, numbering continues past its end,
+    which a validation rule reports.
     """
     low = p2p_range(network).start
     preserved_ports = given_ports(network)
@@ -57,7 +57,10 @@ def p2p_ports(network: Network) -> PortMap:
 
 
 def parse_ports(text: str) -> PortMap:
-    """The ports in a record: JSON with the keys ``cluster/namespace/release``. Raises ValueError for other texts."""
+    """Parse the ports in a record, stored as JSON with ``cluster/namespace/release`` keys.
+
+    Raises ValueError if it is malformed.
+    """
     ports: PortMap = {}
     for name, port in json.loads(text or "{}").items():
         cluster, namespace, release = str(name).split("/")
@@ -66,7 +69,7 @@ def parse_ports(text: str) -> PortMap:
 
 
 def p2p_needed(network: Network) -> dict[str, int]:
-    """The number of p2p ports that each cluster's gateway needs."""
+    """Return the number of p2p ports that each cluster's gateway needs."""
     needed: dict[str, int] = {}
     counts = naming_of(network).ports_per_chart
     for organization, release in nodes(network):
@@ -77,7 +80,7 @@ def p2p_needed(network: Network) -> dict[str, int]:
 
 
 def nodes(network: Network) -> Iterator[tuple[Organization, NamedRelease]]:
-    """All releases of the network with their organizations, in order."""
+    """Yield (organization, release) for every release in the network, in order."""
     for organization in network.organizations:
         for release in releases(network, organization):
             yield organization, release
@@ -86,9 +89,9 @@ def nodes(network: Network) -> Iterator[tuple[Organization, NamedRelease]]:
 def hosts(
     network: Network, organization: Organization, release: NamedRelease, ports: PortMap | None = None
 ) -> tuple[NamedHost, ...]:
-    """DNS names that lead to a release through the gateway. Empty with gateway `none`.
+    """Return the DNS names under which the gateway exposes a release. There are none with gateway `none`.
 
-    `ports`: the network's `p2p_ports`, to avoid computing them for each call.
+    Pass the network's `p2p_ports` as `ports` to avoid recomputing them on each call.
     """
     if network.gateway.type == "none":
         return ()

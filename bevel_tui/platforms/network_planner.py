@@ -1,7 +1,7 @@
-"""The base of the planners that plan a network one organization after the other.
+"""The base class for planners that plan a network one organization at a time.
 
-All of them ask the same questions about an organization's place, and Bevel's charts all have the same `global` tree.
-Planners are pure: equal networks have equal steps.
+These planners all need the same information about an organization's location, and all of Bevel's charts have the same
+`global` tree. Planners are pure, so equal networks produce equal steps.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep, Step
 
 @dataclass(frozen=True)
 class NetworkPlanner(ABC):
-    """Plans one network. `past` is None for a new one."""
+    """Plans one network. `past` is None for a new network."""
 
     network: Network
     ports: Ports
@@ -35,14 +35,14 @@ class NetworkPlanner(ABC):
     name: ClassVar[str]
     behaviours: ClassVar[Mapping[str, ChartBehaviour]]
     manifests: ClassVar[staticmethod[[ReleaseStep], tuple[Object, ...]]]
-    #: the ServiceAccount of the namespaces, if Bevel's sample files have the same name for it with and without Vault
+    #: the namespaces' ServiceAccount, if Bevel's samples use the same name with and without Vault
     account: ClassVar[str] = ""
 
     @classmethod
     def plan(cls, network: Network, ports: Ports | None = None, past: PermanentFacts | None = None) -> tuple[Step, ...]:
-        """All steps of a network except the gateways'. Raises TypeError for a network of another platform."""
+        """Return all steps for a network except the gateways'. Raises TypeError if the network is for another platform."""
         if network.platform.type != cls.name:
-            raise TypeError(f"not a network of {cls.name}: {network.platform.type}")
+            raise TypeError(f"expected a {cls.name} network, not {network.platform.type}")
         planner = cls(network, p2p_ports(network) if ports is None else ports, past)
         steps: list[Step] = []
         for organization in network.organizations:
@@ -53,7 +53,7 @@ class NetworkPlanner(ABC):
 
     @abstractmethod
     def plan_organization(self, organization: Organization) -> Iterable[Step]:
-        """The steps that follow an organization's namespace and the Secrets that all charts need, in their order."""
+        """Return an organization's steps in order, after those for its namespace and the Secrets that all charts need."""
 
     @property
     def founding(self) -> Network:
@@ -66,38 +66,38 @@ class NetworkPlanner(ABC):
         return self.network.gateway.type != "none"
 
     def id(self, organization: Organization, release: str) -> str:
-        """The id of a release's step."""
+        """Return the step ID of a release."""
         return identify_release(self.network, organization, release)
 
     def find_port(self, organization: Organization, release: str) -> int:
-        """The first p2p port of a node at its gateway."""
+        """Return a node's first p2p port on its gateway."""
         return self.ports[organization.cluster, namespace_of(self.network, organization), release]
 
     def locate(self, organization: Organization, kind: str, name: str) -> ObjectRef:
-        """An object of the core API in an organization's namespace."""
+        """Return a reference to a core API object in an organization's namespace."""
         return ObjectRef("v1", kind, name, namespace_of(self.network, organization))
 
     def global_values(
         self, organization: Organization, proxy: Mapping[str, object] | None = None, *, first: bool = False
     ) -> dict[str, object]:
-        """The `global` tree. `first`: for the first release of the namespace."""
+        """Return the `global` values. Set `first` for the first release in a namespace."""
         account = self.account or name_account(self.network)
         return shared_chart_values.global_values(
             self.network, organization, platform=self.name, account=account, proxy=proxy, first=first
         )
 
     def storage_values(self, organization: Organization, **sizes: str) -> dict[str, object]:
-        """The values of the subchart for the StorageClass, after these sizes of volumes."""
+        """Return the values for the StorageClass subchart, combined with the given volume sizes."""
         return {**sizes, **shared_chart_values.storage_values(self.network.cluster(organization.cluster))}
 
     def start_step(self, organization: Organization, release: NamedRelease, **fields: Any) -> ReleaseStep:
-        """The step of a release with these further fields. Pass the result to `finish_step`."""
+        """Create a release step with the given extra fields. Pass the result to `finish_step`."""
         place = place_release(self.network, organization, release.name)
         version = self.behaviours[release.chart].version
         return ReleaseStep(**place, chart=release.chart, chart_version=version, **fields)
 
     def finish_step(self, step: ReleaseStep) -> ReleaseStep:
-        """The step with its expected objects and its estimate."""
+        """Add the expected objects and the time estimate to a step."""
         return release_steps.finish_step(step, self.manifests(step), self.behaviours[step.chart])
 
     def describe_endpoint(
@@ -109,7 +109,7 @@ class NetworkPlanner(ABC):
         published: tuple[str, int] | None = None,
         **fields: Any,
     ) -> Endpoint:
-        """An endpoint for raw TCP, unless `fields` have another protocol and probe.
+        """Build an endpoint, which uses raw TCP unless `fields` sets a different protocol and probe.
 
         `backend` is a Service and its port. `published` is the host and port outside the cluster, if there is one.
         """

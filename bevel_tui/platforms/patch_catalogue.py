@@ -1,4 +1,4 @@
-"""All patches, from the folder ``patches`` of each platform. No list names them, so none can be forgotten."""
+"""Discover chart patches in each platform's ``patches`` folder, so that there is no list to keep up to date."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from bevel_tui.platforms.registry import list_used_first
 from bevel_tui.records.patches import Patch
 
 _ROOT = Path(__file__).parent
-#: the patches of the folders that have been read, by the names that release steps use
+#: the patches loaded so far, keyed by the names that release steps use
 _PATCHES: dict[str, Patch] = {}
 
 
 def find_patch(name: str) -> Patch:
-    """Return one patch, and import as few platforms as possible. Raises KeyError for an unknown name."""
+    """Look up a patch by name, importing as few platforms as possible. Raises KeyError if the name is unknown."""
     if name not in _PATCHES:
         for folder in _list_folders():
             _read_folder(folder)
@@ -26,7 +26,7 @@ def find_patch(name: str) -> Patch:
 
 
 def load_patches() -> dict[str, Patch]:
-    """Return all patches by their names."""
+    """Load and return all patches, keyed by name."""
     for folder in _list_folders():
         _read_folder(folder)
     return _PATCHES
@@ -45,4 +45,4 @@ def _read_folder(folder: str) -> None:
         module = import_module(f"{__package__}.{folder}.patches.{path.stem}")
         for patch in vars(module).values():
             if isinstance(patch, Patch) and _PATCHES.setdefault(patch.name, patch) is not patch:
-                raise ValueError(f"two patches have the name {patch.name}")
+                raise ValueError(f"two patches are named {patch.name}")

@@ -1,4 +1,4 @@
-"""The platforms of this version, from the folders that `folders.FOLDERS` names."""
+"""The registry of supported platforms, loaded from the folders in `folders.FOLDERS`."""
 
 from __future__ import annotations
 
@@ -17,17 +17,20 @@ PLATFORMS = cast("dict[str, Platform]", folders.RECORDS)
 
 
 def platform(name: str) -> Platform:
-    """The record of a platform. Raises KeyError if this version does not know it."""
+    """Return a platform's record. Raises KeyError if the platform is unknown."""
     return PLATFORMS[name]
 
 
 def list_used_first() -> list[Platform]:
-    """All platforms, first those whose planner is imported. A search for a chart or a patch then imports no other."""
+    """Return all platforms, starting with those whose planner is already imported.
+
+    Searching for a chart or patch in this order avoids importing other platforms.
+    """
     return sorted(PLATFORMS.values(), key=lambda record: record.modules["planner"] not in sys.modules)
 
 
 def node_keys(kind: str) -> NodeKeys:
-    """The module that creates keys of that kind. Raises KeyError for an unknown kind."""
+    """Return the module that generates keys of the given kind. Raises KeyError if the kind is unknown."""
     for record in PLATFORMS.values():
         if "keys" in record.modules:
             module = cast("NodeKeys", import_module(record.modules["keys"]))
@@ -37,5 +40,5 @@ def node_keys(kind: str) -> NodeKeys:
 
 
 def log_patterns() -> tuple[LogPattern, ...]:
-    """The patterns of all platforms, because a pod does not show its platform."""
+    """Return the log patterns of all platforms, because a pod does not reveal which platform it belongs to."""
     return tuple(pattern for record in PLATFORMS.values() for pattern in record.log_patterns())

@@ -1,4 +1,4 @@
-"""Routes and Services that publish a port that only administrators need. Pure."""
+"""Find routes and Services that expose a port that only administrators need. All functions are pure."""
 
 from __future__ import annotations
 
@@ -10,15 +10,15 @@ from bevel_tui.records.problem import Problem
 
 
 def find_admin_ports(objects: NamespaceObjects, ports: Mapping[int, str]) -> Iterator[Problem]:
-    """The routes, load balancers and node ports that lead to one of `ports` (port of a Service -> its purpose).
+    """Yield a problem if a route, load balancer or node port exposes one of `ports` (Service port -> its purpose).
 
-    bevel-tui creates none of them, so `close` does not remove them.
+    bevel-tui never creates such objects, so `close` does not remove them.
     """
     evidence = (*_find_routes(objects, ports), *_find_services(objects, ports))
     if evidence:
-        remedy = "Delete these routes, and give these Services the type ClusterIP. Administrators can use kubectl port-forward."
+        remedy = "Delete these routes, and change these Services to type ClusterIP. Administrators can use kubectl port-forward."
         yield Problem(
-            "a port for administration is published outside the cluster",
+            "an admin port is exposed outside the cluster",
             remedy,
             code="exposure-admin-port",
             evidence=evidence,
@@ -29,11 +29,11 @@ def _find_routes(objects: NamespaceObjects, ports: Mapping[int, str]) -> Iterato
     for route in objects.routes:
         port = route.backend.port if route.backend else None
         if isinstance(port, int) and port in ports:
-            yield f"route {KubeObject(route.object).name} leads to {ports[port]} (port {port})"
+            yield f"route {KubeObject(route.object).name} points to {ports[port]} (port {port})"
 
 
 def _find_services(objects: NamespaceObjects, ports: Mapping[int, str]) -> Iterator[str]:
     for service in map(KubeService, objects.of("Service")):
         for number in (entry.number("port") for entry in service.ports):
             if service.type in ("LoadBalancer", "NodePort") and number in ports:
-                yield f"Service {service.name} publishes {ports[number]} (port {number})"
+                yield f"Service {service.name} exposes {ports[number]} (port {number})"

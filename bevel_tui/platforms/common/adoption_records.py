@@ -1,6 +1,7 @@
-"""Facts about a ledger that bevel-tui did not deploy, from its clusters, and its description by the platform.
+"""Data types for adopting a ledger that bevel-tui did not deploy: what its clusters contain, and how a platform
+describes it.
 
-Values of releases can contain passwords, so no `repr` shows them, and they are never written to files.
+Release values can contain passwords, so they are excluded from `repr` and never written to files.
 """
 
 from __future__ import annotations
@@ -24,15 +25,18 @@ class InstalledRelease(ValueReader):
     chart_version: str = ""
     values: Mapping[str, Any] = field(default_factory=dict, repr=False)
     defaults: Mapping[str, Any] = field(default_factory=dict, repr=False)
-    #: the program that applies it from a Git repository, for example ``Flux``; empty if none is known
+    #: the tool that applies the release from a Git repository, such as ``Flux``; empty if none is known
     manager: str = ""
-    #: its objects and hooks as YAML; empty without a record of Helm
+    #: the release's objects and hooks as YAML; empty if Helm has no record of it
     manifest: str = field(default="", repr=False)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AdoptedNamespace:
-    """A namespace with releases of one ledger, in natural order of their names. `config_maps`: name -> data."""
+    """A namespace that contains a ledger's releases, in natural sort order.
+
+    `config_maps` maps ConfigMap names to their data.
+    """
 
     cluster: str
     namespace: str
@@ -40,16 +44,16 @@ class AdoptedNamespace:
     config_maps: Mapping[str, Mapping[str, str]] = field(default_factory=dict, repr=False)
 
     def of(self, *charts: str) -> list[InstalledRelease]:
-        """The releases of these charts."""
+        """Return the releases of the given charts."""
         return [release for release in self.releases if release.chart in charts]
 
     def data(self, config_map: str, key: str) -> str:
-        """A text from a ConfigMap; empty if it is missing."""
+        """Return a value from a ConfigMap, or "" if it is missing."""
         return self.config_maps.get(config_map, {}).get(key, "")
 
     @property
     def organization(self) -> str:
-        """The organization's name, if its releases do not define one: the namespace without Bevel's suffix."""
+        """The namespace without Bevel's suffix, used as the organization's name if its releases do not define one."""
         endings = tuple(f"-{record.namespace_suffix}" for record in RECORDS.values())
         ending = next((candidate for candidate in endings if self.namespace.endswith(candidate)), "")
         return self.namespace.removesuffix(ending)[:30].strip("-")
@@ -60,8 +64,11 @@ class AdoptedNamespace:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AdoptedMember:
-    """An organization. `nodes` are its nodes as in a preset. `names` and `ports` are its `release_names` and
-    `release_ports`. `more` are further keys."""
+    """An organization to be adopted.
+
+    `nodes` are its nodes in preset form, `names` and `ports` are its `release_names` and `release_ports`, and `more`
+    holds any other preset keys.
+    """
 
     place: AdoptedNamespace
     name: str
@@ -73,36 +80,39 @@ class AdoptedMember:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Description:
-    """A network. `platform` is the preset's section without `type`. The first of `members` is the founder.
+    """A platform's description of a network to be adopted.
 
-    `unknown`: facts that the cluster does not contain, one sentence for each place in the preset.
+    `platform` is the preset's section of that name, without `type`. The first of `members` is the founder. `unknown`
+    lists what could not be determined from the cluster, as (preset path, explanation) pairs.
     """
 
     platform: Mapping[str, object]
     members: Sequence[AdoptedMember]
     unknown: Sequence[tuple[str, str]] = ()
-    #: further keys of clusters in the preset, by context
+    #: additional preset keys for each cluster, by context
     clusters: Mapping[str, Mapping[str, object]] = field(default_factory=dict)
 
     def with_settings(self, **settings: object) -> Description:
-        """The description with more settings of the platform."""
+        """Return a copy with additional platform settings."""
         return replace(self, platform={**self.platform, **settings})
 
 
 def as_planned(step: ReleaseStep) -> tuple[Endpoint, ...]:
-    """The planned endpoints, for platforms whose charts need no patches for them (see `Adoption.endpoints`)."""
+    """Return the planned endpoints unchanged, for platforms whose charts provide them without patches (see
+    `Adoption.endpoints`).
+    """
     return step.endpoints
 
 
 def natural_key(name: str) -> list[tuple[int, str]]:
-    """A sort key that puts ``node-2`` before ``node-10``."""
+    """Return a sort key that puts ``node-2`` before ``node-10``."""
     return [(int(part), "") if part.isdigit() else (-1, part) for part in re.split(r"(\d+)", name) if part]
 
 
 def given_names(planned: Iterable[str], found: Iterable[str]) -> dict[str, str]:
-    """The preset's `release_names`: planned names and existing ones in pairs, if they differ.
+    """Build the preset's `release_names` by pairing planned names with existing names.
 
-    A release with a planned name keeps it.
+    A release that already has a planned name keeps it and needs no entry.
     """
     planned_names = list(planned)
     existing_names = list(found)
@@ -112,12 +122,12 @@ def given_names(planned: Iterable[str], found: Iterable[str]) -> dict[str, str]:
 
 
 def list_installed(places: Sequence[AdoptedNamespace], chart: str) -> list[InstalledRelease]:
-    """The releases of a chart in all places."""
+    """Return the releases of a chart across all of the given namespaces."""
     return [release for place in places for release in place.of(chart)]
 
 
 def find_founder(places: Sequence[AdoptedNamespace], chart: str) -> AdoptedNamespace | None:
-    """The first place with a release of this chart that is no copy of another organization's genesis."""
+    """Return the first namespace with a release of `chart` that is not a copy of another organization's genesis."""
     for place in places:
         if not all(release.on("settings.secondaryGenesis") for release in place.of(chart)):
             return place
@@ -125,25 +135,29 @@ def find_founder(places: Sequence[AdoptedNamespace], chart: str) -> AdoptedNames
 
 
 def put_first(founder: AdoptedNamespace, places: Sequence[AdoptedNamespace]) -> list[AdoptedNamespace]:
-    """The founder's place, then the others."""
+    """Return the namespaces with the founder's first."""
     return [founder, *(place for place in places if place is not founder)]
 
 
 def choose_version(
     nodes: Iterable[InstalledRelease], path: str, words: str = "nodes are running"
 ) -> tuple[dict[str, object], list[tuple[str, str]]]:
-    """The setting `version` with the latest tag at `path`, and an entry for `Description.unknown` if the nodes differ."""
+    """Return a `version` setting with the latest tag at `path`, plus a `Description.unknown` entry if the nodes' tags
+    differ.
+    """
     tags = sorted({node.text(path) for node in nodes} - {""}, key=natural_key)
     several = ("platform.version", f"{words} {', '.join(tags)}; the preset uses the latest of these")
     return {"version": tags[-1]} if tags else {}, [several] if len(tags) > 1 else []
 
 
 def name_single(planned: str, releases: Sequence[InstalledRelease]) -> dict[str, str]:
-    """The entry of `release_names` for a chart that an organization installs once. Empty if it has the planned name."""
+    """Return the `release_names` entry for a chart that is installed once per organization, unless it has the planned
+    name.
+    """
     return given_names([planned], [release.name for release in releases[:1]])
 
 
 def name_numbered(prefix: str, releases: Sequence[InstalledRelease], first: int = 1) -> dict[str, str]:
-    """The entries of `release_names` for nodes whose planned names are ``<prefix>-<number>``."""
+    """Return the `release_names` entries for nodes whose planned names are ``<prefix>-<number>``."""
     planned = [f"{prefix}-{first + index}" for index in range(len(releases))]
     return given_names(planned, [release.name for release in releases])

@@ -6,7 +6,7 @@ ALPHABET = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 
 
 def encode(data: bytes) -> str:
-    """Bytes as base58."""
+    """Encode bytes as base58."""
     number = int.from_bytes(data, "big")
     digits = ""
     while number:
@@ -16,7 +16,7 @@ def encode(data: bytes) -> str:
 
 
 def decode(text: str) -> bytes:
-    """The bytes of a base58 text. Raises ValueError."""
+    """Decode a base58 string. Raises ValueError if it contains an invalid character."""
     number = 0
     for digit in text:
         number = number * 58 + ALPHABET.index(digit)

@@ -1,6 +1,6 @@
-"""Read the values of a release like its chart: the plan's values, or else the chart's defaults.
+"""Read a release's values the way its chart does, falling back to the chart's defaults.
 
-Manifests and planners read values by dotted path and give the chart's default for a missing one.
+Manifest builders and planners look up values by dotted path, and pass the chart's default for missing ones.
 """
 
 from __future__ import annotations
@@ -12,8 +12,8 @@ from typing import Any
 from bevel_tui.platforms.common.numbers import format_value
 from bevel_tui.records.steps import ClusterFact, ReleaseStep
 
-#: placeholder in a manifest for the provisioner of the cluster's default StorageClass; the engine replaces it before
-#: the installation
+#: manifest placeholder for the provisioner of the cluster's default StorageClass; the engine replaces it before
+#: installation
 CLUSTERS_PROVISIONER = "bevel-tui.dev/default-provisioner"
 
 
@@ -23,10 +23,10 @@ def _split_path(path: str) -> tuple[str, ...]:
 
 
 def value(values: Mapping[str, object], path: str, default: object = None) -> Any:
-    """The value at a dotted path. `default` if it is missing or null."""
+    """Return the value at a dotted path, or `default` if it is missing or null."""
     node: Any = values
     for part in _split_path(path):
-        # a check for Mapping takes longer, and charts read hundreds of thousands of values in a large plan
+        # check for dict first, because the Mapping check is slow and a large plan reads hundreds of thousands of values
         if not (type(node) is dict or isinstance(node, Mapping)) or part not in node:
             return default
         node = node[part]
@@ -34,32 +34,34 @@ def value(values: Mapping[str, object], path: str, default: object = None) -> An
 
 
 def text(values: Mapping[str, object], path: str, default: str = "") -> str:
-    """The value at a dotted path as the chart prints it: large numbers with an exponent, a reference as its
-    description."""
+    """Return the value at a dotted path as the chart would render it.
+
+    Large numbers get an exponent, and a reference is replaced with its description.
+    """
     return format_value(value(values, path, default))
 
 
 class ValueReader:
-    """Reads the `values` of a planned or an installed release."""
+    """Mixin for reading the `values` of a planned or installed release."""
 
     __slots__ = ()
     values: Mapping[str, Any]
 
     def value(self, path: str, default: object = None) -> Any:
-        """The value at a dotted path. `default` if it is missing or null."""
+        """Return the value at a dotted path, or `default` if it is missing or null."""
         return value(self.values, path, default)
 
     def text(self, path: str, default: str = "") -> str:
-        """The value at a dotted path as the chart prints it."""
+        """Return the value at a dotted path as the chart would render it."""
         return text(self.values, path, default)
 
     def on(self, path: str, default: bool = False) -> bool:
-        """Whether a switch is on."""
+        """Return whether the option at a dotted path is enabled."""
         return bool(self.value(path, default))
 
 
 class Chart(ValueReader):
-    """A release step with the names and values that all charts of Bevel use."""
+    """A view of a release step that exposes the names and values common to all Bevel charts."""
 
     def __init__(self, step: ReleaseStep) -> None:
         if step.namespace is None:
@@ -80,13 +82,13 @@ class Chart(ValueReader):
 
     @property
     def pull_secret(self) -> str | None:
-        """The name of the Secret for the registry."""
+        """The name of the image pull Secret."""
         secret_name: str | None = self.value("image.pullSecret")
         return secret_name
 
     @property
     def vault_env(self) -> dict[str, str]:
-        """Environment variables with which scripts connect to Vault."""
+        """The environment variables that scripts use to connect to Vault."""
         return {
             "VAULT_ADDR": self.text("global.vault.address"),
             "VAULT_SECRET_ENGINE": self.text("global.vault.secretEngine", "secretsv2"),
@@ -98,18 +100,18 @@ class Chart(ValueReader):
 
     @property
     def placement(self) -> dict[str, object]:
-        """``nodeSelector`` and ``tolerations``, which a patch of the private copy adds to every pod."""
+        """The ``nodeSelector`` and ``tolerations`` that a chart patch adds to every pod."""
         return dict(self.value("global.placement", {}))
 
     def storage_provisioner(self, alias: str = "storage") -> str:
-        """The provisioner that bevel-storageclass renders under the name `alias`."""
+        """Return the provisioner that the bevel-storageclass subchart with this alias renders."""
         provisioner = self.value(f"{alias}.provisioner")
         if isinstance(provisioner, ClusterFact):
             return CLUSTERS_PROVISIONER
         return str(provisioner or PROVISIONERS.get(self.text("global.cluster.provider", "aws"), CLUSTERS_PROVISIONER))
 
     def storage_parameters(self, alias: str = "storage") -> dict[str, str]:
-        """The parameters that bevel-storageclass renders under the name `alias`."""
+        """Return the parameters that the bevel-storageclass subchart with this alias renders."""
         provider = self.text("global.cluster.provider", "aws")
         parameters = self.value(f"{alias}.parameters.{provider}", {})
         return {} if isinstance(parameters, ClusterFact) else {**PARAMETERS.get(provider, {}), **parameters}

@@ -1,4 +1,4 @@
-"""The checks of a platform's ledger: questions for its components, and the evaluation of their answers."""
+"""The interface for a platform's ledger checks, which query its components and evaluate their responses."""
 
 from __future__ import annotations
 
@@ -27,8 +27,11 @@ BetweenNodes = Callable[["Network", NodeInterface, Sequence[NodeInterface]], Cor
 
 @dataclass(frozen=True, slots=True)
 class RoundTimers:
-    """Facts for `reset_round_timers.resume_ledger`: the validators that blocks need, the longest seconds between two
-    blocks of a working ledger, and the release that begins when all validators have the ledger."""
+    """The parameters for `reset_round_timers.resume_ledger`.
+
+    `needed_validators` is the number of validators required to produce blocks. `pause` is the longest time between
+    blocks on a healthy ledger, in seconds. `release` is the release that starts once all validators have the ledger.
+    """
 
     needed_validators: int
     pause: float
@@ -37,14 +40,14 @@ class RoundTimers:
 
 @dataclass(frozen=True, slots=True)
 class ReachedNode:
-    """An endpoint that answers from here, and its interface."""
+    """An endpoint that is reachable from this machine, and its interface."""
 
     endpoint: Endpoint
     interface: NodeInterface
 
 
-#: (network, nodes that accept transactions, answers to pods, endpoints by cluster) -> result. None: the network has
-#: no private transactions
+#: (network, nodes that accept transactions, pod reports, endpoints by cluster) -> result, or None if the network has no
+#: private transactions
 PrivateTransaction = Callable[
     ["Network", Sequence[ReachedNode], Sequence[PodReport], Mapping[str, Sequence[Endpoint]]],
     Coroutine[object, object, CheckResult | None],
@@ -52,30 +55,32 @@ PrivateTransaction = Callable[
 
 
 def with_health(endpoints: Iterable[Endpoint]) -> list[Endpoint]:
-    """The endpoints whose health only a pod in the cluster can request."""
+    """Return the endpoints whose health can only be queried from a pod in their cluster."""
     return [endpoint for endpoint in endpoints if endpoint.health is not None]
 
 
 def health_address(endpoint: Endpoint) -> tuple[str, int]:
-    """The host and port at which a pod requests the health of such an endpoint."""
+    """Return the host and port at which a pod can query an endpoint's health."""
     service, _, port = str(endpoint.health).rpartition(":")
     return f"{service}.svc", int(port)
 
 
 class HealthChecks(Protocol):
-    """Checks that only a pod in the cluster can run, because no gateway exposes the component (`Endpoint.health`).
-    Pure."""
+    """Checks that must run from a pod, because no gateway exposes the component (`Endpoint.health`).
+
+    All methods are pure.
+    """
 
     def questions(self, endpoints: Sequence[Endpoint]) -> list[HostQuestion]:
-        """The questions for a pod in the endpoints' own cluster."""
+        """Return the queries to run from a pod in the endpoints' cluster."""
         ...
 
     def judge(self, report: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
-        """One result for each node. `others` is the number of other nodes in the network."""
+        """Return one result per node. `others` is the number of other nodes in the network."""
         ...
 
     def may_heal(self, report: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
-        """Whether another attempt can help."""
+        """Return whether a retry might succeed."""
         ...
 
     def compare(
@@ -85,62 +90,83 @@ class HealthChecks(Protocol):
         only: str,
         here: Iterable[CheckResult],
     ) -> list[CheckResult]:
-        """Compare the nodes of cluster `only` with those of all clusters. `endpoints` are by cluster, and `here` are the
-        results from this machine."""
+        """Compare the nodes in cluster `only` with those in all clusters.
+
+        `endpoints` is keyed by cluster, and `here` contains the results of the checks that ran on this machine.
+        """
         ...
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Checks:
-    """The checks of one platform. Components without any get a connection test."""
+    """The checks for one platform. Components without a check of their own get a connection test."""
 
     probes: Mapping[str, ProtocolProbe] = field(default_factory=dict)
     """Probes by `Endpoint.probe`."""
     pod_probes: Callable[[Network], PodProbes] = lambda network: {}
     """Probes for components that no gateway exposes."""
     nodes: Callable[[Network, bool, bool], NodeQuestions] = lambda network, together, ours: NodeQuestions()
-    """(network, together, ours) -> questions for nodes about each other. `together`: the nodes of all clusters should
-    run by now; otherwise only those of one cluster. `ours`: nodes of other operators may be missing."""
+    """(network, together, ours) -> the queries that ask nodes about each other.
+
+    If `together` is true, the nodes in all clusters should be running by now; otherwise, only those in one cluster. If
+    `ours` is true, other operators' nodes may be missing.
+    """
     asked_again: Callable[[Network], frozenset[str]] = lambda network: frozenset()
-    """Values of `Endpoint.probe` whose answers depend on other clusters. These checks run again after all nodes have
-    started."""
+    """The `Endpoint.probe` values whose results depend on other clusters.
+
+    These checks run again once all nodes have started.
+    """
     preliminary_probes: Mapping[str, ProtocolProbe] = field(default_factory=dict)
-    """Quicker probes for the first of these two checks. They do not wait for nodes that are behind."""
+    """Faster probes for the first run of the `asked_again` checks, which do not wait for lagging nodes."""
     is_synchronized: Callable[[Sequence[CheckResult]], bool] = lambda results: False
-    """Whether the first answers already show the same ledger at all nodes. A run without changes then asks only once."""
+    """Whether the first results already show the same ledger on all nodes.
+
+    If so, a run without changes skips the second check.
+    """
     start: float = 0.0
-    """Seconds that a node may need until it answers, if many start on the same machine. After a deployment, failed checks
-    are repeated for at least this time, unless the preset sets `probe.retry`."""
+    """The number of seconds that a node may take to respond when many start on the same machine.
+
+    After a deployment, failed checks are retried for at least this long, unless the preset sets `probe.retry`.
+    """
     majority: Callable[[Network], int] | None = None
-    """The smallest number of validators that make blocks without the others, if validators with empty volumes begin a new
-    ledger from the same genesis. `transaction_probe` then reports the newest block (fact ``block``)."""
+    """The smallest number of validators that can produce blocks on their own.
+
+    Set this if validators with empty volumes would start a new ledger from the same genesis. `transaction_probe` must
+    then report the latest block in the ``block`` fact.
+    """
     round_timers: Callable[[Network], RoundTimers] | None = None
-    """If validators in several clusters let their timeouts grow while they lack a quorum."""
+    """Set if validators spread over several clusters keep increasing their round timeouts while they have no quorum."""
     node_metrics: Callable[[Network], NodeMetrics | None] = lambda network: None
-    """Without them, the verdict on the ledger only counts ready pods."""
+    """The nodes' metrics. Without them, ledger health is based only on the number of ready pods."""
     health: HealthChecks | None = None
     compare: Sequence[Callable[[Iterable[CheckResult], str], list[CheckResult]]] = ()
-    """(answers from all clusters, a cluster) -> differences between its nodes and the others."""
+    """(results from all clusters, a cluster) -> the differences between that cluster's nodes and the others."""
     common: Callable[[Iterable[CheckResult]], Iterable[str]] = lambda results: ()
-    """Common properties of all nodes, as parts of the line about the ledger."""
+    """The properties that all nodes share, as phrases for the ledger's summary line."""
     transaction: BetweenNodes | None = None
-    """Sends a transaction without value to the first node and reads it at the others."""
+    """Sends a zero-value transaction to the first node and reads it back from the others."""
     transaction_probe: str = ""
-    """`Endpoint.probe` of the interfaces that accept transactions."""
+    """The `Endpoint.probe` value of the interfaces that accept transactions."""
     private_transaction: PrivateTransaction | None = None
     """Sends a transaction that only some organizations can read."""
     pod_transaction: Callable[[Network, PodRunner], Coroutine[object, object, CheckResult]] | None = None
-    """Sends a transaction by a command in a pod of a cluster that has the keys, and looks for it in the other clusters:
-    see `platforms.common.pod_commands`. Both kinds are sent where a platform has both."""
+    """Sends a transaction from a pod in a cluster that has the keys, and looks for it in the other clusters.
+
+    See `platforms.common.pod_commands`. If a platform also has `transaction`, both are sent.
+    """
     transaction_inside: Callable[[Network, PodRunner], Coroutine[object, object, CheckResult]] | None = None
-    """Replaces `transaction` if the gateways publish no interface for it (``exposure.rpc: none``)."""
+    """Replaces `transaction` if the gateways do not expose an interface for it (``exposure.rpc: none``)."""
     no_transaction: str = ""
-    """Why no transaction can be sent, where there is neither kind."""
+    """The reason why no transaction can be sent, for platforms with neither `transaction` nor `pod_transaction`."""
     exposure_probes: Mapping[str, Ask] = field(default_factory=dict)
-    """Requests for administration that only read, by `Endpoint.probe`. An answer gives a warning with the code
-    ``exposure-admin-route``."""
+    """Read-only admin requests, keyed by `Endpoint.probe`.
+
+    If one gets a response, an ``exposure-admin-route`` warning is reported.
+    """
     after_closing: Callable[[Network, PodRunner], Coroutine[object, object, list[CheckResult]]] | None = None
-    """Lists what strangers may have got while the organizations in these clusters were open. Only `bevel-tui close` runs it,
-    because it logs in."""
+    """Lists what outsiders may have obtained while the organizations in these clusters were open.
+
+    Only `bevel-tui close` runs this check, because it logs in.
+    """
     find_exposures: Callable[[Network, Organization, NamespaceObjects], Iterable[Problem]] | None = None
-    """The weaknesses that the objects in an organization's namespace show. `exposure` has the parts that platforms share."""
+    """Finds security weaknesses in the objects in an organization's namespace. See `exposure` for the shared checks."""

@@ -1,4 +1,4 @@
-"""Results that are computed once for each Network and kept as long as it exists. Networks never change."""
+"""Cache results for the lifetime of a Network, which is safe because Networks are immutable."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ Result = TypeVar("Result")
 def compute_once(
     function: Callable[Concatenate[Network, Arguments], Result],
 ) -> Callable[Concatenate[Network, Arguments], Result]:
-    """Let a pure function compute each of its results once for a Network.
+    """Memoize a pure function per Network.
 
-    Arguments are told apart by identity, so they must be immutable objects, such as organizations. Results are shared
-    and must be immutable, too.
+    Arguments are compared by identity, so they must be immutable objects such as organizations. Results are shared, so
+    they must be immutable too.
     """
-    #: id of a Network -> ids of the arguments -> the arguments, which thereby keep their ids, and the result
+    #: Network ID -> argument IDs -> (arguments, result); holding the arguments prevents their IDs from being reused
     results_by_network: dict[int, dict[tuple[int, ...], tuple[object, Result]]] = {}
 
     @functools.wraps(function)

@@ -1,8 +1,8 @@
-"""Changes that a platform makes to the containers of Bevel's charts: other images, programs, folders and probes.
+"""Let a platform change the images, executables, folders and probes of the containers in Bevel's charts.
 
-The charts derive image tags from one version, download programs when they run, and write wherever root can. One patch
-corrects this for all charts. Like the pod policy, it changes rendered objects, and it runs before the policy, which
-therefore sees the final containers. `container_changes.tpl` does this inside Helm, and `change_manifest` does the same
+The charts derive all image tags from one version, download tools at runtime, and write wherever root can. A single
+patch fixes this for all charts. Like the pod policy, it modifies the rendered objects, and it runs first so that the
+policy sees the final containers. `container_changes.tpl` applies it inside Helm, and `change_manifest` does the same
 for placeholder charts.
 """
 
@@ -27,16 +27,16 @@ NO_DOWNLOADS = "no-downloads"
 
 #: Alpine with kubectl 1.35, bash, curl, jq and git, but without openssl, for amd64 and arm64 [dtzar/helm-kubectl: Dockerfile]
 TOOLS_IMAGE = "docker.io/dtzar/helm-kubectl:4.1.3"
-#: the repository of the image that the charts use for scripts with kubectl
+#: the image repository that the charts use for scripts that need kubectl
 BEVEL_ALPINE = "ghcr.io/hyperledger/bevel-alpine"
 COPY_CONTAINER = "copy-programs"
-#: empty in the images of Alpine, Debian and Ubuntu, and at the beginning of their PATH
+#: empty in Alpine, Debian and Ubuntu images, and first in their PATH
 PROGRAMS_FOLDER = "/usr/local/sbin"
-#: the only folder in which every user of every image can write
+#: the only folder that is writable by every user in every image
 TEMPORARY_FOLDER = "/tmp"  # noqa: S108 - in the container
 
 READ_ONLY_ROOT = Correction(
-    "read-only-root", "Containers that keep running can write to the file systems of their images.", is_security=True
+    "read-only-root", "Long-running containers have writable root file systems.", is_security=True
 )
 
 _SERVERS = ("StatefulSet", "Deployment")
@@ -52,16 +52,16 @@ _DOWNLOAD = re.compile(
 
 @dataclass(frozen=True)
 class ContainerChange:
-    """What changes in a container or init container.
+    """The changes to make to a container or init container.
 
-    - `needs_bash`: bash replaces ``sh`` in its command.
-    - `env` replaces variables of the same names, including those from ConfigMaps.
-    - `folders` become empty volumes, in which any user can write.
-    - `programs` are copied from `TOOLS_IMAGE` into its PATH. Only one container of a pod can have them.
-    - `writes_to_working_folder`: its ``workingDir`` becomes an empty volume. Without one, it starts in /tmp.
-    - `removed_mounts` names volumes of the pod that it loses. `added_mounts` mount volumes that the pod has.
-    - `stop_delay`: seconds between the deletion of its pod and its SIGTERM. Its image must have ``sleep``.
-    - `is_removed`: it leaves the pod, together with the claims that no other container mounts.
+    - `needs_bash` replaces ``sh`` with bash in the command.
+    - `env` overrides variables with the same names, including those from ConfigMaps.
+    - `folders` become empty volumes that any user can write to.
+    - `programs` are copied from `TOOLS_IMAGE` into the PATH. Only one container per pod can use this.
+    - `writes_to_working_folder` makes the ``workingDir`` an empty volume, or sets it to /tmp if there is none.
+    - `removed_mounts` and `added_mounts` unmount and mount existing volumes of the pod.
+    - `stop_delay` is the number of seconds between pod deletion and SIGTERM. The image must include ``sleep``.
+    - `is_removed` removes the container from the pod, along with the claims that no other container mounts.
     """
 
     image: str | None = None
@@ -80,7 +80,7 @@ class ContainerChange:
 
     @cached_property
     def values(self) -> dict[str, object]:
-        """The form that the template reads."""
+        """The change as Helm values for `container_changes.tpl`."""
         mounts = [_mount_folder(folder) for folder in (*self.folders, *([PROGRAMS_FOLDER] if self.programs else []))]
         values = {
             "image": self.image,
@@ -100,7 +100,7 @@ class ContainerChange:
         return {key: value for key, value in values.items() if value}
 
 
-#: for the containers of `BEVEL_ALPINE`, unless they need openssl
+#: the change for `BEVEL_ALPINE` containers that do not need openssl
 WITH_TOOLS = ContainerChange(image=TOOLS_IMAGE, env={"HOME": TEMPORARY_FOLDER}, writes_to_working_folder=True)
 
 
@@ -119,10 +119,10 @@ def _build_copy_container(programs: tuple[str, ...]) -> Object:
 
 
 def change_containers(step: ReleaseStep, changes: Mapping[str, ContainerChange]) -> ReleaseStep:
-    """Return the step with changes for the containers of its chart and subcharts.
+    """Return the step with changes applied to the containers in its chart and subcharts.
 
-    A key is the repository of an image as the chart spells it, or the name of a container. A container gets the change
-    for its image, and then the one for its name.
+    Each key is either an image repository, spelled as in the chart, or a container name. The change for a container's
+    image is applied before the change for its name.
     """
     if not changes:
         return step
@@ -138,9 +138,10 @@ def change_containers(step: ReleaseStep, changes: Mapping[str, ContainerChange])
 def upgrade_containers(
     step: ReleaseStep, changes: Mapping[str, ContainerChange], patches: tuple[str, ...] = ()
 ) -> ReleaseStep:
-    """Like `change_containers`, with patches of the scripts, for a step that has its `expects` and may be installed without them.
+    """Apply `change_containers` and script patches to a step that may already be installed without them.
 
-    A release with a server is then upgraded. One that has only Jobs is left alone, so that they are not repeated.
+    The step must already have its `expects`. A release with a long-running workload is upgraded, but one with only Jobs
+    is left alone so that they do not run again.
     """
     if not changes:
         return step
@@ -150,7 +151,7 @@ def upgrade_containers(
 
 
 def correct_containers(step: ReleaseStep, changes: Mapping[str, ContainerChange]) -> ReleaseStep:
-    """Like `change_containers`, in addition to the changes that the step has."""
+    """Apply `change_containers`, merging the new changes with those that the step already has."""
     if not changes or CONTAINER_CHANGES not in step.patches:
         return change_containers(step, changes)
     merged = dict(step.values["global"]["containerChanges"])
@@ -164,9 +165,9 @@ def correct_containers(step: ReleaseStep, changes: Mapping[str, ContainerChange]
 def correct_root(
     step: ReleaseStep, names: Sequence[str], changes: Mapping[str, ContainerChange] | None = None
 ) -> ReleaseStep:
-    """Return a step that has container changes with the correction `READ_ONLY_ROOT` for these containers.
+    """Apply the `READ_ONLY_ROOT` correction to the named containers of a step that already has container changes.
 
-    Each gets a /tmp of its own, and its other folders from `changes`. Jobs stay as they are.
+    Each container gets its own /tmp, plus any folders from `changes`. Jobs are not affected.
     """
     corrected = _set_global(correct_containers(step, changes or {}), "readOnlyContainers", list(names))
     return mark_correction(READ_ONLY_ROOT, step, corrected)
@@ -177,7 +178,10 @@ def _set_global(step: ReleaseStep, key: str, value: object) -> ReleaseStep:
 
 
 def change_manifest(manifest: Object, values: Mapping[str, object]) -> Object:
-    """Return an object of a placeholder chart as the patch would change it. `values` are those of its release."""
+    """Apply the container changes to a placeholder chart's object, as the patch would.
+
+    `values` are the release's values.
+    """
     if manifest["kind"] not in _KINDS:
         return manifest
     settings = JsonView(values).part("global")
@@ -204,7 +208,7 @@ def change_manifest(manifest: Object, values: Mapping[str, object]) -> Object:
 
 
 def _find_changes(container: Object, changes: JsonView) -> list[JsonView]:
-    keys = dict.fromkeys((_TAG.sub("", container["image"]), container["name"]))  # they can be equal
+    keys = dict.fromkeys((_TAG.sub("", container["image"]), container["name"]))  # the two keys can be the same
     return [JsonView(copy.deepcopy(changes[key])) for key in keys if key in changes]
 
 
@@ -226,7 +230,7 @@ def _remove_unmounted_claims(manifest: MutableObject) -> None:
 
 
 def _protect_roots(pod: MutableObject, names: Sequence[str]) -> list[str]:
-    """Make the root file systems of these containers read-only, and return the names of the volumes for their /tmp."""
+    """Make the named containers' root file systems read-only, and return the names of their /tmp volumes."""
     volume_names = []
     for container in list_containers(pod):
         if container["name"] in names:
@@ -265,12 +269,13 @@ def _change_mounts(container: MutableObject, change: JsonView) -> list[str]:
 
 
 def add_container_changes(tree: Tree) -> Tree:
-    """Pass the output of every template with a workload through `container_changes.tpl`.
+    """Pass the output of every template that contains a workload through `container_changes.tpl`.
 
-    Unlike ``define``, a ``block`` may stand inside the definition that the pod policy makes of the template.
+    This uses ``block`` because, unlike ``define``, it can be nested in the definition that the pod policy wraps around
+    the template.
     """
     if any(text.startswith("{\n") for text in templates(tree).values()):
-        return tree  # a chart of bevel-tui, generated as JSON from the results of `change_manifest`
+        return tree  # one of bevel-tui's own charts, generated as JSON from the output of `change_manifest`
     patched = dict(tree)
     for path, text in templates(tree).items():
         if _WORKLOAD.search(text):
@@ -285,7 +290,8 @@ def add_container_changes(tree: Tree) -> Tree:
 
 
 def remove_downloads(tree: Tree) -> Tree:
-    """Keep a chart's scripts from installing packages and downloading kubectl. Their containers must have the programs.
+    """Stop a chart's scripts from installing packages and downloading kubectl. The containers must already include
+    these tools.
 
     [fabric-catools/templates/job.yaml, indy-key-mgmt/templates/job.yaml, substrate-node/templates/statefulset.yaml]
     """
@@ -293,5 +299,5 @@ def remove_downloads(tree: Tree) -> Tree:
     for path, text in templates(tree).items():
         patched[path] = _DOWNLOAD.sub(r"\1true", text).encode()
     if patched == tree:
-        raise UnexpectedError("none of its scripts downloads a program")
+        raise UnexpectedError("none of its scripts downloads anything")
     return patched

@@ -1,8 +1,8 @@
-"""What the objects of a namespace offer to strangers. Pure.
+"""Find what the objects in a namespace expose to outsiders.
 
-The checks judge what the cluster holds, not what bevel-tui has recorded, so that they also hold for adopted networks and
-for objects that somebody has changed. A weakness is a `Problem` with a code of the check `exposure-objects`. Its evidence
-names objects, never a password, and it has a remedy only if `bevel-tui close` cannot remove it.
+The checks evaluate the actual cluster state rather than bevel-tui's records, so they also work for adopted networks and
+after manual changes. Each weakness is a `Problem` with a code from the `exposure-objects` check. Its evidence lists
+objects but never passwords, and it has a remedy only if `bevel-tui close` cannot fix it. All functions are pure.
 """
 
 from __future__ import annotations
@@ -18,19 +18,19 @@ from bevel_tui.records.problem import Problem
 
 @dataclass(frozen=True, slots=True)
 class NamespaceObjects:
-    """The objects of an organization's namespace by kind. Secrets have their data keys, but empty values.
+    """The objects in an organization's namespace, by kind.
 
-    A kind that the user may not list is missing.
+    Secrets include their data keys, but the values are empty. Kinds that the user is not allowed to list are omitted.
     """
 
     by_kind: Mapping[str, Sequence[Object]]
 
     def of(self, *kinds: str) -> list[Object]:
-        """The objects of these kinds."""
+        """Return the objects of the given kinds."""
         return [obj for kind in kinds for obj in self.by_kind.get(kind, ())]
 
     def find(self, kind: str, name: str) -> Object | None:
-        """One object, or None."""
+        """Return the object with this kind and name, or None."""
         return next((obj for obj in self.of(kind) if KubeObject(obj).name == name), None)
 
     @property
@@ -40,12 +40,12 @@ class NamespaceObjects:
 
     @property
     def workloads(self) -> list[Object]:
-        """The workloads whose pods keep running."""
+        """The long-running workloads (StatefulSets and Deployments)."""
         return self.of("StatefulSet", "Deployment")
 
 
 def find_secret_readers(objects: NamespaceObjects) -> Iterator[Problem]:
-    """The workloads whose containers get a token that can read every Secret of the namespace."""
+    """Yield a problem if any workload mounts a token that can read every Secret in the namespace."""
     reading_accounts = set(_list_reading_accounts(objects))
     readers = []
     for workload in map(Workload, objects.workloads):
@@ -53,10 +53,10 @@ def find_secret_readers(objects: NamespaceObjects) -> Iterator[Problem]:
         account = pod.service_account or "default"
         account_mounts = KubeObject(objects.find("ServiceAccount", account)).get("automountServiceAccountToken", True)
         if account in reading_accounts and pod.get("automountServiceAccountToken", account_mounts):
-            readers.append(f"{workload.name} has the token of ServiceAccount {account}")
+            readers.append(f"{workload.name} mounts the token of ServiceAccount {account}")
     if readers:
         yield Problem(
-            "its nodes can read all Secrets of the namespace", code="exposure-secrets-token", evidence=tuple(readers)
+            "its nodes can read all Secrets in the namespace", code="exposure-secrets-token", evidence=tuple(readers)
         )
 
 
@@ -75,7 +75,7 @@ def _reads_secrets(rule: JsonView) -> bool:
 
 
 def find_docker_sockets(objects: NamespaceObjects) -> Iterator[Problem]:
-    """The workloads that mount the Docker socket, with which a container controls its machine."""
+    """Yield a problem if any workload mounts the Docker socket, which gives a container control of its machine."""
     mounts = []
     for workload in map(Workload, objects.workloads):
         for volume in workload.pod_spec.volumes:
@@ -83,6 +83,4 @@ def find_docker_sockets(objects: NamespaceObjects) -> Iterator[Problem]:
             if path.endswith("docker.sock"):
                 mounts.append(f"{workload.name} mounts {path}")
     if mounts:
-        yield Problem(
-            "its nodes mount the Docker socket of their machine", code="exposure-docker-socket", evidence=tuple(mounts)
-        )
+        yield Problem("its nodes mount the host's Docker socket", code="exposure-docker-socket", evidence=tuple(mounts))

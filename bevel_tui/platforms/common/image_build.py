@@ -11,15 +11,23 @@ from bevel_tui.records.steps import ObjectRef
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ImageBuild:
-    """`subject` names the code in messages, such as ``chaincode assets``. `image` is the name to push, with its tag."""
+    """An image to build. `subject` identifies the code in messages (``chaincode assets``), and `image` is the tagged
+    name to push.
+    """
 
     subject: str
     image: str
     deployments: tuple[tuple[str, ObjectRef], ...]
     """The Deployments that run the image, each with its cluster."""
     write_context: Callable[[Path, str], None]
-    """Fills an empty folder with the files and a Dockerfile, for an architecture such as ``amd64``. Raises BevelError."""
+    """Writes the source files and a Dockerfile for an architecture such as ``amd64`` to an empty folder.
+
+    May raise BevelError.
+    """
     arguments: tuple[str, ...] = ()
     """Build arguments as ``NAME=VALUE``."""
     trial_variables: tuple[str, ...] = ()
-    """The environment, as ``NAME=VALUE``, with which the image must keep running outside a cluster. Empty: no trial."""
+    """The ``NAME=VALUE`` environment for a test run outside a cluster, in which the image must keep running.
+
+    Empty to skip the test.
+    """

@@ -1,4 +1,4 @@
-"""Objects that the charts of several ledgers have in the same form: Jobs, the access of their scripts to Vault, and routes."""
+"""Build the objects that several ledgers' charts have in common: Jobs, Vault access for their scripts, and routes."""
 
 from __future__ import annotations
 
@@ -30,7 +30,10 @@ def build_job(
     restart: str | None = None,
     pull_secret: str | None = None,
 ) -> MutableObject:
-    """A Job with one container and the namespace's ServiceAccount. With `hook`, Helm runs it in that phase."""
+    """Build a single-container Job that uses the namespace's ServiceAccount.
+
+    If `hook` is set, Helm runs it in that phase.
+    """
     pod = manifest_builders.pod(
         labels, chart.account, [container], init=init, volumes=volumes, restart=restart, pull_secret=pull_secret
     )
@@ -43,7 +46,7 @@ def build_job(
 def build_certificate_job(
     chart: Chart, name: str, container: MutableObject, init: Sequence[MutableObject]
 ) -> MutableObject:
-    """The Job of a subchart with the alias ``tls``."""
+    """Build the certificate Job of a subchart with the alias ``tls``."""
     labels = {"app": name, "app.kubernetes.io/name": name, "app.kubernetes.io/instance": chart.release}
     volumes = [manifest_builders.empty("certificates"), shared_charts.scripts_volume()]
     pull_secret = chart.value("tls.image.pullSecret")
@@ -51,22 +54,22 @@ def build_certificate_job(
 
 
 def list_vault_variables(chart: Chart) -> list[MutableObject]:
-    """The environment of scripts that use Vault. Empty without Vault."""
+    """Return the environment variables for scripts that use Vault, or an empty list if Vault is not used."""
     return manifest_builders.env(chart.vault_env) if chart.hashicorp else []
 
 
 def list_vault_volumes(chart: Chart) -> list[MutableObject]:
-    """The volume with the Vault script. Empty without Vault."""
+    """Return the volume that holds the Vault script, or an empty list if Vault is not used."""
     return [shared_charts.scripts_volume()] if chart.hashicorp else []
 
 
 def mount_scripts(chart: Chart) -> dict[str, str]:
-    """The mounts of the script that installs packages, and with Vault of its script."""
+    """Return the mounts for the package installation script and, if Vault is used, the Vault script."""
     return {**PACKAGES_MOUNT, **VAULT_MOUNT} if chart.hashicorp else PACKAGES_MOUNT
 
 
 def build_selector(chart: Chart, part_of: str) -> dict[str, str]:
-    """The labels by which a Service selects the pods of a release."""
+    """Return the labels that a Service uses to select a release's pods."""
     return {
         "app.kubernetes.io/part-of": part_of,
         "app.kubernetes.io/namespace": chart.namespace,
@@ -75,7 +78,7 @@ def build_selector(chart: Chart, part_of: str) -> dict[str, str]:
 
 
 def build_host(chart: Chart, name: str, hostname: str, secret: str, *, insecure: str = "Reject") -> MutableObject:
-    """A Host with its own certificate. `insecure` is the action for plain HTTP."""
+    """Build a Host with its own certificate. `insecure` is the action for plain HTTP requests."""
     spec = {
         "hostname": hostname,
         "acmeProvider": {"authority": "none"},
@@ -86,7 +89,7 @@ def build_host(chart: Chart, name: str, hostname: str, secret: str, *, insecure:
 
 
 def build_tls_context(chart: Chart, name: str, hostname: str, secret: str) -> MutableObject:
-    """The client certificate for a Mapping's backend."""
+    """Build a TLSContext with the client certificate for a Mapping's backend."""
     spec = {
         "hosts": [hostname],
         "secret": f"{secret}.{chart.namespace}",
@@ -97,7 +100,7 @@ def build_tls_context(chart: Chart, name: str, hostname: str, secret: str) -> Mu
 
 
 def build_tcp_route(chart: Chart, listener: str, mapping: str, port: int, service: str) -> list[MutableObject]:
-    """The Listener and the TCPMapping with these names, which lead a port of the gateway to `service`."""
+    """Build a Listener and a TCPMapping, with the given names, that forward a gateway port to `service`."""
     return [
         manifest_builders.tcp_listener(listener, chart.namespace, port),
         manifest_builders.ambassador("TCPMapping", mapping, chart.namespace, {"port": port, "service": service}),

@@ -1,7 +1,8 @@
-"""Read nodes that only pods in their cluster reach, by a script that asks them with curl and prints the answers.
+"""Read nodes that are only reachable inside their cluster, using a script that queries them with curl and prints the
+responses.
 
-Lines of a log can be cut or be too long to follow, so a text is printed in parts: ``@ KIND ARGUMENT``, its parts, and a
-line with a dot.
+Long log lines can be truncated or be too long to stream, so each message is printed in chunks: a ``@ KIND ARGUMENT``
+line, the chunks, and a line with a single dot.
 """
 
 from __future__ import annotations
@@ -17,19 +18,21 @@ from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
 from bevel_tui.records.network import Network
 from bevel_tui.records.text.shell import read_script
 
-#: shell functions: `follow_nodes` is the whole loop, for which a script defines `height_of NODE`, `number_of HASH`,
-#: `time_of NUMBER`, `print_block NUMBER` (fails if the node does not have it yet) and `greet NODE INDEX`. It says
-#: ``height INDEX``: the number of a node's newest block after each change (hexadecimal; empty: it does not answer).
-#: `front` is the address of the node with the newest block. `say KIND ARGUMENT` prints standard input as one text, `call ADDRESS METHOD PARAMETERS` sends a
-#: JSON-RPC request and prints the answer without white space, `find NAME` prints the first string of that name in JSON
+#: Shell functions for reader scripts. `follow_nodes` is the main loop, and requires the script to define `height_of
+#: NODE`, `number_of HASH`, `time_of NUMBER`, `print_block NUMBER` (which fails if the node does not have the block yet)
+#: and `greet NODE INDEX`. Whenever a node's height changes, it prints a ``height INDEX`` message with the latest block
+#: number in hexadecimal, which is empty if the node is not responding. `front` is the address of the node with the
+#: latest block. `say KIND ARGUMENT` prints standard input as one message, `call ADDRESS METHOD PARAMETERS` sends a
+#: JSON-RPC request and prints the response without whitespace, and `find NAME` prints the first JSON string with that
+#: name.
 FUNCTIONS = read_script(__file__, "ledger_pods.sh")
 
 
 def describe_query(query: LedgerQuery, entry: str) -> dict[str, str]:
-    """The environment of `follow_nodes`, without NODES.
+    """Return the environment variables for `follow_nodes`, except NODES.
 
-    The first blocks are the newest BLOCKS, those since SINCE (seconds since the epoch), or the one with the number or
-    hash ENTRY. NEXT is the number of the first block instead.
+    Reading starts with the latest BLOCKS blocks, the blocks since SINCE (in seconds since the epoch), or the block
+    whose number or hash is ENTRY. If NEXT is set, reading starts at that block number instead.
     """
     return {
         "BLOCKS": str(query.blocks),
@@ -45,7 +48,7 @@ async def follow_clusters(
     nodes: Iterable[NodeAccess],
     follow_cluster: Callable[[Sequence[NodeAccess]], AsyncGenerator[NodeHeight | LedgerBlock]],
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
-    """Yield what `follow_cluster` reads from the nodes of each readable cluster, and each block once."""
+    """Merge the `follow_cluster` streams of all readable clusters, yielding each block only once."""
     nodes_by_cluster: dict[str, list[NodeAccess]] = {}
     for node in nodes:
         if node.endpoint.cluster in access.clusters:
@@ -54,18 +57,20 @@ async def follow_clusters(
     async with aclosing(join_streams(map(follow_cluster, nodes_by_cluster.values()))) as entries:
         async for entry in entries:
             if isinstance(entry, LedgerBlock):
-                if entry.number < next_number:  # nodes of another cluster had it first
+                if entry.number < next_number:  # already received from another cluster
                     continue
                 next_number = entry.number + 1
             yield entry
 
 
 def make_height(node: NodeAccess, height: str) -> NodeHeight:
-    """The height of a node from the text of ``height``, which can also be an error of the pod's shell."""
+    """Parse the text of a ``height`` message into a NodeHeight. The text may also be an error from the pod's shell."""
     endpoint = node.endpoint
     is_number = re.fullmatch(r"(0x)?[0-9a-fA-F]+", height) is not None
     problem = (
-        f"the pod printed no height: {height[:200]}" if height else "the node is not responding to a pod in its cluster"
+        f"the pod did not print a height: {height[:200]}"
+        if height
+        else "the node is not responding to a pod in its cluster"
     )
     return NodeHeight(
         node=endpoint.release,
@@ -79,7 +84,10 @@ def make_height(node: NodeAccess, height: str) -> NodeHeight:
 def build_command(
     network: Network, nodes: Sequence[NodeAccess], role: str, script: str, environment: Mapping[str, str]
 ) -> PodCommand:
-    """A pod beside the first of these nodes, which are in one cluster. `script` may use `FUNCTIONS`."""
+    """Build the command for a pod in the first node's namespace.
+
+    All nodes must be in one cluster, and `script` may use `FUNCTIONS`.
+    """
     service = nodes[0].endpoint.health or nodes[0].endpoint.service
     return PodCommand(
         cluster=nodes[0].endpoint.cluster,
@@ -93,7 +101,10 @@ def build_command(
 
 
 async def read_texts(access: LedgerAccess, command: PodCommand) -> AsyncGenerator[tuple[str, str, str]]:
-    """Yield kind, argument and text of everything that a command says. Raises PodUnavailable."""
+    """Yield (kind, argument, text) for each message that a command prints.
+
+    Raises PodUnavailable if the pod cannot run.
+    """
     kind = ""
     argument = ""
     parts = list[str]()

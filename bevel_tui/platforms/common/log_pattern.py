@@ -1,4 +1,4 @@
-"""Patterns for log lines that name the cause of a failure. A platform keeps its own in `log_patterns.toml`."""
+"""Patterns for log lines that reveal the cause of a failure. Each platform defines its own in `log_patterns.toml`."""
 
 from __future__ import annotations
 
@@ -11,13 +11,14 @@ from bevel_tui.records.problem import Problem
 
 
 class LogPattern(NamedTuple):
-    """A regular expression for one log line, and the problem that the line shows.
+    """A case-insensitive regular expression for one log line, and the problem that the line indicates.
 
-    It ignores case. Its groups `host` and `address` are the unreachable or untrusted server.
-    `passes`: the failure ends without a change, when the other side is ready.
-    `reasons`: the line is a rejection whose reason is only in the server's log. The first match counts. In the file, it
-    names a list in the table `reasons`. Their group `reason` is the cause. If they have no remedy, the general remedy
-    for that cause applies.
+    The `host` and `address` groups capture the unreachable or untrusted server. `passes` is true if the failure is
+    transient and resolves once the other side is ready.
+
+    `reasons` is set if the line is a rejection whose reason appears only in the server's log. In the TOML file, it
+    refers to a list in the `reasons` table. The first pattern that matches is used, and its `reason` group captures the
+    cause. If that pattern has no remedy, the general remedy for the cause applies.
     """
 
     pattern: re.Pattern[str]
@@ -28,7 +29,10 @@ class LogPattern(NamedTuple):
 
 @cache
 def read_log_patterns(folder: str) -> tuple[LogPattern, ...]:
-    """Return the patterns of a platform's folder, in the order of its file. Empty if it has no file."""
+    """Return the log patterns in a platform's folder, in file order.
+
+    The result is empty if the folder has no pattern file.
+    """
     import tomllib
 
     path = Path(__file__).parents[1] / folder / "log_patterns.toml"

@@ -1,8 +1,8 @@
-"""Builders for reduced manifests with the relevant parts of a chart's output.
+"""Build simplified manifests that contain only the relevant parts of a chart's output.
 
-A manifest has all fields that Kubernetes validates (a strict API server accepts each), that the sandbox's simulations
-read (environment, arguments, mounts), and that gateways use for routing. Names, labels, ports, mounts and inputs
-equal those of the real charts. Scripts are left out.
+Each manifest has the fields that Kubernetes validates (so a strict API server accepts it), that the sandbox's
+simulations read (environment, arguments and mounts), and that gateways use for routing. Names, labels, ports, mounts
+and inputs match the real charts, but scripts are omitted.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ READ_WRITE_ONCE = ["ReadWriteOnce"]
 def labels(
     release: str, namespace: str, *, name: str, component: str, part_of: str, app: str | None = None
 ) -> MutableObject:
-    """The labels of all Bevel charts. Selectors use all of them."""
+    """Return the labels that all Bevel charts use. Selectors match on all of them."""
     return {
         **({"app": app} if app else {}),
         "app.kubernetes.io/name": name,
@@ -32,7 +32,7 @@ def labels(
 
 
 def meta(name: str, namespace: str | None = None, labels: Mapping[str, str] | None = None) -> MutableObject:
-    """Object metadata."""
+    """Build an object's metadata."""
     return {
         "name": name,
         **({"namespace": namespace} if namespace else {}),
@@ -41,7 +41,7 @@ def meta(name: str, namespace: str | None = None, labels: Mapping[str, str] | No
 
 
 def hook(manifest: MutableObject, hook: str, *, weight: int = 0, delete: str = "before-hook-creation") -> MutableObject:
-    """Make a manifest a Helm hook, in place."""
+    """Turn a manifest into a Helm hook, modifying it in place."""
     annotations = manifest["metadata"].setdefault("annotations", {})
     annotations["helm.sh/hook"] = hook
     annotations["helm.sh/hook-weight"] = str(weight)
@@ -53,12 +53,12 @@ def hook(manifest: MutableObject, hook: str, *, weight: int = 0, delete: str = "
 
 
 def config_map(name: str, namespace: str, data: Mapping[str, str | ChartFile]) -> MutableObject:
-    """A ConfigMap."""
+    """Build a ConfigMap."""
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": meta(name, namespace), "data": dict(data)}
 
 
 def service_account(name: str, namespace: str, *, pull_secret: str | None = None) -> MutableObject:
-    """A ServiceAccount. Its pods use `pull_secret` unless they have their own."""
+    """Build a ServiceAccount. Its pods use `pull_secret` unless they specify their own."""
     return {
         "apiVersion": "v1",
         "kind": "ServiceAccount",
@@ -68,12 +68,12 @@ def service_account(name: str, namespace: str, *, pull_secret: str | None = None
 
 
 def rule(groups: Sequence[str], resources: Sequence[str], *verbs: str) -> MutableObject:
-    """One rule of a Role or ClusterRole."""
+    """Build one rule of a Role or ClusterRole."""
     return {"apiGroups": list(groups), "resources": list(resources), "verbs": list(verbs)}
 
 
 def role(name: str, namespace: str, rules: Sequence[MutableObject]) -> MutableObject:
-    """A Role."""
+    """Build a Role."""
     return {"apiVersion": RBAC, "kind": "Role", "metadata": meta(name, namespace), "rules": list(rules)}
 
 
@@ -98,7 +98,7 @@ def _bind_role(kind: str, metadata: MutableObject, role: str, account: str, name
 
 
 def storage_class(name: str, *, provisioner: str, parameters: Mapping[str, str], binding: str) -> MutableObject:
-    """A StorageClass."""
+    """Build a StorageClass."""
     return {
         "apiVersion": "storage.k8s.io/v1",
         "kind": "StorageClass",
@@ -111,7 +111,7 @@ def storage_class(name: str, *, provisioner: str, parameters: Mapping[str, str],
 
 
 def claim(name: str, *, storage_class: str, size: str, namespace: str | None = None) -> MutableObject:
-    """A PersistentVolumeClaim. Without `namespace` it is a volumeClaimTemplate."""
+    """Build a PersistentVolumeClaim, or a volumeClaimTemplate if `namespace` is omitted."""
     body = {
         "metadata": meta(name, namespace),
         "spec": {
@@ -131,7 +131,7 @@ def service(
     ports: Sequence[tuple[str, int] | tuple[str, int, str]],
     headless: bool = False,
 ) -> MutableObject:
-    """A Service; `ports` are (name, port[, protocol])."""
+    """Build a Service. Each of `ports` is (name, port) or (name, port, protocol)."""
     port_entries = [
         {"name": port[0], "port": port[1], "targetPort": port[1], "protocol": port[2] if len(port) > 2 else "TCP"}
         for port in ports
@@ -153,7 +153,7 @@ def service(
 
 
 def env(values: Mapping[str, str]) -> list[MutableObject]:
-    """Environment variables from plain strings."""
+    """Build a list of environment variables from plain strings."""
     return [{"name": name, "value": value} for name, value in values.items()]
 
 
@@ -162,7 +162,7 @@ def _list_variables(variables: dict[str, str] | Sequence[MutableObject]) -> list
 
 
 def secret_env(name: str, secret: str, key: str) -> MutableObject:
-    """An environment variable from a key of a Secret."""
+    """Build an environment variable that reads a key from a Secret."""
     return {"name": name, "valueFrom": {"secretKeyRef": {"name": secret, "key": key}}}
 
 
@@ -176,10 +176,11 @@ def container(
     mounts: Mapping[str, str] | None = None,
     ports: Mapping[str, int] | None = None,
 ) -> MutableObject:
-    """A container. `script` are the lines of its only argument; `env_from` is a ConfigMap.
+    """Build a container.
 
-    `env` has plain values by name, or complete entries. `mounts` maps volume names to paths. ``path/file#file`` mounts a
-    single file of the volume (subPath).
+    `script` contains the lines of its only argument. `env` is either a mapping of plain values or a list of complete
+    entries, and `env_from` is the name of a ConfigMap. `mounts` maps volume names to paths, where ``path/file#file``
+    mounts a single file from the volume (subPath).
     """
     text = "\n".join(script)
     port_entries = [{"name": key, "containerPort": port, "protocol": "TCP"} for key, port in (ports or {}).items()]
@@ -201,18 +202,18 @@ def _volume_mount(volume: str, path: str) -> MutableObject:
 
 
 def from_config_map(volume: str, name: str, *keys: str) -> MutableObject:
-    """A volume from a ConfigMap, with all keys or with these."""
+    """Build a volume from a ConfigMap, limited to `keys` if any are given."""
     items = {"items": [{"key": key, "path": key} for key in keys]} if keys else {}
     return {"name": volume, "configMap": {"name": name, **items}}
 
 
 def from_secret(volume: str, name: str) -> MutableObject:
-    """A volume from a Secret."""
+    """Build a volume from a Secret."""
     return {"name": volume, "secret": {"secretName": name}}
 
 
 def empty(volume: str) -> MutableObject:
-    """A volume in memory."""
+    """Build an in-memory emptyDir volume."""
     return {"name": volume, "emptyDir": {"medium": "Memory"}}
 
 
@@ -226,7 +227,7 @@ def pod(
     restart: str | None = None,
     pull_secret: str | None = None,
 ) -> MutableObject:
-    """A pod template."""
+    """Build a pod template."""
     return {
         "metadata": {"labels": dict(labels)},
         "spec": {
@@ -243,7 +244,7 @@ def pod(
 def job(
     name: str, namespace: str, template: MutableObject, *, backoff: int, labels: Mapping[str, str] | None = None
 ) -> MutableObject:
-    """A Job."""
+    """Build a Job."""
     template["spec"].setdefault("restartPolicy", "OnFailure")
     return {
         "apiVersion": "batch/v1",
@@ -256,19 +257,19 @@ def job(
 def stateful_set(
     name: str, namespace: str, template: MutableObject, *, service: str, claims: Sequence[MutableObject]
 ) -> MutableObject:
-    """A StatefulSet with one replica."""
+    """Build a StatefulSet with one replica."""
     manifest = build_workload("StatefulSet", name, namespace, template, replicas=1, serviceName=service)
     manifest["spec"]["volumeClaimTemplates"] = list(claims)
     return manifest
 
 
 def deployment(name: str, namespace: str, template: MutableObject, replicas: int = 1) -> MutableObject:
-    """A Deployment."""
+    """Build a Deployment."""
     return build_workload("Deployment", name, namespace, template, replicas=replicas)
 
 
 def build_workload(kind: str, name: str, namespace: str, template: MutableObject, **spec: object) -> MutableObject:
-    """A workload whose pods keep running. Its selector has all labels of the pods."""
+    """Build a long-running workload whose selector matches all of its pods' labels."""
     selected = template["metadata"]["labels"]
     return {
         "apiVersion": "apps/v1",
@@ -284,8 +285,10 @@ def build_workload(kind: str, name: str, namespace: str, template: MutableObject
 def ingress(
     name: str, namespace: str, rules: Sequence[tuple[str, str, int]], *, passthrough: bool, ingress_class: str
 ) -> MutableObject:
-    """An Ingress for HAProxy. `rules` are (host, Service, port). With passthrough, the gateway selects the backend by
-    SNI and does not terminate TLS."""
+    """Build an Ingress for HAProxy from (host, Service, port) rules.
+
+    With `passthrough`, the gateway selects the backend by SNI and does not terminate TLS.
+    """
     manifest: MutableObject = {
         "apiVersion": "networking.k8s.io/v1",
         "kind": "Ingress",
@@ -303,17 +306,17 @@ def _ingress_rule(host: str, service: str, port: int) -> MutableObject:
 
 
 def ambassador(kind: str, name: str, namespace: str, spec: Object) -> MutableObject:
-    """A route of Emissary-ingress or Edge Stack."""
+    """Build a routing resource for Emissary-ingress or Edge Stack."""
     return {"apiVersion": AMBASSADOR_API, "kind": kind, "metadata": meta(name, namespace), "spec": dict(spec)}
 
 
 def build_listener(name: str, namespace: str, port: int, protocol: str, hosts_from: str) -> MutableObject:
-    """A Listener for the routes of ``ALL`` namespaces, or of its own (``SELF``)."""
+    """Build a Listener for the routes in ``ALL`` namespaces or only in its own (``SELF``)."""
     binding = {"namespace": {"from": hosts_from}}
     spec = {"port": port, "protocol": protocol, "securityModel": "XFP", "hostBinding": binding}
     return ambassador("Listener", name, namespace, spec)
 
 
 def tcp_listener(name: str, namespace: str, port: int) -> MutableObject:
-    """A Listener for a port with raw TCP, which the mappings of its own namespace use."""
+    """Build a raw TCP Listener for the mappings in its own namespace."""
     return build_listener(name, namespace, port, "TCP", "SELF")

@@ -1,8 +1,9 @@
-"""The lists of members that a ledger keeps itself. Pure.
+"""The member lists that a ledger stores itself.
 
-A preset says which nodes run. The ledger counts its own list, and knows each member by its key. A node that leaves the
-preset stays in that list unless a transaction takes it out, and a node with its name and another key is a stranger. Each
-platform describes its lists here; `network.membership` has the one rule that judges them.
+A preset determines which nodes run, but the ledger computes its quorum from its own list, in which members are
+identified by key. A node that is removed from the preset stays in that list unless a transaction removes it, and a node
+with the same name but a different key is an unknown member. Each platform describes its lists with these types, and
+`network.membership` evaluates them. All functions are pure.
 """
 
 from __future__ import annotations
@@ -14,72 +15,83 @@ from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.network import Network
 
-#: the value for ``--allow-destructive`` that accepts a ledger without a quorum
+#: the ``--allow-destructive`` value that accepts the loss of a ledger's quorum
 QUORUM = "quorum"
-#: `Effect.code` of such a change
+#: the `Effect.code` for a change that loses the quorum
 QUORUM_LOST = "quorum-lost"
 
 
 @dataclass(frozen=True, slots=True)
 class Member:
-    """An entry in a ledger's list. A stranger has no `organization`, and its `release` is the ledger's name for it."""
+    """An entry in a ledger's member list.
+
+    For an unknown member, `organization` is empty and `release` is its name in the ledger.
+    """
 
     organization: str
     release: str
-    #: False if the listed key was deleted, so that a node of this name would get another one
+    #: False if the listed key was deleted, so a new node with this name would get a different key
     has_key: bool = True
-    #: the node runs until the list has changed, even if it is not in the preset
+    #: whether the node keeps running until it is removed from the list, even if it is no longer in the preset
     runs_until_removed: bool = False
-    #: False if only the ledger's answer has the entry. Somebody has added it by hand, so no deployment removes it
+    #: False if the entry is only in the ledger, which means that it was added manually and no deployment will remove it
     is_recorded: bool = True
 
     @property
     def node(self) -> tuple[str, str]:
-        """Its organization and its release."""
+        """The member's (organization, release) pair."""
         return self.organization, self.release
 
     def __str__(self) -> str:
-        return f"{self.release} of {self.organization}"
+        return f"{self.organization}/{self.release}" if self.organization else self.release
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Membership:
-    """One list of a ledger. `service` stops unless `needed` members work; it fits into "SERVICE would stop"."""
+    """One of a ledger's member lists.
+
+    `service` stops unless at least `needed` members are working. Its text must fit the phrase "SERVICE would stop".
+    """
 
     service: str
     role: str
     members: tuple[Member, ...]
     needed: int
-    #: the name of the list in `LedgerLists.members`, and `needed` for the number of members that it has there
+    #: the list's key in `LedgerLists.members`, and a function that computes `needed` from the number of members there
     list_name: str = ""
     count_needed: Callable[[int], int] = lambda total: 0
-    #: the members that the deployment takes out of the list. They are not among `members`
+    #: the members that the deployment removes from the list; they are not included in `members`
     removed: tuple[Member, ...] = ()
-    #: the list must only last until the deployment has changed it
+    #: whether the list only has to keep its quorum until the deployment changes it
     is_interim: bool = False
-    #: the deployment sends a transaction whose signers depend on the ledger's answer
+    #: whether the deployment sends a transaction whose signers depend on what the ledger reports
     has_updates: bool = False
-    #: how to remove members and keep the quorum
+    #: advice on how to remove members without losing the quorum
     advice: str
-    #: False if the deployment takes the members that leave out of the list, or announces itself that it cannot
+    #: False if the deployment removes departing members from the list, or has its own warning that it cannot
     keeps_leavers: bool = True
-    #: `Effect.code`, `Effect.subject` and the consent of a refusal
+    #: the `Effect.code`, `Effect.subject` and ``--allow-destructive`` value for a refusal
     code: str = QUORUM_LOST
     subject: str = ""
     consent: str = QUORUM
 
 
 def list_nodes(network: Network, role: str = "") -> list[tuple[str, str]]:
-    """Pairs (organization, release) for the releases of a preset: all, or those with a role."""
-    return [(owner.name, one.name) for owner, one in names_and_ports.nodes(network) if role in ("", one.role)]
+    """Return (organization, release) for each release in a preset, optionally filtered by role."""
+    return [(owner.name, node.name) for owner, node in names_and_ports.nodes(network) if role in ("", node.role)]
 
 
 def list_nodes_with_keys(past: PermanentFacts, role: str = "") -> list[tuple[str, str]]:
-    """As `list_nodes`, for the last deployment. After an incomplete one, the nodes that it was to remove count too."""
+    """Return `list_nodes` for the last deployment, including the nodes that an incomplete deployment was going to
+    remove.
+    """
     return list(dict.fromkeys((*list_nodes(past.deployed, role), *list_nodes(past.applied, role))))
 
 
 def list_permanent_members(past: PermanentFacts, nodes: Iterable[tuple[str, str]]) -> tuple[Member, ...]:
-    """These nodes as members of a list that never shrinks. The removal of a node has deleted its key."""
+    """Return the nodes as members of a list that never shrinks.
+
+    Removed nodes are marked as no longer having their key.
+    """
     with_keys = set(list_nodes_with_keys(past))
     return tuple(Member(*node, has_key=node in with_keys) for node in dict.fromkeys(nodes))

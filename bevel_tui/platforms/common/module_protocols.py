@@ -1,4 +1,4 @@
-"""Protocols for the modules of a platform, by their names in the platform's record."""
+"""The protocols that a platform's modules implement. The platform's record refers to each module by name."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.preset_problem import PresetProblem
     from bevel_tui.records.steps import Endpoint, ReleaseStep, Step, StepNeed
 
-#: names of the modules; some are optional
+#: names of a platform's modules, some of which are optional
 Part = Literal[
     "names",
     "rules",
@@ -51,61 +51,72 @@ Part = Literal[
     "sources",
 ]
 
-#: (an earlier release of a step, the condition for which a step between the two waited) -> the condition for which the step
-#: waits, or None: the release's end
+#: (an earlier release that the step depends on, the condition that an intermediate step waited for) -> the condition
+#: that this step waits for, or None to wait until the release has finished
 EarlyRule = Callable[["ReleaseStep", "StepNeed | None"], "StepNeed | None"]
 
 
 class Rules(Protocol):
-    """Module `rules`: rules for presets that already conform to the model."""
+    """The `rules` module, with validation rules for presets that already conform to the model."""
 
     RULES: Sequence[Callable[[Network], Iterator[PresetProblem]]]
 
 
 class History(Protocol):
-    """Module `history`: facts about a running ledger in addition to its ports and organizations. Pure."""
+    """The `history` module, which tracks facts about a running ledger beyond its ports and organizations.
+
+    All methods are pure.
+    """
 
     def after(self, past: PermanentFacts, network: Network) -> object:
-        """The ledger's history after `network` has been applied. It becomes `PermanentFacts.ledger`."""
+        """Return the ledger's history after `network` has been applied. The result becomes `PermanentFacts.ledger`."""
         ...
 
     def settle(self, past: PermanentFacts, releases: Mapping[str, Installed]) -> object:
-        """The history with what has really happened. `releases` are those that the plan of `past` has, by step id."""
+        """Reconcile the history with what actually happened.
+
+        `releases` are the releases in the plan for `past`, keyed by step ID.
+        """
         ...
 
     def grew(self, past: PermanentFacts) -> bool:
-        """Whether a member needs the recorded past, because the preset alone is not sufficient."""
+        """Return whether members need the recorded state because the preset alone is no longer sufficient."""
         ...
 
     def to_data(self, ledger: Any) -> dict[str, str]:
-        """Convert the history to entries of a ConfigMap."""
+        """Serialize the history as ConfigMap entries."""
         ...
 
     def of_data(self, data: Mapping[str, str], founding: Network) -> object:
-        """Read the history from these entries. Raises ValueError, KeyError or TypeError for invalid data."""
+        """Deserialize the history from ConfigMap entries.
+
+        Raises ValueError, KeyError or TypeError if the data is invalid.
+        """
         ...
 
 
 class ChangeRules(Protocol):
-    """Module `change_rules`: changes that a running ledger does not support. Pure."""
+    """The `change_rules` module, which detects changes that a running ledger does not support. All methods are pure."""
 
     def list_effects(self, past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-        """What a change from `past` to `wanted` does to the ledger."""
+        """Yield the effects on the ledger of changing from `past` to `wanted`."""
         ...
 
     def bound(self, past: PermanentFacts, organization: str) -> str | None:
-        """The reason why an organization outside the genesis cannot move to another place. None: it can."""
+        """Return why an organization that is not in the genesis cannot be moved, or None if it can."""
         ...
 
 
 class Members(Protocol):
-    """Module `members`: the lists of members that the ledger keeps itself. Pure."""
+    """The `members` module, which describes the member lists that the ledger stores itself. All methods are pure."""
 
     def list_memberships(self, past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
-        """Each list that the ledger has on its way from `past` to `wanted`, according to the records."""
+        """Yield each member list that the ledger has during the change from `past` to `wanted`, according to the
+        records.
+        """
         ...
 
-    #: the roles of the nodes that a list can have. Only a platform with a `MemberReader` needs this and `find_key`
+    #: the node roles that can appear in a list; only platforms with a `MemberReader` need this and `find_key`
     ROLES: Collection[str]
 
     def find_key(
@@ -115,107 +126,124 @@ class Members(Protocol):
         namespace: str,
         secrets: Mapping[str, Mapping[str, bytes]],
     ) -> str | None:
-        """The key under which the ledger would list a node. `secrets` are the data of those in its namespace, by name.
+        """Return the key under which the ledger would list a node, or None if the Secrets do not reveal it.
 
-        None if they do not tell. Raises LookupError, TypeError or ValueError if the node's Secret is missing or damaged.
+        `secrets` maps the name of each Secret in the node's namespace to its data. Raises LookupError, TypeError or
+        ValueError if the node's Secret is missing or corrupt.
         """
         ...
 
 
 class MemberReader(Protocol):
-    """Module `member_reader`, for a ledger whose administrators change its members without a deployment."""
+    """The `member_reader` module, for ledgers whose administrators can change the members without a deployment."""
 
     async def read_members(self, network: Network, access: ContractAccess) -> Mapping[str, Mapping[str, str]]:
-        """The value of `LedgerLists.members`. It starts no pod and writes nothing. Raises LedgerUnreadable and BevelError."""
+        """Query the ledger for `LedgerLists.members`, without starting a pod or writing anything.
+
+        Raises LedgerUnreadable or BevelError on failure.
+        """
         ...
 
 
 class NodeKeys(Protocol):
-    """Module `keys`: keys that must exist before the installation of a node's chart."""
+    """The `keys` module, which generates the keys that must exist before a node's chart is installed."""
 
     #: the value of `KeysStep.keys`
     KIND: str
     #: the data keys of the Secret
     NAMES: Sequence[str]
-    #: a command with which users can create the same files
+    #: a command that users can run to create the same files
     TOOL: str
 
     def make(self, password: str) -> dict[str, str]:
-        """Create new values for `NAMES`. `password` protects the account's key."""
+        """Generate new values for `NAMES`. `password` protects the account's key."""
         ...
 
 
-#: cluster, object and data key of a public text
+#: the cluster, object and data key that identify a public value
 PublicText = tuple[str, ObjectRef, str]
 
 
 class Connection(Protocol):
-    """Module `connection`: data that applications need in addition to the endpoints. Pure."""
+    """The `connection` module, which provides the data that applications need besides the endpoints.
+
+    All methods are pure.
+    """
 
     def wanted(self, network: Network, endpoints: Sequence[Endpoint]) -> tuple[PublicText, ...]:
-        """The public texts that the documents need."""
+        """Return the public values that must be read from the clusters to build the documents."""
         ...
 
     def documents(
         self, network: Network, endpoints: Sequence[Endpoint], texts: Mapping[PublicText, str]
     ) -> dict[str, object]:
-        """The documents by file name: a text without changes, or data for a file ``<name>.json``."""
+        """Return the documents by file name.
+
+        Strings are written as they are, and other data is written to ``<name>.json``.
+        """
         ...
 
 
 class InBevelYaml(Protocol):
-    """Module `bevel_yaml`: the platform's part of a network.yaml for Bevel's playbooks."""
+    """The `bevel_yaml` module, which handles the platform's part of a network.yaml for Bevel's playbooks."""
 
     BEVEL_YAML: BevelYaml
 
 
 class LedgerChecks(Protocol):
-    """Module `checks`: the checks of components and ledger. Without it, components only have to accept connections."""
+    """The `checks` module, which checks the components and the ledger.
+
+    Without it, components only have to accept connections.
+    """
 
     CHECKS: Checks
 
 
 class LedgerReader(Protocol):
-    """Module `ledger_reader`: reads blocks and transactions of a running ledger, and changes nothing."""
+    """The `ledger_reader` module, which provides read-only access to the blocks and transactions of a running ledger."""
 
     def follow(
         self, network: Network, access: LedgerAccess, query: LedgerQuery
     ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
-        """Yield the height of every node at the beginning and after each change, and the blocks of each channel once, in
-        the order of their numbers.
+        """Yield each node's height, initially and whenever it changes, and each channel's blocks once, in order.
 
-        A node that cannot be read is a `NodeHeight` with a `problem`, and is tried again. Raises LedgerUnreadable if a user
-        has to act before anything can be read.
+        A node that cannot be read is reported as a `NodeHeight` with a `problem`, and is retried. Raises
+        LedgerUnreadable if nothing can be read until the user takes action.
         """
         ...
 
     async def read(
         self, network: Network, access: LedgerAccess, name: str, channel: str
     ) -> LedgerBlock | LedgerTransaction | None:
-        """The block with this number or hash, or the transaction with this hash or id. None if the ledger has neither.
+        """Look up a block by number or hash, or a transaction by hash or ID. Return None if neither exists.
 
-        `channel` is empty if the user named none. Raises LedgerUnreadable if no node answers.
+        `channel` is empty if the user did not specify one. Raises LedgerUnreadable if no node responds.
         """
         ...
 
 
 class Contracts(Protocol):
-    """Module `contracts`: deploys and calls the user's contracts. Every function raises BevelError."""
+    """The `contracts` module, which deploys and calls the user's contracts.
 
-    #: the fields of a request that the platform uses, other than names, `arguments` and `organization`
+    Every function raises BevelError on failure.
+    """
+
+    #: the request fields that the platform uses, apart from names, `arguments` and `organization`
     OPTIONS: Collection[str]
-    #: the shell command that runs the client program in the folder that `bevel-tui connect` has written
+    #: the shell command that runs the client in the folder written by `bevel-tui connect`
     RUN_CLIENT: str
 
     def add_to_preset(self, network: Network, source: ContractSource, preset_folder: Path | None) -> Network | None:
-        """The network with this contract, or None if the platform's presets do not describe contracts.
+        """Return the network with this contract added, or None if the platform's presets do not describe contracts.
 
-        Paths in the result are relative to `preset_folder`, and absolute without one.
+        Paths in the result are relative to `preset_folder`, or absolute if it is None.
         """
         ...
 
     async def deploy(self, network: Network, access: ContractAccess, source: ContractSource) -> ContractResult:
-        """Deploy a contract. If the preset describes it, the network has just been deployed: only report the result."""
+        """Deploy a contract. If it is part of the preset, it was just deployed with the network, so only report the
+        result.
+        """
         ...
 
     async def invoke(self, network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
@@ -223,117 +251,135 @@ class Contracts(Protocol):
         ...
 
     async def query(self, network: Network, access: ContractAccess, call: ContractCall) -> ContractResult:
-        """Call a function without a transaction."""
+        """Call a contract function without sending a transaction."""
         ...
 
     async def list_contracts(self, network: Network, access: ContractAccess) -> Sequence[Contract]:
-        """The contracts that this operator can call. It starts no pod."""
+        """Return the contracts that this operator can call, without starting a pod."""
         ...
 
     async def read_client_files(
         self, network: Network, access: ContractAccess, identity: ClientIdentity | None
     ) -> Mapping[str, str]:
-        """The files that a client program needs in addition to those of `Connection`, by path.
+        """Return the files, by path, that a client needs in addition to those from `Connection`.
 
-        They contain a private key only with `identity`, in a file whose name ends with ``.key``.
+        A private key is included only if `identity` is given, in a file whose name ends with ``.key``.
         """
         ...
 
 
 class Sources(Protocol):
-    """Module `sources`: the user's code in folders on this machine, which a deployment builds into images."""
+    """The `sources` module, which handles the user's local source folders that a deployment builds into images."""
 
     def read_versions(self, network: Network) -> Network:
-        """The network with the versions that follow from the folders' content. Raises BevelError."""
+        """Return the network with versions derived from the contents of the source folders.
+
+        Raises BevelError on failure.
+        """
         ...
 
     def forget_versions(self, network: Network) -> Network:
-        """The network without what `read_versions` adds."""
+        """Return the network without the versions that `read_versions` adds."""
         ...
 
     def list_builds(self, network: Network) -> Sequence[ImageBuild]:
-        """The images that this operator's pods need. Their tags are the versions in `network`."""
+        """Return the images to build for this operator's pods, tagged with the versions in `network`."""
         ...
 
 
 class Certificates(Protocol):
-    """Module `certificates`: instructions for expiring certificates. Pure."""
+    """The `certificates` module, which explains how to replace expiring certificates. All methods are pure."""
 
-    #: entries of Secrets with certificates that nothing reads
+    #: Secret entries that contain unused certificates
     UNUSED: Collection[str]
-    #: entries of Secrets with certificates that nothing can renew, each with the effect of their end
+    #: Secret entries that contain certificates that cannot be renewed -> what happens when they expire
     NOT_RENEWED: Mapping[str, str]
 
     def self_signed(self, network: Network, organization: Organization, secret: str) -> SelfSignedSecret | None:
-        """The entries of an organization's Secret (by name) whose own key signs its new certificate. None for other
-        Secrets."""
+        """Return the entries of an organization's Secret if its certificate is renewed by self-signing, or None
+        otherwise.
+        """
         ...
 
     def advise_renewal(self, secret: str, key: str, *, authority: bool, vault: bool) -> RenewalAdvice:
-        """How to replace a certificate. `secret` and `key` are its place. `authority`: it belongs to a
-        CA. `vault`: the network also stores its keys in Vault."""
+        """Explain how to replace the certificate stored under `key` in `secret`.
+
+        `authority` is true for a CA certificate, and `vault` is true if the network also stores its keys in Vault.
+        """
         ...
 
 
 class Adoption(Protocol):
-    """Module `adoption`: describes a network that was deployed without bevel-tui, from its releases. Pure."""
+    """The `adoption` module, which describes a network deployed without bevel-tui, based on its releases.
 
-    #: chart -> the values, by dotted path, that the preset determines for a running release
+    All methods are pure.
+    """
+
+    #: chart -> dotted paths of the values that the preset controls in a running release
     DECIDED: Mapping[str, Sequence[str]]
-    #: values that new nodes copy from the organization's running nodes, in addition to account, cluster, Vault and
-    #: pull secret
+    #: values that new nodes copy from the organization's running nodes, besides the account, cluster, Vault and pull
+    #: secret
     COMMON: Sequence[str]
 
     def endpoints(self, step: ReleaseStep) -> tuple[Endpoint, ...]:
-        """The endpoints of a release with Bevel's own chart, without the patches of bevel-tui."""
+        """Return the endpoints of a release that uses Bevel's original chart, without bevel-tui's patches."""
         ...
 
     def shared(self, place: AdoptedNamespace) -> frozenset[str]:
-        """Texts that are equal in all places of one network and differ between networks, such as a genesis or a CA
-        certificate."""
+        """Return values, such as a genesis or a CA certificate, that identify the network to which a namespace belongs.
+
+        They must be the same in all namespaces of one network, and differ between networks.
+        """
         ...
 
     def describe(self, places: Sequence[AdoptedNamespace]) -> Description:
-        """The preset's settings for the ledger and its organizations. `places` have a shared text, or there is only
-        one place.
+        """Derive the preset's settings for the ledger and its organizations.
 
-        Raises ValueError with a sentence for users if a preset cannot describe the network.
+        If there are several `places`, they have a `shared` value in common. Raises ValueError with a user-facing
+        message if a preset cannot describe the network.
         """
         ...
 
 
 class ReleasePlanner(Protocol):
-    """The common part of all modules that plan releases. Pure."""
+    """The interface shared by all modules that plan releases. All methods are pure."""
 
     #: the behaviour of every chart that the module installs, by chart name
     behaviours: Mapping[str, ChartBehaviour]
 
     def manifests(self, step: ReleaseStep) -> tuple[Object, ...]:
-        """The reduced manifests for `step`. Raises KeyError for a chart of another platform."""
+        """Return the simplified manifests for `step`. Raises KeyError if its chart belongs to another platform."""
         ...
 
 
 class Planner(ReleasePlanner, Protocol):
-    """Module `planner`: plans a new network. Pure: equal networks have equal steps."""
+    """The `planner` module, which plans a new network. It is pure, so equal networks produce equal steps."""
 
     def steps(self, network: Network, ports: Mapping[tuple[str, str, str], int] | None = None) -> tuple[Step, ...]:
-        """The steps for namespaces, Secrets, releases and handoffs. `ports`: p2p port by (cluster, namespace,
-        release)."""
+        """Return the steps for namespaces, Secrets, releases and handoffs.
+
+        `ports` maps (cluster, namespace, release) to a p2p port.
+        """
         ...
 
 
 class Changes(Protocol):
-    """Module `changes`: plans a running network. Without it, the planner plans the network as if it were new."""
+    """The `changes` module, which plans changes to a running network.
+
+    Without it, the network is planned as if it were new.
+    """
 
     def steps(self, network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
-        """All steps except the gateways'. `ports`: p2p port by (cluster, namespace, release)."""
+        """Return all steps except those for the gateways. `ports` maps (cluster, namespace, release) to a p2p port."""
         ...
 
 
 class EarlyStarts(Protocol):
-    """Module `early_starts`: conditions for steps that can start before an earlier step has ended. Without it, all
-    steps wait for the end."""
+    """The `early_starts` module, which defines when a step can start before an earlier step has finished.
+
+    Without it, every step waits for the earlier steps to finish.
+    """
 
     def find_rule(self, step: Step) -> EarlyRule | None:
-        """The rule for what `step` waits for. None: for the end of all earlier steps."""
+        """Return the rule that determines what `step` waits for, or None if it waits for all earlier steps to finish."""
         ...

@@ -1,5 +1,4 @@
-"""What the names in a network are made of: records for releases and hosts, and the facts of a platform that decide
-them."""
+"""Data types for the names of releases and hosts, and the platform properties that determine those names."""
 
 from __future__ import annotations
 
@@ -11,7 +10,7 @@ from typing import Any, Literal, Protocol, cast
 
 from bevel_tui.records.network import Network, Organization
 
-#: p2p ports by the names (cluster, namespace, release)
+#: (cluster, namespace, release) -> p2p port
 PortMap = dict[tuple[str, str, str], int]
 
 ReleaseRole = Literal[
@@ -40,25 +39,28 @@ ReleaseRole = Literal[
 
 @dataclass(frozen=True, slots=True)
 class NamedRelease:
-    """A ledger release of an organization. `peer`, `channel` and `chaincode` name its owners, if there are any."""
+    """One of an organization's ledger releases.
+
+    `peer`, `channel` and `chaincode` identify what it belongs to, if anything.
+    """
 
     name: str
     role: ReleaseRole
     chart: str
-    #: its position among the releases of the same role, from 0
+    #: zero-based index among the releases with the same role
     index: int = 0
-    #: the chart always renders the StorageClass `storage_class(name)`
+    #: whether the chart always renders the StorageClass `storage_class(name)`
     owns_storage_class: bool = False
     peer: str | None = None
     channel: str | None = None
     chaincode: str | None = None
-    #: the place in the preset that determines the release's name; absent: its organization's name
+    #: path of the preset field that determines the release's name; None means the organization's name
     declared_at: tuple[str | int, ...] | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True, slots=True)
 class NamedHost:
-    """A DNS name below a cluster's domain, with the port of its backend and its purpose."""
+    """A DNS name under a cluster's domain, with its backend port and its purpose."""
 
     host: str
     port: int
@@ -79,34 +81,33 @@ class NamedHost:
 
 
 class Names(Protocol):
-    """Module `names`: the names of releases and hosts. Pure."""
+    """The `names` module, which determines the names of releases and hosts. All methods are pure."""
 
     def releases(self, network: Network, organization: Organization) -> tuple[NamedRelease, ...]:
-        """The releases of an organization, in the order of their installation."""
+        """Return an organization's releases in installation order."""
         ...
 
     def hosts(
         self, network: Network, organization: Organization, release: NamedRelease, ports: PortMap
     ) -> tuple[NamedHost, ...]:
-        """The DNS names of a release at its gateway."""
+        """Return the DNS names under which the gateway exposes a release."""
         ...
 
     def object_names(self, network: Network, release: NamedRelease) -> Iterator[tuple[str, str, int]]:
-        """Triples (kind, name, limit) for the objects that the charts name after a release. The limit is in
-        characters."""
+        """Yield (kind, name, maximum length) for each object that the charts name after a release."""
         ...
 
 
-#: planning asks for some modules a million times
+#: cached because planning looks up some modules a million times
 import_once = cache(import_module)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PlatformNaming:
-    """The part of a platform's record that names depend on."""
+    """The part of a platform's record that determines names."""
 
     name: str
-    """`platform.type` in a preset."""
+    """The value of `platform.type` in a preset."""
     namespace_suffix: str
     """Bevel's suffix for an organization's namespace."""
     ports_per_chart: Mapping[str, int] = field(default_factory=dict)
@@ -115,5 +116,5 @@ class PlatformNaming:
     """Dotted names of modules, which are imported on first use."""
 
     def names(self) -> Names:
-        """Module `names`."""
+        """Return the platform's `names` module."""
         return cast("Names", import_once(self.modules["names"]))

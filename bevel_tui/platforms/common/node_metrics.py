@@ -1,4 +1,4 @@
-"""How a platform reads the state of its nodes, for the verdict whether its ledger takes transactions."""
+"""The interface for reading the state of a platform's nodes, used to determine whether the ledger accepts transactions."""
 
 from __future__ import annotations
 
@@ -15,20 +15,20 @@ _LABEL = re.compile(r'(\w{1,100})="([^"]*)"')
 
 
 class Sample(NamedTuple):
-    """One line of a page of metrics."""
+    """One sample from a metrics page."""
 
     name: str
     labels: Mapping[str, str]
     value: int
 
     def has_labels(self, **labels: str) -> bool:
-        """Whether it has at least these labels."""
+        """Return whether the sample has all of the given labels."""
         return labels.items() <= self.labels.items()
 
 
 def read_samples(page: str, *names: str) -> list[Sample]:
-    """The lines of these metrics in Prometheus' text format. Values that are negative or no numbers are left out."""
-    # a search for the line break is many times faster than one for the start of a line
+    """Parse the samples of the named metrics from Prometheus' text format, skipping negative and non-numeric values."""
+    # searching for a newline is many times faster than anchoring to the start of a line
     line = rf"\n({'|'.join(names)})(?:\{{([^}}\n]*)\}})? (\d{{1,30}}(?:\.\d+)?(?:[eE]\+?\d\d?)?)(?!\S)"
     matches = re.findall(line, f"\n{page}")
     return [Sample(name, dict(_LABEL.findall(labels)), int(float(value))) for name, labels, value in matches]
@@ -37,7 +37,10 @@ def read_samples(page: str, *names: str) -> list[Sample]:
 def count_outcomes(
     step: RequestStep, passed: int, errors: Mapping[str, int], failures: Container[str], waiting: int = 0
 ) -> RequestCounts:
-    """`errors` are numbers of requests by the node's name for their error. `failures` are the names that no client causes."""
+    """Summarize request outcomes, separating failures from requests that were rejected because of the client.
+
+    `errors` maps the node's error names to request counts. `failures` contains the errors that a client cannot cause.
+    """
     failed = {name: count for name, count in errors.items() if name in failures}
     refused = sum(errors.values()) - sum(failed.values())
     names = tuple(sorted(failed or errors))
@@ -48,12 +51,12 @@ def count_outcomes(
 
 @dataclass(frozen=True, slots=True)
 class Program:
-    """A program in the pods of the nodes with a `role`, and a request that only a working program answers.
+    """A process in the pods of nodes with the given `role`, and a request that succeeds only if the process is working.
 
-    - `path`: of an HTTP request. None: the program is a gRPC server without TLS.
-    - `container`: only pods with this container have the program.
-    - `witness`: the name of the node's endpoint whose check also asks this program.
-    - `is_for_clients`: only clients need it. The node votes and follows the chain without it.
+    - `path` is the HTTP path to request, or None for a gRPC server without TLS.
+    - `container`, if set, limits this to pods that have that container.
+    - `witness` is the name of the node endpoint whose check also reaches this process.
+    - `is_for_clients` means that only clients need the process; the node can vote and follow the chain without it.
     """
 
     name: str
@@ -66,7 +69,10 @@ class Program:
 
 
 class RelayedRead(NamedTuple):
-    """A read for the nodes of an organization. With a `contract`, these pass it on to that contract."""
+    """A read request for an organization's nodes.
+
+    If `contract` is set, the nodes forward the request to that contract.
+    """
 
     organization: str
     channel: str
@@ -74,7 +80,7 @@ class RelayedRead(NamedTuple):
 
 
 class ReadOutcome(NamedTuple):
-    """`detail` is the error of a read that got no answer."""
+    """The outcome of a relayed read. `detail` contains the error if there was no response."""
 
     state: ProgramState
     detail: str = ""
@@ -82,12 +88,14 @@ class ReadOutcome(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Relay:
-    """How the nodes with a `role` pass a read on, which tests the way to other organizations and to contracts.
+    """How nodes with the given `role` forward a read, which tests their connections to other organizations and to
+    contracts.
 
-    - `secret`: the name of the Secret with the node's identity. It contains ``{release}``.
-    - `list_partners`: a read for each organization that the nodes of an organization must reach.
-    - `ask`: gets the node, the Secret's data, the way to `port` and the reads. Returns the outcomes that say something about the
-      way. Raises ProbeError, or KeyError and ValueError for a Secret that it cannot use.
+    - `secret` is the name of the Secret with the node's identity, and contains a ``{release}`` placeholder.
+    - `list_partners` returns one read for each organization that a given organization's nodes must be able to reach.
+    - `ask` takes the node, the Secret's data, the target for `port` and the reads, and returns the outcomes that are
+      conclusive about connectivity. It raises ProbeError on failure, or KeyError or ValueError if the Secret is
+      unusable.
     """
 
     role: str
@@ -101,9 +109,10 @@ class Relay:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class NodeMetrics:
-    """The page ``/metrics`` at `port` of the nodes with `roles`.
+    """How to interpret the ``/metrics`` page that nodes with one of `roles` serve on `port`.
 
-    `read_page` gets a record that names the node, and returns copies with figures: one for each channel, or none.
+    `read_page` takes the page and a record that identifies the node. It returns filled-in copies of the record, one per
+    channel, or none.
     """
 
     port: int
@@ -111,32 +120,38 @@ class NodeMetrics:
     read_page: Callable[[str, LedgerFigures], Sequence[LedgerFigures]]
 
     read_requests: Callable[[str], Sequence[RequestCounts]]
-    """Reads from the page what clients have met. Every page of a node gives the same steps."""
+    """Extracts the outcomes of client requests from the page. It returns the same steps for every page from a node."""
     list_channels: Callable[[LedgerNode], Sequence[str]] = lambda node: ()
     """The channels that a node with metrics must have joined."""
     block_period: float = 0.0
-    """Seconds between the blocks of an idle chain. 0 if only transactions make blocks."""
+    """The seconds between blocks on an idle chain, or 0 if blocks are produced only for transactions."""
     longest_pause: float = 0.0
-    """The same while as many voters are down as the ledger tolerates."""
+    """The seconds between blocks while the maximum tolerated number of voters is down."""
     longest_wait: float | None = None
-    """Seconds within which a transaction in a node's pool gets into a block while all voters work. None without such pools."""
+    """The maximum seconds until a pending transaction is included in a block if all voters work.
+
+    None if nodes have no pool.
+    """
     tolerated_lag: int | None = None
-    """A node that lacks more blocks refuses transactions until it has downloaded them. None if nodes never do that."""
+    """How many blocks a node can fall behind before it rejects transactions until it catches up.
+
+    None if there is no limit.
+    """
     foreign_contracts: frozenset[str] = frozenset()
     """Contracts whose servers are not part of the network."""
     other_programs: tuple[Program, ...] = ()
-    """Programs without these metrics that a transaction needs."""
+    """Other processes that transactions depend on, but that do not serve these metrics."""
     client_endpoint: str = "rpc"
-    """The name of a node's endpoint that carries transactions."""
+    """The name of the node endpoint that receives transactions."""
     relay: Relay | None = None
-    """Needed where a node can look healthy although it cannot open connections."""
+    """Required if a node can look healthy even though it cannot open connections."""
 
     def choose_patience(self, timeout: float) -> float:
-        """Seconds for which the requests of clients may wait, where a node must answer within `timeout`."""
+        """Return how many seconds client requests may stay pending, given that a node must respond within `timeout`."""
         return max(timeout, self.longest_wait or 0.0)
 
     def list_programs(self, role: str, containers: Container[str]) -> tuple[Program, ...]:
-        """The programs in the pod of a node. The one with the metrics has the name of the role."""
+        """Return the processes in a node's pod. The process that serves the metrics is named after the role."""
         programs = [Program(role, role, self.port, "/metrics")] if role in self.roles else []
-        programs += (one for one in self.other_programs if one.role == role)
-        return tuple(one for one in programs if not one.container or one.container in containers)
+        programs += (program for program in self.other_programs if program.role == role)
+        return tuple(program for program in programs if not program.container or program.container in containers)

@@ -1,7 +1,7 @@
-"""Numbers in chart values.
+"""Keep Helm from rendering large numbers in chart values with an exponent.
 
-Helm reads every number in a values file as a 64-bit float and prints it with Go's ``%v``. 12500000 becomes
-``1.25e+07`` in a configuration file, which most ledger programs refuse. Text is not changed.
+Helm reads every number in a values file as a 64-bit float and prints it with Go's ``%v``. As a result, 12500000 becomes
+``1.25e+07`` in a configuration file, which most ledger software rejects. Strings are not affected.
 """
 
 from __future__ import annotations
@@ -14,15 +14,15 @@ from typing import Any
 #: the smallest number that Go's ``%v`` prints with an exponent
 LARGE = 10**6
 
-#: fields of Kubernetes objects: charts copy them as YAML, so their numbers keep their digits and must stay numbers
+#: Kubernetes fields that the charts copy as YAML, so their numbers render correctly and must stay numbers
 KUBERNETES_FIELDS = frozenset(
     {"affinity", "nodeSelector", "placement", "podSecurityContext", "resources", "securityContext", "tolerations"}
 )
 
 
 def format_value(value: object) -> str:
-    """A value as ``{{ .Values.x }}`` prints it: numbers like Go's ``%v``, booleans in lower case, nothing for null."""
-    if type(value) is str:  # most values
+    """Format a value as ``{{ .Values.x }}`` would: numbers like Go's ``%v``, booleans in lower case, and null as ""."""
+    if type(value) is str:  # the most common case
         return value
     if value is None:
         return ""
@@ -41,12 +41,15 @@ def format_value(value: object) -> str:
 
 
 def as_digits(tree: Any) -> Any:
-    """Chart values in which text replaces each number that Helm would print with an exponent. Trees without such a number
-    are returned themselves, so that a large plan shares them."""
+    """Replace each number that Helm would print with an exponent with a string of its digits.
+
+    Subtrees without such numbers are returned as they are, so that a large plan can share them.
+    """
     if type(tree) is bool or (type(tree) is int and -LARGE < tree < LARGE):
         return tree
     if type(tree) is dict or isinstance(tree, Mapping):
-        # most values are strings: a call for each would double the time of planning a large network
+        # skip strings, because they are most of the values and recursing into each would double the planning time of a
+        # large network
         changed_items = {
             key: digits
             for key, item in tree.items()

@@ -1,4 +1,6 @@
-"""What follows from an organization's place in a network: whether it founds it, its namespace and its domain."""
+"""Helpers that derive an organization's properties in a network: whether it is the founder, its namespace and its
+domain.
+"""
 
 from __future__ import annotations
 
@@ -11,37 +13,37 @@ from bevel_tui.records.network import Network, Organization
 
 
 def founder(network: Network) -> Organization:
-    """The organization that founds the network: the first one."""
+    """Return the network's founder, which is the first organization."""
     return network.organizations[0]
 
 
 def is_joining(network: Network, organization: Organization) -> bool:
-    """Whether an organization joins a network that another one founded."""
+    """Return whether an organization joins the network rather than founding it."""
     return organization.name != founder(network).name
 
 
 def find_organization(network: Network, name: str) -> Organization:
-    """The organization with this name, which the network must have."""
+    """Return the organization with the given name, which must exist."""
     return next(organization for organization in network.organizations if organization.name == name)
 
 
 def namespace_of(network: Network, organization: Organization) -> str:
-    """The organization's namespace from the preset, or else by Bevel's convention."""
+    """Return the organization's namespace, which follows Bevel's convention unless the preset sets it."""
     return organization.namespace or f"{organization.name}-{naming_of(network).namespace_suffix}"
 
 
 def domain_of(network: Network, organization: Organization) -> str | None:
-    """The domain of an organization's hosts: its own, or else its cluster's. None without a domain."""
+    """Return the organization's domain, falling back to its cluster's domain and then to None."""
     return organization.domain or next((c.domain for c in network.clusters if c.name == organization.cluster), None)
 
 
 def default_subject(name: str) -> str:
-    """The subject of an organization without one in the preset."""
+    """Return the X.509 subject for an organization that does not set one in the preset."""
     return f"O={name.capitalize()},L=51.50/-0.13/London,C=GB"
 
 
 def read_subject(organization: Organization) -> str:
-    """The X.509 subject in a preset's format: ``O=Acme,L=51.50/-0.13/London,C=GB``."""
+    """Return the organization's X.509 subject in the preset's format, such as ``O=Acme,L=51.50/-0.13/London,C=GB``."""
     return organization.subject or default_subject(organization.name)
 
 
@@ -66,18 +68,18 @@ class _HandoffFields(_Owner):
 
 
 def identify_release(network: Network, organization: Organization, release: str) -> str:
-    """The id of the step that installs an organization's release."""
+    """Return the ID of the step that installs an organization's release."""
     return release_id(organization.cluster, namespace_of(network, organization), release)
 
 
 def place_release(network: Network, organization: Organization, release: str) -> _ReleaseFields:
-    """The id, the name and the place of a `ReleaseStep`."""
+    """Return the ID, release name and location fields for a `ReleaseStep`."""
     place = place_step(network, organization)
     return {**place, "id": release_id(organization.cluster, place["namespace"], release), "release": release}
 
 
 def place_handoff(network: Network, source: Organization, target: Organization) -> _HandoffFields:
-    """The places of a `HandoffStep`. It is managed only if both organizations are."""
+    """Return the location fields for a `HandoffStep`. The step is managed only if both organizations are."""
     return {
         **place_step(network, source),
         "managed": source.managed and target.managed,
@@ -86,7 +88,7 @@ def place_handoff(network: Network, source: Organization, target: Organization) 
 
 
 def place_step(network: Network, organization: Organization) -> _Owner:
-    """The fields of a step in an organization's namespace."""
+    """Return the location and ownership fields for a step in an organization's namespace."""
     return _Owner(
         cluster=organization.cluster,
         namespace=namespace_of(network, organization),
@@ -96,5 +98,5 @@ def place_step(network: Network, organization: Organization) -> _Owner:
 
 
 def name_account(network: Network) -> str:
-    """The ServiceAccount for all releases of a namespace, as in Bevel's sample files for Besu, Corda and Indy."""
+    """Return the ServiceAccount name for all releases in a namespace, as in Bevel's samples for Besu, Corda and Indy."""
     return "bevel-auth" if network.vault is None else "vault-auth"

@@ -1,7 +1,7 @@
-"""A chart of bevel-tui that routes a gateway's port to a node, because Bevel's Corda charts do not.
+"""bevel-tui's own chart that routes a gateway port to a node, which Bevel's Corda charts do not do.
 
-Corda nodes publish ``<release>.<domain>:<port>``, but no chart opens that port. The route is raw TCP, because peers
-must get the node's own certificate.
+Corda nodes advertise ``<release>.<domain>:<port>``, but no chart opens that port. The route uses raw TCP because peers
+must see the node's own certificate.
 """
 
 from __future__ import annotations
@@ -17,13 +17,15 @@ BEHAVIOUR = describe_pods(VERSION)
 
 
 def values(host: str, port: int, service: str) -> dict[str, object]:
-    """The chart's values. `port` of the gateway leads to `service` (``name.namespace:port``). `host` is for
-    information."""
+    """Return the values that route the gateway's `port` to `service` (``name.namespace:port``).
+
+    `host` is informational.
+    """
     return {"host": host, "port": port, "service": service}
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """All objects of the chart."""
+    """Build all of the chart's objects."""
     port = int(step.values["port"])
     service = step.values["service"]
     return tuple(build_tcp_route(Chart(step), step.release, step.release, port, service))

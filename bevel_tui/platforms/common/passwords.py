@@ -1,4 +1,7 @@
-"""Passwords of closed organizations. Plans name only their Secret, because the values are generated during a deployment."""
+"""Plan the passwords of closed organizations.
+
+A plan only refers to their Secret, because they are generated during deployment.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,10 @@ def plan_passwords(
     *,
     protects_keys: bool = False,
 ) -> PasswordsStep:
-    """The step that generates an organization's passwords. A string is the data key of a password without a former value."""
+    """Return the step that generates an organization's passwords.
+
+    A plain string in `passwords` is the data key of a password that has no previous value.
+    """
     namespace = namespace_of(network, organization)
     return PasswordsStep(
         **place_step(network, organization),

@@ -1,8 +1,8 @@
-"""Commands in pods of a ledger's clusters, for proofs that need keys which must not leave them.
+"""Run commands in pods, for checks that need keys which must not leave the cluster.
 
-A platform whose nodes take transactions only from clients with a key sets `Checks.pod_transaction` to a coroutine function
-`(network, pods) -> CheckResult`. It asks `pods` to run a `PodCommand` where the key is, reads the lines that the script
-prints, and says how it went:
+If a platform's nodes accept transactions only from clients with a key, it sets `Checks.pod_transaction` to a coroutine function
+`(network, pods) -> CheckResult`. The function uses `pods` to run a `PodCommand` where the key is stored, reads the script's
+output, and reports the result:
 
     async def prove(network: Network, pods: Pods) -> CheckResult:
         answer = await pods.run(PodCommand(cluster="east", namespace="supply", role="ledger-transaction", ...))
@@ -10,8 +10,8 @@ prints, and says how it went:
             return report_pod_problem(network, "east", problem)
         ...
 
-It runs once per `bevel-tui check --transaction` and once after the first deployment of a network. In the sandbox the
-container does what `CONTAINERS["role <role>"]` in `sandbox/ledgers/LEDGER/programs.py` does.
+The function runs once per `bevel-tui check --transaction`, and once after a network's first deployment. In the sandbox, the
+container is simulated by `CONTAINERS["role <role>"]` in `sandbox/ledgers/LEDGER/programs.py`.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from bevel_tui.records.restricted_job import JobVolume
 if TYPE_CHECKING:
     from bevel_tui.records.network import Network
 
-#: the code of the problem of a script that has started, and has not ended in its time
+#: problem code for a script that started but timed out
 UNFINISHED = "script-unfinished"
 #: a volume of the pod
 Mount = JobVolume
@@ -36,17 +36,17 @@ Mount = JobVolume
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PodCommand:
-    """A shell script in a short-lived, unprivileged pod of one cluster of ours.
+    """A shell script to run in a short-lived, unprivileged pod in one of this operator's clusters.
 
-    The pod has any user but root, a read-only file system, /tmp in memory (also $HOME) and no access to the Kubernetes API.
-    Its log is read, and shown to users when the script fails, so the script must not print a secret. What varies goes
-    into `arguments` and `environment`, never into `script`.
+    The pod runs as a non-root user with a read-only file system, an in-memory /tmp (which is also $HOME), and no access
+    to the Kubernetes API. Its log is shown to users if the script fails, so the script must not print secrets. Pass
+    variable data in `arguments` and `environment`, never in `script`.
     """
 
     cluster: str
     namespace: str
     role: str
-    """What the pod is for: the value of its label `bevel-tui.dev/role`."""
+    """The pod's purpose, used as the value of its `bevel-tui.dev/role` label."""
     image: str
     script: str
     arguments: Sequence[str] = ()
@@ -54,37 +54,40 @@ class PodCommand:
     mounts: Sequence[JobVolume] = ()
     memory: str = "128Mi"
     seconds: int = 60
-    """Within which the script has ended, counted from the start of its container."""
+    """The script's timeout, measured from the start of its container."""
 
 
 @dataclass(frozen=True, slots=True)
 class PodAnswer:
-    """What a script has printed, or the `problem` that kept its pod from running to its end."""
+    """A script's output, or the `problem` that prevented its pod from completing."""
 
     lines: tuple[str, ...] = ()
     problem: Problem | None = None
 
     @property
     def refused(self) -> str:
-        """The cause of the problem; empty without one."""
+        """The cause of the problem, or "" if there is none."""
         return self.problem.cause if self.problem else ""
 
 
 class PodRunner(Protocol):
-    """The clusters in which a platform may run commands."""
+    """Runs a platform's commands in the clusters that are available to it."""
 
     @property
     def clusters(self) -> Sequence[str]:
-        """Those of ours that can be read, by name."""
+        """The names of this operator's clusters that can be read."""
         ...
 
     async def run(self, command: PodCommand) -> PodAnswer:
-        """Run a command and remove its pod. Never raises for what the cluster or the user's rights refuse."""
+        """Run a command and delete its pod.
+
+        A rejection by the cluster, such as missing permissions, does not raise an error.
+        """
         ...
 
 
 def nothing_sent(network: Network, cluster: str, reason: str, remedy: str | None = None) -> CheckResult:
-    """The result where no transaction was sent. That is no failure; the line about the ledger gives the reason."""
+    """Return a skipped result for a transaction that was not sent. The ledger's summary line shows the reason."""
     return CheckResult(
         id=TRANSACTION,
         cluster=cluster,
@@ -96,7 +99,11 @@ def nothing_sent(network: Network, cluster: str, reason: str, remedy: str | None
 
 
 def report_pod_problem(network: Network, cluster: str, problem: Problem) -> CheckResult:
-    """The result for a sender's pod without output. If its script ran, the ledger has left it waiting, and that is a failure."""
+    """Return the result for a sending pod that produced no output.
+
+    If the script started but timed out, the ledger never committed the transaction, so the check fails. Otherwise, it
+    is skipped.
+    """
     result = nothing_sent(network, cluster, problem.cause, problem.remedy or None)
     if problem.code != UNFINISHED:
         return result

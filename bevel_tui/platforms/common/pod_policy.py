@@ -1,12 +1,13 @@
-"""The pod policy: one patch that gives every pod of every chart its token, passwords, images, resources and security.
+"""The pod policy, a single patch that sets the token, passwords, images, resources and security context of every
+chart's pods.
 
-The patch changes the objects that a template renders, not the text of the template, so it does not depend on how a
-chart is written. `pod_policy.tpl` does this inside Helm, so that exported charts need no post-renderer.
-`change_manifest` does the same for placeholder charts, generated charts and the Jobs that bevel-tui starts itself.
+The patch modifies the rendered objects rather than the template text, so it does not depend on how a chart is written.
+`pod_policy.tpl` applies it inside Helm, so exported charts do not need a post-renderer. `change_manifest` does the same
+for placeholder charts, generated charts and the Jobs that bevel-tui starts itself.
 
-Both read ``global.podPolicy``. Planners put tokens and passwords there (`apply_pod_policy`), because Bevel's charts
-give every pod a token that can read all Secrets, and take passwords as plain values. `plan.pod_settings` adds
-``rules`` for the whole plan. A workload gets the first rule whose ``job`` and ``prefix`` fit its kind and name.
+Both read ``global.podPolicy``. Planners add tokens and passwords to it (`apply_pod_policy`), because Bevel's charts
+give every pod a token that can read all Secrets, and take passwords as plain values. `plan.pod_settings` adds ``rules``
+for the whole plan. A workload gets the first rule whose ``job`` and ``prefix`` match its kind and name.
 """
 
 from __future__ import annotations
@@ -28,12 +29,12 @@ NO_TRACING = "no-tracing"
 
 LONG_RUNNING = ("StatefulSet", "Deployment", "DaemonSet")
 WORKLOADS = (*LONG_RUNNING, "Job")
-#: in YAML, and in the JSON of charts that are generated from a file of manifests
+#: matches both YAML and the JSON in charts that are generated from a manifest file
 _WORKLOAD = re.compile(rf'^(?:kind| "kind"): *"?(?:{"|".join(WORKLOADS)})"?,?\s*$', re.MULTILINE)
 
-#: the label with the role of a node's pod, by which budgets, NetworkPolicies and spread constraints select it
+#: label with a node pod's role, which disruption budgets, NetworkPolicies and spread constraints select on
 NODE_ROLE = "bevel-tui.dev/node-role"
-#: names of containers, as in pod_policy.tpl. The main container of a pod is the first one that is neither of these
+#: container names, as in pod_policy.tpl; a pod's main container is the first one that is in neither list
 _DATABASES = ("couchdb", "mysql-db", "database", "mongodb")
 _HELPERS = ("cli", "init-networkmap")
 _USER_FIELDS = ("runAsUser", "runAsGroup", "runAsNonRoot", "fsGroup", "privileged")
@@ -60,7 +61,7 @@ _TOKEN_MOUNT: Object = {"name": "api-access", "mountPath": TOKEN_FOLDER, "readOn
 
 @dataclass(frozen=True, slots=True)
 class PasswordVariable:
-    """An environment variable from a key of a Secret, for the containers and init containers with these names."""
+    """An environment variable that is read from a Secret, for the named containers and init containers."""
 
     name: str
     secret: str
@@ -70,17 +71,18 @@ class PasswordVariable:
 
     @property
     def reference(self) -> str:
-        """The text that a shell replaces with the password, except between single quotes."""
+        """The shell expression for the password, which is expanded everywhere except inside single quotes."""
         return f"${{{self.name}}}"
 
 
 def apply_pod_policy(
     step: ReleaseStep, *, token_for: Sequence[str] = (), passwords: Sequence[PasswordVariable] = ()
 ) -> ReleaseStep:
-    """Return the step with the pod policy for its chart and subcharts.
+    """Return the step with the pod policy applied to its chart and subcharts.
 
-    StatefulSets and Deployments lose their token, except in the init containers that `token_for` names. Jobs keep
-    theirs. A password replaces a variable of the same name and comes first, so that other variables can use ``$(NAME)``.
+    StatefulSets and Deployments no longer mount a token, except in the init containers listed in `token_for`. Jobs keep
+    theirs. A password replaces any variable with the same name and is listed first, so that other variables can use
+    ``$(NAME)``.
     """
     variables: dict[str, list[Object]] = {}
     for password in passwords:
@@ -97,29 +99,29 @@ def apply_pod_policy(
 
 
 def read_policy(values: Mapping[str, object]) -> Mapping[str, Any]:
-    """Return the pod policy in the values of a release. Empty if it has none."""
+    """Return the pod policy from a release's values, or an empty mapping if there is none."""
     return JsonView(values).part("global", "podPolicy").json
 
 
 def extend_policy(values: Mapping[str, object], **entries: object) -> dict[str, object]:
-    """Return the values of a release with more entries in its pod policy."""
+    """Return a release's values with `entries` added to the pod policy."""
     shared_values = JsonView(values).part("global")
     return {**values, "global": {**shared_values, "podPolicy": {**read_policy(values), **entries}}}
 
 
 def exempt_from_mirror(step: ReleaseStep, image: str) -> ReleaseStep:
-    """Return the step for an image that bevel-tui pushes itself, so that no mirror has it."""
+    """Exempt an image from the mirror setting, because bevel-tui pushes the image itself and no mirror has it."""
     return replace(step, values=extend_policy(step.values, keptImage=split_image(qualify_image(image))[0]))
 
 
 def split_image(image: str) -> tuple[str, str]:
-    """Return the repository of an image, and its tag and digest with their separators."""
+    """Split an image name into its repository and the rest (the tag and digest, including their separators)."""
     repository = re.sub(r"(:[^/@]+)?(@.+)?$", "", image)
     return repository, image.removeprefix(repository)
 
 
 def qualify_image(image: str) -> str:
-    """Return an image's name with its registry, by Docker's rule. CRI-O refuses names without one."""
+    """Return a fully qualified image name, following Docker's rules. CRI-O rejects names without a registry."""
     host, _, path = image.partition("/")
     if not path or not re.search(r"[.:]|^localhost$", host):
         host = "docker.io"
@@ -128,7 +130,7 @@ def qualify_image(image: str) -> str:
 
 
 def choose_image(image: str, images: Mapping[str, Any], kept_image: str = "") -> str:
-    """Return the image that a pod gets in place of its chart's. `images` is that entry of a rule."""
+    """Return the image that replaces a chart's image. `images` is the ``images`` entry of a policy rule."""
     repository, version = split_image(qualify_image(image))
     version = version or ":latest"
     replacements = images.get("replacements", {})
@@ -142,7 +144,7 @@ def choose_image(image: str, images: Mapping[str, Any], kept_image: str = "") ->
 
 
 def change_manifest(manifest: Object, values: Mapping[str, object]) -> Object:
-    """Return an object as the patch would change it. `values` are those of its release."""
+    """Apply the pod policy to an object, as the patch would. `values` are the values of the object's release."""
     if manifest["kind"] not in WORKLOADS:
         return manifest
     policy = read_policy(values)
@@ -162,7 +164,7 @@ def change_manifest(manifest: Object, values: Mapping[str, object]) -> Object:
 
 
 def find_rule(workload: Object, policy: Mapping[str, Any]) -> Object | None:
-    """Return the rule of a pod policy that applies to a workload."""
+    """Return the first pod policy rule that applies to a workload, or None."""
     is_job = workload["kind"] == "Job"
     name = workload["metadata"]["name"]
     return next(
@@ -177,7 +179,7 @@ def list_containers(pod: Object) -> list[MutableObject]:
 
 
 def list_other_variables(container: Object, variables: Sequence[Object]) -> list[Object]:
-    """Return the variables of a container that none of `variables` replaces."""
+    """Return the container's environment variables that are not overridden by `variables`."""
     names = {variable["name"] for variable in variables}
     return [variable for variable in container.get("env") or () if variable["name"] not in names]
 
@@ -202,7 +204,7 @@ def _apply_rule(workload: MutableObject, rule: Object, kept_image: str) -> None:
         workload["spec"]["replicas"] = rule["replicas"]
     if "pullSecret" in rule:
         _add_pull_secret(pod, rule["pullSecret"])
-    # a pod with a folder of its node, such as the Docker socket, needs root for it
+    # a pod that mounts a host path, such as the Docker socket, needs root to access it
     if "security" in rule and not has_host_path(pod):
         _restrict_pod(pod, rule["security"])
     for container in list_containers(pod):
@@ -244,7 +246,7 @@ def _set_resources(container: MutableObject, purpose: str, sizes: Object) -> Non
 
 
 def find_purpose(pod: Object, container: str) -> str:
-    """Return ``main``, ``database`` or ``sidecar`` for the name of a container in a pod's spec."""
+    """Classify the named container in a pod spec as ``main``, ``database`` or ``sidecar``."""
     names = (one.get("name") for one in pod.get("containers") or ())
     if container == next((name for name in names if name not in (*_DATABASES, *_HELPERS)), None):
         return "main"
@@ -252,7 +254,7 @@ def find_purpose(pod: Object, container: str) -> str:
 
 
 def has_host_path(pod: Object) -> bool:
-    """Whether a pod mounts a folder of its node, which only the Pod Security level ``privileged`` admits."""
+    """Return whether a pod mounts a host path, which only the ``privileged`` Pod Security level allows."""
     return any("hostPath" in volume for volume in pod.get("volumes") or ())
 
 
@@ -266,7 +268,7 @@ def _has_all_resources(container: ContainerSpec) -> bool:
 
 
 def _replace_amounts(own: JsonView, stated: Object) -> MutableObject:
-    """Replace both the request and the limit of each stated resource, so that no request exceeds its limit."""
+    """Replace both the request and the limit for each specified resource, so that no request exceeds its limit."""
     names = {name for amounts in stated.values() for name in amounts}
     return {
         bound: {
@@ -278,7 +280,7 @@ def _replace_amounts(own: JsonView, stated: Object) -> MutableObject:
 
 
 def add_pod_policy(tree: Tree) -> Tree:
-    """Pass the output of every template with a workload through `pod_policy.tpl`."""
+    """Pass the output of every template that contains a workload through `pod_policy.tpl`."""
     patched = dict(tree)
     for path, text in templates(tree).items():
         if _WORKLOAD.search(text):
@@ -292,7 +294,7 @@ def add_pod_policy(tree: Tree) -> Tree:
 
 
 def remove_tracing(tree: Tree) -> Tree:
-    """Keep a chart's shells from printing their commands, which contain passwords.
+    """Turn off shell tracing in a chart's scripts, because the traced commands contain passwords.
 
     [fabric-catools/templates/configmap.yaml, besu-tessera-node/templates/statefulset.yaml, cenm-zone/files/run.sh]
     """
@@ -303,5 +305,5 @@ def remove_tracing(tree: Tree) -> Tree:
                 b'- "-cx"', b'- "-c"'
             )
     if patched == tree:
-        raise UnexpectedError("none of its scripts prints its commands")
+        raise UnexpectedError("none of its scripts enables shell tracing")
     return patched

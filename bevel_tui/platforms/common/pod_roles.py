@@ -1,4 +1,4 @@
-"""The role by which a preset addresses the pods of a release (``pods.roles``)."""
+"""Map releases to the roles that a preset uses to refer to their pods (``pods.roles``)."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from bevel_tui.records.pods import Role
 
 _ROLES = frozenset(get_args(Role))
 
-#: begins the workloads of the role `transaction-manager`, which belong to the release of a member
+#: name prefix of the `transaction-manager` workloads, which are part of a member's release
 MANAGER_PREFIX = "tessera-"
 
 
 def find_roles(network: Network) -> dict[str, Role]:
-    """Return the role of the long-running pods of the ledger's releases, by step id. Other releases are missing."""
+    """Return the pod role of each ledger release that has long-running pods, keyed by step ID."""
     return {
         identify_release(network, organization, release.name): cast("Role", release.role)
         for organization, release in nodes(network)

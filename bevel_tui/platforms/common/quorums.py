@@ -1,7 +1,8 @@
-"""What a ledger offers, and which of its nodes must work for that. Pure.
+"""The services that a ledger provides, and the nodes that must be working for each.
 
-Raft's majority, the two thirds of QBFT and an endorsement policy are all "so many of these parts", so one tree describes
-them. The rule for stopping a node, the verdict about a ledger and the losses that it cannot survive count with that tree.
+Raft's majority, QBFT's two thirds and an endorsement policy all have the form "N of these parts", so one tree structure
+describes them all. The stop rule, the ledger health check and the search for single points of failure all evaluate this
+tree. All functions are pure.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ from bevel_tui.platforms.common.step_ids import release_id
 
 @dataclass(frozen=True, slots=True)
 class LedgerNode:
-    """A release whose pods keep running. `managed` is False if another operator has it."""
+    """A release with long-running pods. `managed` is False if it belongs to another operator."""
 
     organization: str
     cluster: str
@@ -26,43 +27,45 @@ class LedgerNode:
 
     @property
     def id(self) -> str:
-        """The id of its release's step."""
+        """The step ID of the node's release."""
         return release_id(self.cluster, self.namespace, self.release)
 
     def __str__(self) -> str:
-        return f"{self.release} of {self.organization}"
+        return f"{self.organization}/{self.release}"
 
 
 @dataclass(frozen=True, slots=True)
 class NodeQuorum:
-    """Met if `needed` of its `parts` are. A node is met if it works."""
+    """A quorum that is met if at least `needed` of its `parts` are met. A node counts as met if it is working."""
 
     needed: int
     parts: tuple[NodeQuorum | LedgerNode, ...]
 
     def list_nodes(self) -> Iterator[LedgerNode]:
-        """The nodes at all levels. A node can occur more than once."""
+        """Yield the nodes at all levels of the tree, possibly with duplicates."""
         for part in self.parts:
             yield from (part,) if isinstance(part, LedgerNode) else part.list_nodes()
 
     def count_met(self, working: Container[LedgerNode]) -> int:
-        """The number of parts that are met."""
+        """Return the number of parts that are met."""
         return sum(part in working if isinstance(part, LedgerNode) else part.is_met(working) for part in self.parts)
 
     def is_met(self, working: Container[LedgerNode]) -> bool:
-        """Whether these nodes are enough."""
+        """Return whether the `working` nodes satisfy the quorum."""
         return self.count_met(working) >= self.needed
 
 
 @dataclass(frozen=True, slots=True)
 class Service:
-    """Something that works while its quorum is met. `name` fits into "the loss of ... stops NAME".
+    """A ledger function that is available while its quorum is met. `name` must fit the phrase "losing X would stop
+    NAME".
 
-    - ``consensus``: the voters order transactions. Its quorum has only nodes.
-    - ``endorsement``: organizations sign the calls of `contract`, or of any contract with the default policy.
-    - ``access``: the applications of one organization have a node to connect to. Its quorum has only nodes.
+    - ``consensus``: the voters order transactions. The quorum contains only nodes.
+    - ``endorsement``: organizations sign calls to `contract`, or to any contract with the default policy.
+    - ``access``: an organization's applications have a node to connect to. The quorum contains only nodes.
 
-    `strangers` are further voters that the ledger lists. Nobody knows whether they work, and `quorum` assumes that they do.
+    `strangers` are additional voters that the ledger lists. Their state is unknown, and `quorum` assumes that they are
+    working.
     """
 
     kind: Literal["consensus", "endorsement", "access"]
@@ -74,21 +77,27 @@ class Service:
 
 
 def count_majority(total: int) -> int:
-    """More than half."""
+    """Return the smallest number that is more than half of `total`."""
     return total // 2 + 1
 
 
 def build_consensus(
     nodes: Iterable[LedgerNode], role: str, count_needed: Callable[[int], int], channel: str = ""
 ) -> Service:
-    """The consensus of the nodes with a role. `count_needed` gets their number."""
+    """Build the consensus service for the nodes with `role`.
+
+    `count_needed` computes the quorum from the number of voters.
+    """
     voters = tuple(node for node in nodes if node.role == role)
     name = f"channel {channel}" if channel else "the ledger"
     return Service("consensus", name, NodeQuorum(count_needed(len(voters)), voters), channel)
 
 
 def list_access_services(nodes: Sequence[LedgerNode], role: str) -> list[Service]:
-    """For each organization that has nodes with the role: its applications need one of them."""
+    """Return an access service for each organization that has nodes with `role`.
+
+    Its applications need any one of those nodes.
+    """
     by_organization: dict[str, list[LedgerNode]] = {}
     for node in nodes:
         if node.role == role:

@@ -1,4 +1,4 @@
-"""Common parts of all platforms' steps: namespaces, Secrets and release steps."""
+"""Build the steps that all platforms have in common: namespaces, Secrets and releases."""
 
 from __future__ import annotations
 
@@ -33,19 +33,22 @@ CLUSTER_SCOPED = frozenset(
 #: Bevel's charts have no values for node selectors and tolerations, so patches add them to the private copies
 POD_PLACEMENT = "pod-placement"
 
-#: contents of a Secret: key -> reference, or a text that is not secret
+#: a Secret's contents, as (key, secret reference or non-secret string) pairs
 Data = tuple[tuple[str, SecretValue | str], ...]
 
 ROOT_TOKEN = "roottoken"  # noqa: S105 - the name that the charts ask for
 
 
 def secret_reference(ref: SecretRef, *, url: bool = False) -> SecretValue:
-    """A preset's reference for a step. Only the engine reads its value. `url`: a script puts the value into a URL."""
+    """Convert a preset's secret reference for use in a step. Only the engine reads the value.
+
+    Set `url` if a script inserts the value into a URL.
+    """
     return SecretValue(env=ref.env, file=ref.file, url=url)
 
 
 def unquoted_reference(ref: SecretRef | None) -> SecretValue | None:
-    """A reference to a value that scripts use without quotes."""
+    """Convert a secret reference for a value that scripts use unquoted."""
     return None if ref is None else replace(secret_reference(ref), word=True)
 
 
@@ -53,15 +56,16 @@ def unquoted_reference(ref: SecretRef | None) -> SecretValue | None:
 
 
 def namespace_step(network: Network, organization: Organization) -> NamespaceStep:
-    """The organization's namespace."""
+    """Return the step that creates the organization's namespace."""
     place = place_step(network, organization)
     return NamespaceStep(**place, id=namespace_id(organization.cluster, place["namespace"]), estimate=0.1)
 
 
 def secret_steps(network: Network, organization: Organization) -> tuple[SecretStep, ...]:
-    """The Secrets that the charts need: Vault's root token and CA certificate, and the registry's login.
+    """Return the steps for the Secrets that the charts need: Vault's root token and CA certificate, and the registry
+    credentials.
 
-    None for adopted organizations, which have their own under other names.
+    Adopted organizations get none, because they already have their own under different names.
     """
     if organization.state == "existing":
         return ()
@@ -71,7 +75,7 @@ def secret_steps(network: Network, organization: Organization) -> tuple[SecretSt
             secret_step(network, organization, ROOT_TOKEN, (("token", secret_reference(network.vault.token)),))
         )
         if network.vault.ca is not None:
-            # with two keys, because the Fabric CA chart reads another one than the other charts
+            # use two keys, because the Fabric CA chart reads a different key than the other charts
             ca = secret_reference(network.vault.ca)
             steps.append(secret_step(network, organization, VAULT_CA, (("ca.crt.pem", ca), ("ca-crt.pem", ca))))
     if network.registry is not None and (login := build_registry_login(network)):
@@ -81,7 +85,10 @@ def secret_steps(network: Network, organization: Organization) -> tuple[SecretSt
 
 
 def build_registry_login(network: Network) -> Data:
-    """The data of the pull secret. Empty if the preset has no login, so that bevel-tui creates no pull secret."""
+    """Return the data for the pull secret.
+
+    It is empty if the preset has no credentials, in which case no Secret is created.
+    """
     registry = network.registry
     if registry is None or registry.server is None or registry.username is None or registry.password is None:
         return ()
@@ -99,7 +106,7 @@ def secret_step(
     data: Data,
     kind: Literal["Opaque", "kubernetes.io/dockerconfigjson"] = "Opaque",
 ) -> SecretStep:
-    """A Secret in the organization's namespace that its charts need."""
+    """Return the step that creates a Secret in the organization's namespace."""
     namespace = namespace_of(network, organization)
     return SecretStep(
         **place_step(network, organization),
@@ -113,15 +120,15 @@ def secret_step(
 
 
 def first_needs(network: Network, organization: Organization) -> tuple[str, ...]:
-    """The requirements of the first release in a namespace: the namespace and its Secrets."""
+    """Return the IDs of the steps that the first release in a namespace depends on: the namespace and its Secrets."""
     return tuple(step.id for step in (namespace_step(network, organization), *secret_steps(network, organization)))
 
 
 def gateway_needs(network: Network, cluster: str) -> tuple[str, ...]:
-    """The step that installs the gateway's custom resource definitions. Empty without a gateway.
+    """Return the ID of the step that installs the gateway's CRDs, or an empty tuple if there is no gateway.
 
-    The gateway's pods may still be starting, because routes can be created before they run. An existing gateway has
-    no release, so the step that finds its address is used.
+    Routes can be created while the gateway's pods are still starting. An existing gateway has no release, so the step
+    that looks up its address is used instead.
     """
     if network.gateway.type == "none":
         return ()
@@ -134,7 +141,7 @@ def gateway_needs(network: Network, cluster: str) -> tuple[str, ...]:
 
 
 def common_patches(network: Network) -> tuple[str, ...]:
-    """The patches for all private charts of a network."""
+    """Return the patches that apply to all of a network's charts."""
     return (POD_PLACEMENT,) if placement_values(network) else ()
 
 
@@ -142,7 +149,7 @@ def common_patches(network: Network) -> tuple[str, ...]:
 
 
 def expected_objects(manifests: Sequence[Object]) -> tuple[Expected, ...]:
-    """The objects of a chart from its manifests, for plans and placeholders."""
+    """List the objects that a chart's manifests define, for plans and placeholder charts."""
     expected = []
     for manifest in manifests:
         metadata = manifest["metadata"]
@@ -153,7 +160,7 @@ def expected_objects(manifests: Sequence[Object]) -> tuple[Expected, ...]:
 
 
 def estimate_seconds(manifests: Sequence[Object], behaviour: ChartBehaviour) -> float:
-    """Nominal seconds of an installation at speed 1: hooks and Jobs in sequence, then the slowest workload."""
+    """Estimate the installation time in seconds at speed 1: all hooks and Jobs in sequence, plus the slowest workload."""
     serial = 0.0
     slowest = 0.0
     for workload in map(Workload, manifests):
@@ -182,9 +189,10 @@ def _find_seconds(behaviour: ChartBehaviour, workload: Workload, container: Cont
 
 
 def finish_step(step: ReleaseStep, manifests: Sequence[Object], behaviour: ChartBehaviour, **more: Any) -> ReleaseStep:
-    """Complete a release step with `expected_objects`, `estimate_seconds`, the common patches, and the fields in `more`.
+    """Complete a release step with `expected_objects`, `estimate_seconds`, the common patches, and the fields in
+    `more`.
 
-    Large numbers in its values become text, so that all charts get their digits.
+    Large numbers in its values are converted to strings, so that the charts do not render them with an exponent.
     """
     account = (ACCOUNT_PULL_SECRET,) if step.values.get("global", {}).get("pullSecret") else ()
     return replace(

@@ -1,7 +1,7 @@
-"""The names by which nodes address Services in their own cluster.
+"""The DNS names that nodes use to reach Services in their own cluster.
 
 Bevel's charts assume the cluster domain ``cluster.local``. A short name omits the domain, so the pod's DNS search list
-completes it in any cluster. Ledgers store these names, which is why a running network keeps the form that it has.
+completes it in any cluster. Ledgers store these names, so a running network keeps its existing form.
 """
 
 from __future__ import annotations
@@ -28,29 +28,29 @@ ServiceNames = Annotated[
 
 
 def has_short_names(network: Network) -> bool:
-    """Whether a resolved network works with any cluster domain."""
+    """Return whether a resolved network uses short names, which work with any cluster domain."""
     return getattr(network.platform, SETTING, None) == "short"
 
 
 def is_naming_omitted(network: Network) -> bool:
-    """Whether the ledger supports short names, and the preset leaves the choice to bevel-tui."""
+    """Return whether the ledger supports short names and the preset leaves the choice to bevel-tui."""
     return hasattr(network.platform, SETTING) and SETTING not in network.platform.model_fields_set
 
 
 def keep_full_names(network: Network) -> Network:
-    """Return the network with the names of Bevel's charts, unless its preset chooses."""
+    """Return the network with the full names that Bevel's charts use, unless its preset makes a choice."""
     if not is_naming_omitted(network):
         return network
     return network.model_copy(update={"platform": network.platform.model_copy(update={SETTING: "full"})})
 
 
 def choose_service_suffix(network: Network) -> str:
-    """Return what follows ``SERVICE.NAMESPACE.`` in the network's host names."""
+    """Return the suffix that follows ``SERVICE.NAMESPACE.`` in the network's hostnames."""
     return "svc" if has_short_names(network) else f"svc.{DEFAULT_DOMAIN}"
 
 
 def refuse_other_names(deployed: Network, wanted: Network, reason: str) -> Iterator[Effect]:
-    """Yield the effect of changing the form of the names in a ledger that stores them."""
+    """Yield the effect of switching between short and full names in a ledger that stores them."""
     before = getattr(deployed.platform, SETTING)
     after = getattr(wanted.platform, SETTING)
     if before != after:

@@ -1,6 +1,6 @@
-"""Values that the charts of all platforms share: Vault, storage, images and the placement of pods.
+"""Build the values that all platforms' charts share: Vault, storage, images and pod placement.
 
-Bevel's charts have the same `global` tree and the same subcharts.
+All of Bevel's charts have the same `global` tree and the same subcharts.
 """
 
 from __future__ import annotations
@@ -18,20 +18,20 @@ VAULT_CA = "vault-ca"
 
 
 def chart_provider(cluster: Cluster) -> str:
-    """global.cluster.provider: the user's provider, or none if the preset has its own storage settings.
+    """Return the value for global.cluster.provider, hiding a known provider if the preset has its own storage settings.
 
-    Bevel derives a provisioner and default parameters from the provider. With the user's own provisioner or class,
-    these parameters would be mixed, so the charts get no known provider.
+    Bevel derives a provisioner and default parameters from the provider. These would get mixed with the user's own
+    provisioner or class, so the charts get ``other`` in that case.
     """
     chosen = cluster.storage.provisioner is not None or cluster.storage.class_name is not None
     return "other" if chosen and cluster.provider in PROVISIONERS else cluster.provider
 
 
 def storage_values(cluster: Cluster) -> dict[str, object]:
-    """The `storage` values for a provisioner.
+    """Return the `storage` values that select a cluster's provisioner.
 
     Volumes are bound when their first pod is scheduled. Node-local provisioners (k3s, kind) require this, and in
-    clusters with several zones it keeps the volume in the pod's zone.
+    multi-zone clusters it keeps the volume in the pod's zone.
     """
     values: dict[str, object] = {
         "volumeBindingMode": "WaitForFirstConsumer",
@@ -50,10 +50,10 @@ def storage_values(cluster: Cluster) -> dict[str, object]:
 
 
 def vault_values(network: Network, organization: Organization, platform: str, *, first: bool) -> dict[str, object]:
-    """The `global.vault` values: one login path and one prefix for each organization.
+    """Return the `global.vault` values, with a separate auth path and secret prefix for each organization.
 
-    `platform` selects the policy that the first release of the namespace writes. An unknown platform would get an
-    empty policy.
+    `platform` selects the policy that the first release in the namespace writes. An unknown platform would get an empty
+    policy.
     """
     policy = {"network": platform} if first else {}
     if network.vault is None:
@@ -80,7 +80,10 @@ def global_values(
     proxy: Mapping[str, object] | None = None,
     first: bool = False,
 ) -> dict[str, object]:
-    """The `global` tree. `first`: for the first release of the namespace, which configures the access to Vault."""
+    """Return the `global` values.
+
+    Set `first` for the first release in a namespace, which configures access to Vault.
+    """
     cluster = network.cluster(organization.cluster)
     cluster_values: dict[str, object] = {"provider": chart_provider(cluster), "cloudNativeServices": False}
     if first and network.vault is not None:
@@ -98,7 +101,7 @@ def global_values(
 
 
 def placement_values(network: Network) -> dict[str, object]:
-    """``nodeSelector`` and ``tolerations``, for gateways and for the patch `POD_PLACEMENT`. Empty if the preset has none."""
+    """Return the preset's ``nodeSelector`` and ``tolerations``, if any, for gateways and for the `POD_PLACEMENT` patch."""
     values: dict[str, object] = {}
     if network.placement.node_selector:
         values["nodeSelector"] = dict(network.placement.node_selector)
@@ -110,7 +113,7 @@ def placement_values(network: Network) -> dict[str, object]:
 
 
 def image_values(network: Network) -> dict[str, object]:
-    """``{"pullSecret": ...}`` if the preset has a registry, else empty."""
+    """Return ``{"pullSecret": ...}`` if the preset has a registry, or an empty dict otherwise."""
     return {} if network.registry is None else {"pullSecret": network.registry.pull_secret}
 
 

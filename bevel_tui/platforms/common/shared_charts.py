@@ -1,7 +1,6 @@
-"""Bevel's shared subcharts: bevel-vault-mgmt, bevel-scripts and bevel-storageclass.
+"""The manifests and pod behaviour of Bevel's shared subcharts: bevel-vault-mgmt, bevel-scripts and bevel-storageclass.
 
-This module has their manifests and the behaviour of their pods. The first release of every namespace
-contains them.
+The first release in every namespace includes these subcharts.
 """
 
 from __future__ import annotations
@@ -35,17 +34,17 @@ _POLICIES = "policies-config-bevel-vault-mgmt"
 
 
 def scripts_volume() -> MutableObject:
-    """The volume with the Vault script, which most pods mount even without Vault."""
+    """Return the volume with the Vault script, which most pods mount even if Vault is not used."""
     return manifest_builders.from_config_map("scripts-volume", VAULT_SCRIPT)
 
 
 def packages_volume() -> MutableObject:
-    """The volume with the script that installs packages."""
+    """Return the volume with the package installation script."""
     return manifest_builders.from_config_map("package-manager", PACKAGES)
 
 
 def with_placement(objects: Sequence[MutableObject], chart: Chart) -> tuple[MutableObject, ...]:
-    """The objects with the preset's placement in every pod (patch pod-placement)."""
+    """Add the preset's placement to every pod in `objects`, as the pod-placement patch does."""
     for manifest in objects:
         if "template" in KubeObject(manifest).spec:
             manifest["spec"]["template"]["spec"].update(chart.placement)
@@ -55,14 +54,14 @@ def with_placement(objects: Sequence[MutableObject], chart: Chart) -> tuple[Muta
 def cleanup_hook(
     chart: Chart, name: str, labels: Mapping[str, str], container: MutableObject, volumes: Sequence[MutableObject] = ()
 ) -> MutableObject:
-    """The Job that Helm runs before it removes a release."""
+    """Build the Job that Helm runs before it uninstalls a release."""
     template = manifest_builders.pod(labels, chart.account, [container], volumes=volumes, restart="Never")
     job = manifest_builders.job(name, chart.namespace, template, backoff=3)
     return manifest_builders.hook(job, "pre-delete", delete="hook-succeeded")
 
 
 def vault_ca(chart: Chart, key: str = "ca.crt.pem") -> list[MutableObject]:
-    """The volume with Vault's own CA certificate, if the preset has one."""
+    """Return the volume with Vault's CA certificate, if the preset has one."""
     name = chart.value("global.vault.tls")
     if not name:
         return []
@@ -70,7 +69,7 @@ def vault_ca(chart: Chart, key: str = "ca.crt.pem") -> list[MutableObject]:
 
 
 def own_vault_ca(chart: Chart) -> list[MutableObject]:
-    """The same volume for pods in which a patch adds the certificate to the public CAs (patch fabric-vault-ca)."""
+    """Return the Vault CA volume for pods in which the fabric-vault-ca patch adds the certificate to the public CAs."""
     name = chart.value("global.vault.tls")
     if not name or "fabric-vault-ca" not in chart.step.patches:
         return []
@@ -78,7 +77,7 @@ def own_vault_ca(chart: Chart) -> list[MutableObject]:
 
 
 def first_of_namespace(chart: Chart) -> list[MutableObject]:
-    """The objects that the first release creates for the whole namespace: ServiceAccount, roles, scripts."""
+    """Build the objects that the first release creates for the whole namespace: the ServiceAccount, roles and scripts."""
     namespace = chart.namespace
     account = chart.account
     policy = json.dumps({"policy": chart.text("global.vault.network", "besu")})
@@ -135,7 +134,7 @@ def _vault_objects(chart: Chart) -> list[MutableObject]:
 
 
 def storage_class(chart: Chart, alias: str = "storage") -> MutableObject:
-    """The release's cluster-scoped StorageClass ``<alias>-<release>``. `alias` is the subchart's alias."""
+    """Build the release's cluster-scoped StorageClass, ``<alias>-<release>``, where `alias` is the subchart's alias."""
     return manifest_builders.storage_class(
         f"{alias}-{chart.release}",
         provisioner=chart.storage_provisioner(alias),

@@ -1,5 +1,8 @@
-"""The ClusterRoleBinding that lets Vault review the tokens of a namespace. It is the only cluster-wide permission that
-Bevel's ledger charts grant, so a cluster's administrator can create it for a team that may not."""
+"""Optionally omit the ClusterRoleBinding that lets Vault review a namespace's tokens.
+
+It is the only cluster-wide permission that Bevel's ledger charts grant, so a cluster administrator can create it in
+advance for a team that is not allowed to.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +17,7 @@ EXISTING_BINDING = "existing-auth-delegator"
 
 
 def omit_vault_bindings(network: Network, steps: Iterable[Step]) -> list[Step]:
-    """Return the steps without the bindings if the preset says that they exist."""
+    """Remove the bindings from the steps if the preset declares that they already exist."""
     if network.vault is None or network.vault.auth_delegator == "create":
         return list(steps)
     return [

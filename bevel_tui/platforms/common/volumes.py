@@ -1,6 +1,6 @@
-"""The volumes of Bevel's charts: the values with their sizes, and claims that use an existing StorageClass.
+"""Configure the volumes of Bevel's charts: their size values, and claims that use an existing StorageClass.
 
-Bevel's charts create one StorageClass for each release. That needs a cluster-wide permission, and loses the settings of
+Bevel's charts create one StorageClass per release. This requires a cluster-wide permission and loses the settings of
 the cluster's own class, such as expansion and retention.
 """
 
@@ -15,31 +15,31 @@ from bevel_tui.records.network import Cluster, Network
 from bevel_tui.records.objects import JsonView, KubeObject, Object, Workload
 from bevel_tui.records.pods import Role
 
-#: name of the patch `use_cluster_class`
+#: name of the `use_cluster_class` patch
 CLUSTER_CLASS = "cluster-storage-class"
 
 
 @dataclass(frozen=True, slots=True)
 class VolumeSize:
-    """A chart's value with the size of a volume.
+    """A chart value that sets the size of a volume.
 
-    A ``ledger`` has the size in the preset's `volume`, and a ``database`` that in `database_volume`. Only the `volume` of
-    its own role applies to a ``fixed`` one, which does not grow with the ledger.
+    A ``ledger`` volume is sized by the preset's `volume`, and a ``database`` volume by `database_volume`. A ``fixed``
+    volume does not grow with the ledger, so only the `volume` setting of its own role applies to it.
     """
 
     path: str
     kind: Literal["ledger", "database", "fixed"]
-    #: the role of its pod, if it is not that of the release
+    #: the role of the volume's pod, if it differs from the release's role
     role: Role | None = None
 
 
 def uses_cluster_class(network: Network, cluster: Cluster) -> bool:
-    """Whether claims use a StorageClass that the cluster has. Otherwise, the charts create their own."""
+    """Return whether claims use one of the cluster's existing StorageClasses instead of one that the charts create."""
     return network.founded_with_current_defaults and cluster.storage.provisioner is None
 
 
 def with_cluster_class(manifest: Object, values: Mapping[str, object]) -> Object:
-    """Return an object of a placeholder chart as `use_cluster_class` would change it."""
+    """Apply the `use_cluster_class` patch to an object from a placeholder chart."""
     if not list_claims(manifest):
         return manifest
     changed = copy.deepcopy(manifest)

@@ -1,1 +1,1 @@
-"""What a platform gets to read its ledger and to call contracts."""
+"""The interfaces that a platform uses to read its ledger and call contracts."""

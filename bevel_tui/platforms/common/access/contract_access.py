@@ -1,4 +1,4 @@
-"""How a platform's module `contracts` reaches the ledger: as a reader does, and through objects in the clusters."""
+"""The interface for a platform's `contracts` module, which adds access to cluster objects to that of a ledger reader."""
 
 from __future__ import annotations
 
@@ -15,29 +15,29 @@ if TYPE_CHECKING:
 
 
 class ContractAccess(LedgerAccess, Protocol):
-    """The clusters in which contracts are deployed and called.
+    """Access to the clusters in which contracts are deployed and called.
 
-    `cluster` is one of `clusters`. If a cluster refuses a request, the method raises BevelError.
+    Each `cluster` argument must be one of `clusters`. The methods raise BevelError if a cluster rejects a request.
     """
 
     def is_simulated(self, cluster: str) -> bool:
-        """Whether the cluster belongs to the sandbox, which runs no contract code."""
+        """Return whether the cluster is part of the sandbox, which does not run contract code."""
         ...
 
     def read_secret(self, reference: SecretRef) -> str:
-        """The value of an environment variable or a file on this machine. Raises BevelError if there is none."""
+        """Read a secret from an environment variable or a local file. Raises BevelError if it does not exist."""
         ...
 
     def forward_port(self, cluster: str, namespace: str, pod: str, port: int) -> AbstractAsyncContextManager[int]:
-        """A port on 127.0.0.1 that leads to a pod's port. Raises LedgerUnreadable if the cluster refuses."""
+        """Forward a port on 127.0.0.1 to a pod's port. Raises LedgerUnreadable if the cluster rejects the request."""
         ...
 
     async def get_object(self, cluster: str, ref: ObjectRef) -> MutableObject | None:
-        """An object, or None if it does not exist."""
+        """Return an object, or None if it does not exist."""
         ...
 
     async def create_object(self, cluster: str, obj: Object) -> MutableObject:
-        """Create an object with the network's labels. If one of that name exists, return it unchanged."""
+        """Create an object with the network's labels. If it already exists, return it unchanged."""
         ...
 
     async def apply_object(self, cluster: str, obj: Object) -> None:

@@ -1,21 +1,21 @@
-"""How a platform's `ledger_reader` reaches the ledger: connections through gateways, and commands in pods.
+"""The interface for a platform's `ledger_reader`: connections through gateways, and commands in pods.
 
-A reader uses the same ways as `bevel-tui check` and needs no other rights. Nodes that a gateway exposes are read from this
-machine:
+A reader connects in the same way as `bevel-tui check` and needs no additional permissions. Nodes that a gateway exposes are
+read from this machine:
 
     for node in await access.nodes("json-rpc"):
         if node.target is not None:
             block = await call(node.target, node.trust, node.endpoint.over_tls, "eth_getBlockByNumber", ...)
 
-What only a pod can read is printed by a script, one JSON line for each block, as long as the script runs:
+Nodes that only a pod can reach are read by a script, which prints one line of JSON per block for as long as it runs:
 
     async with aclosing(access.lines(PodCommand(cluster="east", role="fabric-ledger", seconds=WATCH, ...))) as lines:
         async for line in lines:
             yield parse_block(line)
 
-The pod is deleted when the generator is closed, and by the cluster after `PodCommand.seconds`. When the lines end, the
-reader starts another pod from the next block. In the sandbox the container does what
-`CONTAINERS["role <role>"]` in `sandbox/ledgers/LEDGER/programs.py` does.
+The pod is deleted when the generator is closed, or by the cluster after `PodCommand.seconds`. When the output ends, the
+reader starts another pod that continues from the next block. In the sandbox, the container is simulated by
+`CONTAINERS["role <role>"]` in `sandbox/ledgers/LEDGER/programs.py`.
 """
 
 from __future__ import annotations
@@ -33,25 +33,25 @@ if TYPE_CHECKING:
     from bevel_tui.records.objects import Object
     from bevel_tui.records.steps import Endpoint
 
-#: `PodCommand.seconds` of a pod that follows a ledger. A pod whose reader was killed lives as long
+#: `PodCommand.seconds` for a pod that follows a ledger, which also limits how long the pod outlives a killed reader
 WATCH = 1800
 
 
 class LedgerUnreadable(ProblemError):  # noqa: N818 - named after the event
-    """No node can be read. `reason` is a sentence without a full stop, and `remedy` says what helps."""
+    """Raised if no node can be read. `reason` is a sentence without a full stop, and `remedy` suggests a fix."""
 
     def __init__(self, reason: str, remedy: str | None = None) -> None:
         super().__init__(Problem(reason, remedy or ""))
 
 
 class PodUnavailable(LedgerUnreadable):
-    """A cluster or the user's rights do not allow a pod."""
+    """Raised if the cluster or the user's permissions do not allow a pod to run."""
 
 
 async def find_first_block(read_time: Callable[[int], Awaitable[float]], newest: int, since: float) -> int:
-    """The number of the first block whose time is `since` or later, or `newest` if there is none.
+    """Return the number of the first block at or after the time `since`, or `newest` if there is none.
 
-    `read_time` returns the time of a block, in seconds since the epoch, and is called about log2(newest) times.
+    `read_time` returns a block's time in seconds since the epoch, and is called about log2(newest) times.
     """
     low = 0
     high = newest
@@ -66,41 +66,42 @@ async def find_first_block(read_time: Callable[[int], Awaitable[float]], newest:
 
 @dataclass(frozen=True, slots=True)
 class NodeAccess:
-    """A node of the network, and how it is reached from this machine."""
+    """A node of the network, and how to reach it from this machine."""
 
     endpoint: Endpoint
     target: Target | None
-    """None: only pods in its cluster reach it, at `endpoint.service` or `endpoint.health`."""
+    """None if the node is reachable only from pods in its cluster, at `endpoint.service` or `endpoint.health`."""
     trust: Trust | None = None
 
 
 class LedgerAccess(Protocol):
-    """The clusters in which a ledger is read."""
+    """Access to the clusters from which a ledger is read."""
 
     @property
     def clusters(self) -> Sequence[str]:
-        """Those of ours that can be read, by name."""
+        """The names of this operator's clusters that can be read."""
         ...
 
     async def nodes(self, probe: str) -> Sequence[NodeAccess]:
-        """The nodes whose `Endpoint.probe` is `probe`, in the order of the preset."""
+        """Return the nodes whose `Endpoint.probe` equals `probe`, in preset order."""
         ...
 
     async def list_objects(self, cluster: str, kind: str, namespace: str, labels: str) -> Sequence[Object]:
-        """The objects of a kind in the API group ``v1`` that match a label selector. Raises BevelError."""
+        """List the core (``v1``) objects of a kind that match a label selector. Raises BevelError on failure."""
         ...
 
     async def pause(self, seconds: float) -> None:
-        """Wait between two requests for new blocks, where a node cannot announce them."""
+        """Sleep between polls for new blocks, for nodes that cannot push them."""
         ...
 
     async def run(self, command: PodCommand) -> PodAnswer:
-        """Run a command that ends by itself, and delete its pod. Never raises for what a cluster refuses."""
+        """Run a command to completion and delete its pod. A rejection by the cluster does not raise an error."""
         ...
 
     def lines(self, command: PodCommand) -> AsyncGenerator[str]:
-        """Yield what a command prints, while it runs. Close the generator (`contextlib.aclosing`) to delete the pod.
+        """Yield a command's output line by line while it runs. Close the generator (`contextlib.aclosing`) to delete
+        the pod.
 
-        Raises PodUnavailable.
+        Raises PodUnavailable if the pod cannot run.
         """
         ...

@@ -1,4 +1,4 @@
-"""Alert rules for Prometheus that all ledgers share. Each names the command that shows the cause."""
+"""Prometheus alert rules shared by all ledgers. Each alert includes a command for finding the cause."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ Severity = Literal["warning", "critical"]
 
 
 def select(**labels: object) -> str:
-    """A PromQL selector for labels with these values."""
+    """Build a PromQL selector that matches the given label values."""
     return "{" + ",".join(f'{name}="{value}"' for name, value in labels.items()) + "}"
 
 
 def select_network(values: Mapping[str, object]) -> str:
-    """The PromQL selector for all nodes of the network that Prometheus knows."""
+    """Build a PromQL selector that matches all of the network's nodes."""
     return select(bevel_network=values["network"])
 
 
@@ -31,7 +31,10 @@ def build_alert(
     command: str,
     labels: Mapping[str, str] | None = None,
 ) -> MutableObject:
-    """An alert that fires when `expression` has had a result for some minutes. `command` shows the cause."""
+    """Build an alert that fires once `expression` has returned a result for `minutes`.
+
+    `command` helps to find the cause.
+    """
     return {
         "alert": name,
         "expr": expression,
@@ -42,9 +45,10 @@ def build_alert(
 
 
 def build_lag_rule(height: str, ledger_labels: str) -> MutableObject:
-    """The rule for a node that has not yet reached the height that others had five minutes ago.
+    """Build the alert for a node that has not reached the height that other nodes had five minutes ago.
 
-    So neither the rate of blocks nor the time between two scrapes counts as a lag. `ledger_labels` identify a ledger.
+    Comparing with an earlier height keeps the block rate and the scrape interval from being mistaken for lag.
+    `ledger_labels` are the labels that identify a ledger.
     """
     return build_alert(
         "LedgerNodeLags",
@@ -58,7 +62,7 @@ def build_lag_rule(height: str, ledger_labels: str) -> MutableObject:
 
 
 def build_peers_rule(peers: str) -> MutableObject:
-    """The rule for a node without connections. `peers` is the metric with their number."""
+    """Build the alert for a node that has no connections. `peers` is the metric that counts them."""
     return build_alert(
         "LedgerNodeWithoutPeers",
         f"{peers} == 0",
@@ -71,12 +75,13 @@ def build_peers_rule(peers: str) -> MutableObject:
 
 
 def build_partition_rule(peers: str, ledger_labels: str, condition: str = "") -> MutableObject:
-    """The rule for a cluster whose nodes see no more nodes than it has, as in the verdict of `bevel-tui status`.
+    """Build the alert for a cluster whose nodes see no peers outside it, using the same test as `bevel-tui status`.
 
-    `peers` selects the nodes of ledgers that span several clusters. `condition` is PromQL with the same labels.
+    `peers` selects the nodes of ledgers that span several clusters. `condition` is an extra PromQL condition with the
+    same labels.
     """
     by = f"by ({ledger_labels}, bevel_cluster)"
-    # a node can have two series, if Prometheus finds it in two ways
+    # a node can have two series if Prometheus discovers it in two ways
     nodes = f"count {by} (max by ({ledger_labels}, bevel_cluster, bevel_organization, bevel_node) ({peers}))"
     return build_alert(
         "LedgerPartitioned",
@@ -90,9 +95,11 @@ def build_partition_rule(peers: str, ledger_labels: str, condition: str = "") ->
 
 
 def build_quorum_rule(values: Mapping[str, object], needed: int, validators: int) -> MutableObject:
-    """The rule for a ledger whose `validators` are all in this cluster. It stops with fewer than `needed` of them."""
+    """Build the quorum alert for a ledger that has all of its `validators` in this cluster and requires `needed` of
+    them.
+    """
     running = select(bevel_network=values["network"], bevel_role="validator")
-    # a validator can have two series, if Prometheus finds it in two ways
+    # a validator can have two series if Prometheus discovers it in two ways
     count = f"count(max by (bevel_organization, bevel_node) (up{running}) == 1) or vector(0)"
     return build_alert(
         "LedgerQuorumAtRisk",
@@ -107,7 +114,10 @@ def build_quorum_rule(values: Mapping[str, object], needed: int, validators: int
 
 
 def build_expiry_rules(network: str, organization: str, ends: float) -> list[MutableObject]:
-    """The rules for an organization whose first certificate `ends` at that time, in seconds since the epoch."""
+    """Build the certificate expiry alerts for an organization.
+
+    `ends` is the earliest expiry, in seconds since the epoch.
+    """
     days_left: dict[Severity, int] = {"warning": 30, "critical": 7}
     return [
         build_alert(
@@ -127,7 +137,7 @@ def build_expiry_rules(network: str, organization: str, ends: float) -> list[Mut
 def build_groups(
     step_namespace: str, values: Mapping[str, object], ledger_rules: Sequence[MutableObject]
 ) -> list[MutableObject]:
-    """The groups of rules of an organization: those of its ledger, its nodes and its volumes."""
+    """Build an organization's rule groups, which cover its ledger, its nodes and its volumes."""
     own_rules = [*_build_node_rules(step_namespace, JsonView(values)), *_build_volume_rules(step_namespace)]
     if "gateway" in values:
         own_rules += _build_gateway_rules(JsonView(values))
@@ -138,7 +148,7 @@ def build_groups(
 
 
 def _build_node_rules(namespace: str, values: JsonView) -> Iterator[MutableObject]:
-    """One rule for each node, because a node that was removed or scaled to zero has no metric that could be 0."""
+    """Yield one alert per node, because a node that was removed or scaled to zero has no metric that could drop to 0."""
     common = {f"bevel_{name}": values[name] for name in ("network", "cluster", "organization")}
     for target in values["targets"]:
         labels = {**common, "bevel_node": target["node"], "bevel_role": target["role"]}
@@ -155,9 +165,10 @@ def _build_node_rules(namespace: str, values: JsonView) -> Iterator[MutableObjec
 
 
 def _build_gateway_rules(values: JsonView) -> list[MutableObject]:
-    """The rules for a gateway that bevel-tui installed. HAProxy has only the first one's metric.
+    """Build the alerts for a gateway that bevel-tui installed. Only the first alert works with HAProxy.
 
-    Envoy's metrics: envoyproxy.io, configuration/upstream/cluster_manager/cluster_stats and observability/statistics.
+    Envoy's metrics are documented at envoyproxy.io, in configuration/upstream/cluster_manager/cluster_stats and
+    observability/statistics.
     """
     labels = {"bevel_network": values["network"], "bevel_cluster": values["cluster"], "bevel_role": "gateway"}
     gateway = select(**labels)

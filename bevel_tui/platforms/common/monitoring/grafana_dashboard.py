@@ -1,4 +1,4 @@
-"""Builder for a Grafana dashboard of one network over all its clusters."""
+"""Build a Grafana dashboard that shows one network across all of its clusters."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from bevel_tui.records.objects import MutableObject
 
-#: version of Grafana's dashboard schema that Grafana 9 and newer read
+#: a dashboard schema version that Grafana 9 and later support
 SCHEMA = 36
 _SOURCE = {"type": "prometheus", "uid": "${datasource}"}
 #: a filter for the clusters that the user selects in the dashboard
@@ -18,7 +18,7 @@ _NODE = "{{bevel_cluster}} {{bevel_node}}"
 
 @dataclass(frozen=True, slots=True)
 class Panel:
-    """A plot over time. `unit` is Grafana's name of the unit, and `legend` the text for each line."""
+    """A time series panel. `unit` is a Grafana unit name, and `legend` is the label template for each line."""
 
     title: str
     expression: str
@@ -27,7 +27,7 @@ class Panel:
 
 
 def build_resource_panels(network: str, namespaces: Sequence[str]) -> tuple[Panel, ...]:
-    """CPU, memory and volumes in the network's namespaces, from the kubelets."""
+    """Build the panels for running nodes and for the CPU, memory and volume usage in the network's namespaces."""
     volumes = f'namespace=~"{"|".join(namespaces)}"'
     pods = f'{volumes},container!=""'
     return (
@@ -46,7 +46,7 @@ def build_resource_panels(network: str, namespaces: Sequence[str]) -> tuple[Pane
 
 
 def build_dashboard(network: str, platform: str, panels: Sequence[Panel]) -> MutableObject:
-    """The dashboard, with two plots in each row. Its uid is that of the network, so links to it remain valid."""
+    """Build the dashboard, with two panels per row. The UID is derived from the network, so links to it stay valid."""
     digest = hashlib.sha256(f"{platform}/{network}".encode()).hexdigest()[:12]
     return {
         "uid": f"ledger-{digest}",

@@ -1,7 +1,8 @@
-"""A chart of bevel-tui with the objects through which a Prometheus and a Grafana of the user find an organization's nodes.
+"""bevel-tui's own chart that lets the user's Prometheus and Grafana discover an organization's nodes.
 
-Each node gets a headless Service for its metrics. Prometheus finds it by the annotations ``prometheus.io/...``, and the
-Prometheus operator by a ServiceMonitor. So no pod has to be restarted, and both ways give a node the same labels.
+Each node gets a headless Service for its metrics. Plain Prometheus discovers it through the ``prometheus.io/...``
+annotations, and the Prometheus operator through a ServiceMonitor. No pod has to be restarted, and both methods give a
+node the same labels.
 """
 
 from __future__ import annotations
@@ -24,18 +25,18 @@ from bevel_tui.records.steps import ReleaseStep
 VERSION = "1.0.0"
 BEHAVIOUR = describe_pods(VERSION)
 RELEASE = "ledger-monitoring"
-#: the name of the rules and the dashboard, and the label of their objects
+#: the name of the rules and the dashboard, also used as a label on their objects
 NAME = "ledger-monitoring"
 #: API group of the Prometheus operator
 OPERATOR = "monitoring.coreos.com/v1"
 
-#: labels of the Services, which Prometheus adds to all metrics of a node
+#: Service labels that Prometheus adds to all of a node's metrics
 NODE_LABELS = ("bevel_network", "bevel_cluster", "bevel_organization", "bevel_node", "bevel_role")
 
 
 @dataclass(frozen=True, slots=True)
 class GatewayMetrics:
-    """Where the pods of an installed gateway publish metrics."""
+    """Where the pods of an installed gateway expose their metrics."""
 
     namespace: str
     selector: Mapping[str, str]
@@ -43,12 +44,12 @@ class GatewayMetrics:
 
 
 def find_gateway(network: Network, cluster: str) -> GatewayMetrics | None:
-    """The metrics of the cluster's gateway. None without one, and for one that others installed."""
+    """Return where the cluster's gateway exposes metrics, or None if bevel-tui does not install a gateway there."""
     if not GATEWAYS[network.gateway.type].is_installable or network.cluster(cluster).existing_gateway is not None:
         return None
     if network.gateway.type == "haproxy":
-        # the controller's metrics, which it always serves; those of HAProxy itself are off, and port 10253 has only /healthz
-        # [haproxy-ingress: pkg/common/ingress/controller/launch.go]
+        # the controller always serves its own metrics, whereas HAProxy's are disabled and port 10253 only serves
+        # /healthz [haproxy-ingress: pkg/common/ingress/controller/launch.go]
         return GatewayMetrics("ingress-controller", {"app.kubernetes.io/name": "haproxy-ingress"}, 10254)
     name = "edge-stack" if network.gateway.edition == "edge-stack" else "emissary-ingress"
     return GatewayMetrics("ambassador", {"app.kubernetes.io/name": name}, 8877)
@@ -56,8 +57,11 @@ def find_gateway(network: Network, cluster: str) -> GatewayMetrics | None:
 
 @dataclass(frozen=True, slots=True)
 class MetricsPort:
-    """Where the pods of a chart publish metrics. `workload` is the beginning of the name of their StatefulSet (empty: any
-    other one), and `role` replaces the release's role."""
+    """Where the pods of a chart expose their metrics.
+
+    `workload` is the name prefix of their StatefulSet, or empty to match any other. `role` overrides the release's
+    role.
+    """
 
     chart: str
     port: int
@@ -73,7 +77,7 @@ def find_targets(
     ports: Sequence[MetricsPort],
     manifests: Mapping[str, Sequence[Object]],
 ) -> list[MutableObject]:
-    """The places where an organization's nodes publish metrics, as chart values. `manifests` are those of each step."""
+    """Return the scrape targets for an organization's nodes as chart values. `manifests` is keyed by step ID."""
     roles = {release.name: release.role for release in releases(network, organization)}
     targets = []
     for step in planned:
@@ -97,14 +101,16 @@ def build_step(
     targets: Sequence[MutableObject],
     ledger: Mapping[str, object],
 ) -> ReleaseStep | None:
-    """The release with an organization's monitoring, after its nodes. None if the preset has none, or no node has metrics.
+    """Build an organization's monitoring release, which is installed after its nodes.
 
-    `ledger` are the numbers on which the alert rules of the platform depend. `finish_step` completes the release.
+    Returns None if monitoring is off or no node has metrics. `ledger` contains the numbers that the platform's alert
+    rules depend on. Call `finish_step` to complete the release.
     """
     if network.monitoring is None or not targets:
         return None
     nodes = {target["node"] for target in targets}
-    # Grafana refuses a second dashboard with the same uid, so only one organization of a cluster has it, and the gateway
+    # Grafana rejects duplicate dashboard UIDs, so only one organization per cluster gets the dashboard and the
+    # gateway's metrics
     is_first = _is_first_of_cluster(network, organization)
     gateway = find_gateway(network, organization.cluster) if is_first and organization.managed else None
     needs = [step.id for step in planned if step.release in nodes]
@@ -137,19 +143,21 @@ def _is_first_of_cluster(network: Network, organization: Organization) -> bool:
 
 
 def add_verdict_facts(step: ReleaseStep, **facts: object) -> ReleaseStep:
-    """Add the numbers for the alerts about partitions and contracts. A running release gets them as a correction."""
+    """Add the values for the partition and contract alerts. A running release receives them as a correction."""
     correction = Correction("partition-alerts", "No alert fires when the clusters cannot reach each other.")
     return mark_correction(correction, step, replace(step, values={**step.values, "verdict": facts}))
 
 
 def finish_step(step: ReleaseStep, manifests: Sequence[Object]) -> ReleaseStep:
-    """Complete the release. Objects of the Prometheus operator are not expected, because a cluster may lack it."""
+    """Complete the release. It does not expect the Prometheus operator's objects, because the operator may not be
+    installed.
+    """
     plain = [manifest for manifest in manifests if manifest["apiVersion"] != OPERATOR]
     return release_steps.finish_step(step, plain, BEHAVIOUR)
 
 
 def build_manifests(step: ReleaseStep, rules: Sequence[MutableObject], dashboard: MutableObject) -> tuple[Object, ...]:
-    """All objects of the chart. `rules` are the groups of alert rules."""
+    """Build all of the chart's objects. `rules` contains the alert rule groups."""
     values = JsonView(step.values)
     namespace = str(step.namespace)
     common = {name: str(values[name.removeprefix("bevel_")]) for name in NODE_LABELS[:3]}
@@ -176,12 +184,12 @@ def build_manifests(step: ReleaseStep, rules: Sequence[MutableObject], dashboard
 
 
 def _port_name(port: int) -> str:
-    """The port's name, which tells the ServiceMonitor the path."""
+    """Return the port name, which the ServiceMonitor uses to select the metrics path."""
     return f"metrics-{port}"
 
 
 def _describe_scraping(common: Mapping[str, str], targets: Sequence[Object]) -> MutableObject:
-    """The spec of a ServiceMonitor for the Services of these targets."""
+    """Build the spec of a ServiceMonitor for the targets' Services."""
     pages = {(_port_name(target["port"]), target["path"]) for target in targets}
     return {
         "selector": {"matchLabels": dict(common)},
@@ -198,7 +206,7 @@ def _name_service(target: Object) -> str:
 def _build_service(name: str, namespace: str, common: Mapping[str, str], target: Object) -> MutableObject:
     ports = [(_port_name(target["port"]), target["port"])]
     service = manifest_builders.service(name, namespace, selector=target["selector"], ports=ports, headless=True)
-    # a node that is not ready is the one whose metrics are needed
+    # metrics matter most when a node is not ready
     service["spec"]["publishNotReadyAddresses"] = True
     service["metadata"]["labels"] = {**common, "bevel_node": target["node"], "bevel_role": target["role"]}
     service["metadata"]["annotations"] = {

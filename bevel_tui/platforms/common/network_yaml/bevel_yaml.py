@@ -1,6 +1,6 @@
-"""Common parts for reading and writing a network.yaml: options, organizations, secrets, nodes and their names.
+"""Shared helpers for reading and writing a network.yaml: options, organizations, secrets, nodes and node names.
 
-Reading records the line of every value, and which values were read, so that unused ones can be reported.
+The reader tracks the line number of every value and whether it was read, so that unused values can be reported.
 """
 
 from __future__ import annotations
@@ -23,11 +23,11 @@ from bevel_tui.records.text.strict_yaml_parser import Tree
 
 #: the registry of the images that Bevel builds
 IMAGES = "ghcr.io/hyperledger"
-#: keys of network.yaml that hold host[:port]
+#: network.yaml keys whose value is host[:port]
 ADDRESSES = ("peerAddress", "gossipAddress", "gossippeeraddress", "uri", "ordererAddress")
-#: Ansible's expression for fetching a value, the only form in which a network.yaml refers to a secret
+#: Ansible's lookup expression, which is the only way for a network.yaml to reference a secret
 _LOOKUP = re.compile(r"^\{\{\s*lookup\(\s*['\"](env|file)['\"]\s*,\s*['\"]([^'\"]+)['\"]\s*\)\s*\}\}$")
-#: first keys of list items that have no value (``- organization:``)
+#: valueless keys that start a list item, as in ``- organization:``
 MARKERS = frozenset(
     {
         "trustee",
@@ -46,20 +46,20 @@ MARKERS = frozenset(
 
 
 def parse_lookup(text: str) -> dict[str, str] | None:
-    """The secret reference behind ``{{ lookup('env', 'NAME') }}``; None for anything else."""
+    """Parse ``{{ lookup('env', 'NAME') }}`` into a secret reference. Return None for any other text."""
     match = _LOOKUP.match(text)
     return {match[1]: match[2]} if match else None
 
 
 def format_lookup(reference: dict[str, str]) -> str:
-    """The inverse of `parse_lookup`: the expression for a secret in a network.yaml."""
+    """Format a secret reference as an Ansible lookup. This is the inverse of `parse_lookup`."""
     kind, name = next(iter(reference.items()))
     return f"{{{{ lookup('{kind}', '{name}') }}}}"
 
 
 @dataclass(slots=True)
 class YamlDocument:
-    """A document: its tree and text, the values that were read, and the notes."""
+    """A parsed document, with its text, the paths that have been read, and the notes collected so far."""
 
     tree: Tree
     lines: list[str]
@@ -68,16 +68,16 @@ class YamlDocument:
 
     @property
     def root(self) -> YamlValue:
-        """The document."""
+        """The document's top-level value."""
         return YamlValue(self, (), self.tree.data)
 
     def drop(self, node: YamlValue) -> None:
-        """Remove the notes about a value and all values below it, because it is not in the result."""
+        """Remove the notes about a value and everything under it. Use this if the value is left out of the result."""
         size = len(node.path)
         self.notes = [note for note in self.notes if note.about is None or note.about[:size] != node.path]
 
     def unread(self) -> Iterator[YamlPath]:
-        """The values that were not read, without the values below them."""
+        """Yield the paths of the values that were never read, without descending into them."""
         yield from self._find_unread((), self.tree.data)
 
     def _find_unread(self, path: YamlPath, data: object) -> Iterator[YamlPath]:
@@ -91,7 +91,7 @@ class YamlDocument:
 
 @dataclass(frozen=True, slots=True)
 class YamlValue:
-    """One value of the document. Reading a key marks it as read. A missing value is a Node of None."""
+    """One value in the document. Accessing a key marks it as read. For a missing value, `data` is None."""
 
     source: YamlDocument
     path: YamlPath
@@ -102,11 +102,11 @@ class YamlValue:
 
     @property
     def line(self) -> int:
-        """The line, from 1. For a missing value, the line of its parent."""
+        """The 1-based line number of the value, or of its parent if the value is missing."""
         return self.source.tree.line(self.path)
 
     def get(self, *keys: str) -> YamlValue:
-        """The value at this path of keys."""
+        """Return the value at the given path of keys."""
         node = self
         for key in keys:
             path = (*node.path, key)
@@ -115,7 +115,7 @@ class YamlValue:
         return node
 
     def items(self, key: str) -> list[YamlValue]:
-        """The items of a list under `key`; empty if there is none."""
+        """Return the items of the list under `key`, or an empty list if there is none."""
         list_node = self.get(key)
         if not isinstance(list_node.data, tuple):
             return []
@@ -124,14 +124,16 @@ class YamlValue:
         return entries
 
     def items_or_one(self) -> list[YamlValue]:
-        """The items of a list, or the value itself, because older files have single values for some lists. Empty for
-        None."""
+        """Return the value as a list, because older files use a single value in place of some lists.
+
+        None gives an empty list.
+        """
         if isinstance(self.data, tuple):
             return [YamlValue(self.source, (*self.path, i), value) for i, value in enumerate(self.data)]
         return [self] if self else []
 
     def text(self, key: str, default: str = "") -> str:
-        """A scalar as text. Numbers keep their written form (4.10 is not 4.1)."""
+        """Return the scalar under `key` as a string. Numbers are kept as written, so 4.10 does not become 4.1."""
         node = self.get(key)
         if isinstance(node.data, bool):
             return str(node.data).lower()
@@ -141,22 +143,24 @@ class YamlValue:
 
     @property
     def whole_number(self) -> int | None:
-        """The whole number, also from quoted text, like Ansible's `int`. None for anything else."""
+        """The value as an integer, or None if it is not one. Like Ansible's `int`, this also accepts quoted digits."""
         if isinstance(self.data, str) and re.fullmatch(r"\s*[0-9]{1,18}\s*", self.data):
             return int(self.data)
         return self.data if isinstance(self.data, int) and not isinstance(self.data, bool) else None
 
     def number(self, key: str) -> int | None:
-        """The whole number under a key, or None."""
+        """Return the integer under `key`, or None if there is none."""
         return self.get(key).whole_number
 
     def on(self, key: str) -> bool:
-        """Whether a switch is on: true, enabled, and the other words for true in YAML 1.1, which Ansible uses."""
+        """Return whether an option is enabled, accepting ``enabled`` and the words for true in YAML 1.1, which Ansible
+        uses.
+        """
         value = self.get(key).data
         return value is True or (isinstance(value, str) and value.lower() in ("true", "enabled", "yes", "on", "strict"))
 
     def whole(self, *keys: str) -> None:
-        """Mark all values below as read."""
+        """Mark a value and everything under it as read."""
         node = self.get(*keys) if keys else self
         self.source.used.update(_list_paths(node.path, node.data))
 
@@ -172,14 +176,14 @@ def _list_paths(path: YamlPath, data: object) -> Iterator[YamlPath]:
 
 
 def _list_entries(data: object) -> Iterable[tuple[str | int, object]]:
-    """The values directly below a list or a mapping, each with its position or key."""
+    """Return (index, value) pairs for a list, or (key, value) pairs for a mapping."""
     if isinstance(data, tuple):
         return enumerate(data)
     return data.items() if isinstance(data, dict) else ()
 
 
 _SUBJECT = re.compile(r"^[A-Za-z]+=[^,=]+(,[A-Za-z]+=[^,=]+)*$")
-#: placeholders for names in Bevel's samples
+#: matches the placeholder names in Bevel's samples
 PLACEHOLDER = re.compile(r"[<>{}]|^[A-Z][A-Z0-9]*(_[A-Z0-9]+)+$|\s")
 
 
@@ -187,12 +191,12 @@ PLACEHOLDER = re.compile(r"[<>{}]|^[A-Z][A-Z0-9]*(_[A-Z0-9]+)+$|\s")
 class Options:
     """The user's options for an import.
 
-    - `contexts`: organization -> kubeconfig context, replacing those in the file.
-    - `as_new`: treat existing organizations as new.
-    - `without_vault`: store keys in Kubernetes Secrets.
-    - `name`: the Network's name if the file has none.
-    - `exists`: whether a kubeconfig path in the file exists on this machine.
-    - `read_file`: the text of another file that the file names, or None if it cannot be read.
+    - `contexts` maps organizations to kubeconfig contexts, overriding those in the file.
+    - `as_new` treats existing organizations as new.
+    - `without_vault` stores keys in Kubernetes Secrets.
+    - `name` is the Network's name, and takes precedence over the one in the file.
+    - `exists` checks whether a kubeconfig path from the file exists on this machine.
+    - `read_file` returns the text of a file that the network.yaml refers to, or None if it cannot be read.
     """
 
     name: str | None = None
@@ -205,9 +209,10 @@ class Options:
 
 @dataclass(slots=True)
 class ImportedPlatform:
-    """The result of a platform's module: the preset's `platform`, and node counts and subjects by organization.
+    """What a platform's module read from the file: the preset's `platform`, and each organization's node counts and
+    subject.
 
-    `founds` is the first organization of the preset, if the file has another order.
+    `founds` selects the organization that must come first in the preset, regardless of the order in the file.
     """
 
     platform: dict[str, Any]
@@ -217,7 +222,7 @@ class ImportedPlatform:
     founds: Callable[[YamlValue], bool] = lambda _: True
     #: preset path in `platform` or in an organization's roles -> its source in the file
     origins: dict[YamlPath, YamlValue] = field(default_factory=dict)
-    #: the permanent addresses of clusters, by organization (Indy)
+    #: organization -> the permanent IP address of its cluster (Indy)
     addresses: dict[str, YamlValue] = field(default_factory=dict)
     #: the nodes' p2p ports in the file: (organization, role, index) -> source
     ports: dict[tuple[str, str, int], YamlValue] = field(default_factory=dict)
@@ -231,12 +236,12 @@ class YamlReading:
 
     source: YamlDocument
     options: Options
-    #: the first problem of a rejected setting, in the words of a preset's errors
+    #: formats the first problem with a rejected setting in the same way as a preset error
     describe_rejection: Callable[[ValidationError], str]
 
     @property
     def network(self) -> YamlValue:
-        """The single key of the document, which contains everything else."""
+        """The document's top-level `network` key, which contains everything else."""
         return self.source.root.get("network")
 
     @property
@@ -246,12 +251,14 @@ class YamlReading:
 
     @property
     def gateway(self) -> str:
-        """network.env.proxy."""
+        """The gateway type, from network.env.proxy."""
         return self.network.get("env").text("proxy", "none")
 
     def secret(self, node: YamlValue, variable: str) -> dict[str, str] | None:
-        """The reference for a secret. Ansible's own expression is kept; a plain value is replaced by the environment
-        variable `variable`."""
+        """Return a reference for a secret.
+
+        An Ansible lookup is kept, and a plain value is replaced with the environment `variable`.
+        """
         if node.data is None or node.data == "":
             return None
         secret_reference = parse_lookup(node.data) if isinstance(node.data, str) else None
@@ -261,7 +268,7 @@ class YamlReading:
         return {"env": variable}
 
     def subject(self, node: YamlValue, name: str) -> str | None:
-        """An X.509 subject in the preset's format. None if there is none, or if it equals the default one."""
+        """Return an X.509 subject in the preset's format, or None if it is missing, invalid or equal to the default."""
         text = node.data if isinstance(node.data, str) else ""
         tidy = re.sub(r"\s*,\s*", ",", text.strip())
         if not tidy or tidy == default_subject(name):
@@ -281,40 +288,45 @@ class YamlWriting:
     _ports: dict[tuple[str, str, str], int] | None = None
 
     def lose(self, path: YamlPath, why: str) -> None:
-        """Record a setting that the network.yaml cannot hold, so that an import would give another Network."""
+        """Record a setting that network.yaml cannot express, and that a re-import would therefore lose."""
         self.lost.append(warning("not-in-network-yaml", path, why))
 
     def add_note(self, path: YamlPath, what: str) -> None:
-        """Record a difference between Bevel's playbooks and bevel-tui for a setting that the file can hold."""
+        """Record that Bevel's playbooks treat a setting differently from bevel-tui, even though the file can express
+        it.
+        """
         self.lost.append(warning("playbooks", path, what))
 
     def ref(self, reference: SecretRef) -> dict[str, str]:
-        """A reference as plain data."""
+        """Return a secret reference as plain data."""
         return {"env": reference.env} if reference.env else {"file": str(reference.file)}
 
     def named(self, organization: Organization, role: str) -> list[NamedRelease]:
-        """The organization's releases of a role."""
+        """Return the organization's releases with the given role."""
         return [release for release in releases(self.network, organization) if release.role == role]
 
     def port(self, organization: Organization, release: NamedRelease) -> int:
-        """The first p2p port of a node at its gateway. Without a gateway, the default of the founder's chart."""
+        """Return a node's first p2p port on its gateway.
+
+        Without a gateway, return the default of the founder's chart.
+        """
         if self._ports is None:
             self._ports = p2p_ports(self.network)
         return self._ports.get((organization.cluster, namespace_of(self.network, organization), release.name), 15010)
 
     def host(self, organization: Organization) -> str:
-        """The suffix of the organization's hosts, behind its gateway or inside its cluster."""
+        """Return the organization's hostname suffix: its domain behind a gateway, or else its in-cluster domain."""
         domain = domain_of(self.network, organization)
         if self.network.gateway.type != "none" and domain:
             return domain
         return f"{namespace_of(self.network, organization)}.svc.cluster.local"
 
     def subject(self, organization: Organization) -> str:
-        """The organization's subject as text."""
+        """Return the organization's X.509 subject."""
         return read_subject(organization)
 
     def place(self, organization: Organization) -> dict[str, str]:
-        """Country, state and location from the subject. Bevel's schema requires them."""
+        """Extract the country, state and location from the subject, because Bevel's schema requires them."""
         parts = {
             key.strip().upper(): value
             for key, _, value in (p.partition("=") for p in self.subject(organization).split(","))
@@ -325,37 +337,37 @@ class YamlWriting:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class BevelYaml:
-    """A platform's part of a network.yaml. Pure."""
+    """The functions that read and write a platform's part of a network.yaml. All of them are pure."""
 
     read: Callable[[YamlReading], ImportedPlatform]
-    """Read the settings of the network."""
+    """Reads the network's settings."""
     network: Callable[[YamlWriting], dict[str, object]]
-    """Write the version, and the keys below `network`."""
+    """Writes the version and the keys under `network`."""
     organization: Callable[[YamlWriting, int], dict[str, object]]
-    """Write the keys below an organization."""
+    """Writes the keys under an organization."""
     images: str = IMAGES
-    """The registry for a written file if the preset has none."""
+    """The registry to write to an exported file if the preset does not set one."""
     own_images: str | None = None
-    """The registry of the charts' images, if Bevel builds them; None: their vendors build them."""
+    """The registry for the charts' images if Bevel builds them, or None if they are upstream images."""
     canonical: Callable[[Network], PlatformSettings] = lambda network: network.platform
-    """The canonical form of the platform's settings."""
+    """Returns the canonical form of the platform's settings."""
     urls: Callable[[YamlReading], list[YamlValue]] = lambda reading: []
-    """Values that contain URLs of an organization's components."""
+    """Returns the values that contain URLs of an organization's components."""
     contradictions: Sequence[Callable[[YamlReading], Iterator[Note]]] = ()
-    """Check rules across fields that Bevel's schema does not have."""
+    """Cross-field checks that Bevel's schema does not cover."""
     ignored: Mapping[tuple[str, ...], str] = field(default_factory=dict)
-    """End of a path (* for list positions) -> reason for ignoring the key."""
+    """Maps a path suffix (with * for list indexes) to the reason for ignoring the key."""
     keys: frozenset[str] = frozenset()
-    """More keys that only this platform's files have."""
+    """Additional keys that appear only in this platform's files."""
 
 
 def doubt_note(node: YamlValue, message: str) -> Note:
-    """Add a note about a value that contradicts another one."""
+    """Return a note about a value that contradicts another value."""
     return Note("doubt", format_path(node.path), message, (node.line,))
 
 
 def walk_values(node: YamlValue) -> Iterator[YamlValue]:
-    """Every value below, without marking it as read."""
+    """Yield every scalar under `node`, without marking it as read."""
     if not isinstance(node.data, dict | tuple):
         yield node
     for key, value in _list_entries(node.data):

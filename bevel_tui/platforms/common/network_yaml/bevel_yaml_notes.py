@@ -1,6 +1,6 @@
-"""Notes for the user about an import or export: one fact each, with its lines.
+"""Notes that tell the user about an import or export, each with the line numbers that it refers to.
 
-Notes never repeat a value from a field that can hold a secret.
+Notes never include the value of a field that can hold a secret.
 """
 
 from __future__ import annotations
@@ -12,12 +12,12 @@ from typing import Literal
 
 from bevel_tui.records.preset_problem import YamlPath, printable
 
-#: ``refused``: not possible, with the reason; ``secret``: the value was replaced by a reference; ``fill-in``: must be
-#: corrected before a deployment; ``changed``: differs from the file; ``doubt``: the file contradicts itself;
-#: ``unknown``: an unread key; ``left-out``: a key without effect; ``comment``: a lost remark
+#: ``refused``: cannot be imported; ``secret``: the value was replaced with a reference; ``fill-in``: must be fixed
+#: before deploying; ``changed``: differs from the file; ``doubt``: the file is inconsistent; ``unknown``: an
+#: unrecognized key; ``left-out``: a key that has no effect; ``comment``: a comment that was not imported
 NoteKind = Literal["refused", "secret", "fill-in", "changed", "doubt", "unknown", "left-out", "comment"]
 
-#: the order of the notes, and their headings
+#: the heading for each kind of note, in display order
 HEADINGS: dict[NoteKind, str] = {
     "refused": "Not supported",
     "secret": "Secrets: set these before deploying",
@@ -32,13 +32,13 @@ HEADINGS: dict[NoteKind, str] = {
 
 @dataclass(frozen=True, slots=True)
 class Note:
-    """One fact. `path` is written like ``network.env.proxy``. `lines` count from 1 and can be empty."""
+    """A note about one setting. `path` is dotted, as in ``network.env.proxy``. `lines` are 1-based and can be empty."""
 
     kind: NoteKind
     path: str
     message: str
     lines: tuple[int, ...] = ()
-    #: the value of this note; `Source.drop` removes the note together with the value
+    #: path of the value that this note is about, so that `YamlDocument.drop` can remove the note with the value
     about: YamlPath | None = field(default=None, compare=False)
 
     def __str__(self) -> str:
@@ -47,7 +47,7 @@ class Note:
 
 
 _POSITION = re.compile(r"\[[0-9]+\]")
-#: the most line numbers for one note
+#: maximum number of line numbers to show for one note
 MOST_LINES = 8
 
 
@@ -58,8 +58,9 @@ def _format_lines(lines: tuple[int, ...]) -> str:
 
 
 def merge_notes(notes: Iterable[Note]) -> tuple[Note, ...]:
-    """Notes in the order of `HEADINGS` and of lines. Equal notes about several places are combined, with [*] in the
-    path."""
+    """Sort notes by `HEADINGS` and line number, merging identical notes about several list items into one with [*] in
+    its path.
+    """
     grouped: dict[tuple[NoteKind, str, str], list[Note]] = {}
     for note in notes:
         grouped.setdefault((note.kind, _POSITION.sub("[*]", note.path), note.message), []).append(note)

@@ -1,4 +1,4 @@
-"""Reasons for ignoring keys of a network.yaml, if several keys share them."""
+"""Reasons for ignoring network.yaml keys, for the cases where several keys share the same reason."""
 
 from __future__ import annotations
 

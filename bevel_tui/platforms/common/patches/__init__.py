@@ -1,1 +1,1 @@
-"""The patches that fit the charts of all platforms. `platforms.patch_catalogue` finds them."""
+"""Chart patches that apply to all platforms. `platforms.patch_catalogue` discovers them."""

@@ -9,13 +9,13 @@ from bevel_tui.records.chart_files import Tree, UnexpectedError, templates
 from bevel_tui.records.patches import define_patch
 
 _ACCOUNT = re.compile(r"^(?P<indent>[ ]+)serviceAccountName:.*$", re.MULTILINE)
-#: at the indentation of a pod's fields; the `hostname` of a route is indented less
+#: matches only at the indentation of a pod's fields, since a route's `hostname` is indented less
 _HOSTNAME = re.compile(r"^(?P<indent> {6})hostname:.*$", re.MULTILINE)
 _RESTART = re.compile(r"^(?P<indent>[ ]+)restartPolicy:.*$", re.MULTILINE)
 
 
 def _add_placement(match: re.Match[str]) -> str:
-    """Return the matched line, followed by the two fields at its indentation if their values are given."""
+    """Return the matched line, followed by optional nodeSelector and tolerations fields at the same indentation."""
     indent = match["indent"]
     lines = [match[0]]
     for key in ("nodeSelector", "tolerations"):

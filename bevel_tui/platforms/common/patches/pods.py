@@ -1,4 +1,7 @@
-"""The patches that change the rendered pods of any chart. Their modules also change placeholder charts in the same way."""
+"""Patches that modify the rendered pods of any chart.
+
+The modules that implement them also apply them to placeholder charts.
+"""
 
 from __future__ import annotations
 

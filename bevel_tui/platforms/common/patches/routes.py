@@ -1,6 +1,7 @@
-"""The patch that takes the routes out of any chart, for a gateway that gets them from `plan.route_chart`.
+"""The patch that removes a chart's routes, for gateways that get their routes from `plan.route_chart` instead.
 
-The charts' own switch, ``proxy.provider: none``, would also give the nodes addresses inside their cluster.
+The charts' own option, ``proxy.provider: none``, is unsuitable because it would also give the nodes cluster-internal
+addresses.
 """
 
 from __future__ import annotations
@@ -27,13 +28,13 @@ TEXT
 
 
 def is_chart_route(api_version: str, kind: str) -> bool:
-    """Whether the patch removes objects of a kind."""
+    """Return whether the patch removes objects of this kind."""
     return kind == "Ingress" or api_version == AMBASSADOR_API
 
 
 @define_patch(NO_CHART_ROUTES)
 def drop_chart_routes(tree: Tree) -> Tree:
-    """Filter the output of every template that has an Ingress or an object of Ambassador."""
+    """Filter Ingresses and Ambassador resources out of the output of every template that contains them."""
     patched = dict(tree)
     for path, text in templates(tree).items():
         if re.search(r"^kind: Ingress|getambassador\.io/", text, re.MULTILINE):

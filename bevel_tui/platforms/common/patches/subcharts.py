@@ -1,4 +1,4 @@
-"""Patches of the subcharts that all platforms share: bevel-vault-mgmt and bevel-storageclass."""
+"""Patches for the subcharts that all platforms share: bevel-vault-mgmt and bevel-storageclass."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def account_pull_secret(tree: Tree) -> Tree:
 
 @define_patch(EXISTING_BINDING)
 def remove_binding(tree: Tree) -> Tree:
-    """Remove the binding from a chart. [bevel-vault-mgmt/templates/serviceAccount.yaml]"""
+    """Remove the ClusterRoleBinding from a chart. [bevel-vault-mgmt/templates/serviceAccount.yaml]"""
     return replace_in_templates(
         tree, r"^apiVersion: \S+\nkind: ClusterRoleBinding\n(?:(?!\{\{-|---).*\n)+", "", what="a ClusterRoleBinding"
     )
@@ -42,22 +42,24 @@ def remove_binding(tree: Tree) -> Tree:
 
 @define_patch(EXISTING_STORAGE_CLASS)
 def existing_storage_class(tree: Tree) -> Tree:
-    """Remove the chart's StorageClass, because the cluster has one with its name.
+    """Remove the chart's StorageClass because the cluster already has one with the same name.
 
-    The charts name it after the release (``storage-peer0``). It is cluster-scoped and belongs to one release, and
-    Helm refuses a second owner. [bevel-storageclass/templates]
+    The charts name the StorageClass after the release (``storage-peer0``). It is cluster-scoped and owned by one
+    release, and Helm rejects a second owner. [bevel-storageclass/templates]
     """
     class_paths = {path for path, text in templates(tree).items() if _CLASS.search(text)}
     if not class_paths:
-        raise UnexpectedError("no StorageClass in its templates")
+        raise UnexpectedError("its templates do not contain a StorageClass")
     return {path: content for path, content in tree.items() if path not in class_paths}
 
 
 @define_patch(CLUSTER_CLASS)
 def use_cluster_class(tree: Tree) -> Tree:
-    """Remove the chart's StorageClass, and give its claims ``global.storageClass``, or else the default class."""
+    """Remove the chart's StorageClass and make its claims use ``global.storageClass``, or the default class if that is
+    unset.
+    """
     if not any(_CLASS_NAME.search(text) for text in templates(tree).values()):
-        raise UnexpectedError("no claim in its templates")
+        raise UnexpectedError("its templates do not contain a volume claim")
     patched = dict(tree)
     for path, text in templates(tree).items():
         if _CLASS.search(text):

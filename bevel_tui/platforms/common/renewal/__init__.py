@@ -1,1 +1,1 @@
-"""Records and Jobs for the renewal of certificates that all platforms share."""
+"""Data types and Jobs for certificate renewal, shared by all platforms."""

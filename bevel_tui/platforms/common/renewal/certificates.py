@@ -1,4 +1,4 @@
-"""Certificates in Secrets that their own keys sign anew, because no CA issues them or the CA's key is gone."""
+"""Certificates in Secrets that are renewed by self-signing, because they have no CA or the CA's key no longer exists."""
 
 from __future__ import annotations
 
@@ -12,49 +12,56 @@ _CERTIFICATES = re.compile(rb"-----BEGIN CERTIFICATE-----.*-----END CERTIFICATE-
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SelfSignedSecret:
-    """The entries of a Secret with a certificate, its private key, and optionally the certificate that its clients
-    trust. They can be PEM or base64 of PEM.
+    """The Secret entries that hold a certificate, its private key and, optionally, the certificate that clients trust.
 
-    `vault` is the path, below the organization's prefix, of the entry in Vault with the same certificates.
+    The values can be PEM or base64-encoded PEM. `vault` is the path of the Vault entry with the same certificates,
+    relative to the organization's prefix.
     """
 
     certificate: str = "tls.crt"
     key: str = "tls.key"
     trusted: str | None = None
     vault: str
-    #: whether Bevel's chart signs the certificate with a throwaway CA. Otherwise only a self-signed one is the chart's
+    #: whether Bevel's chart signs the certificate with a throwaway CA; if not, only a self-signed certificate can be
+    #: from the chart
     has_chart_ca: bool = False
-    #: label ``app.kubernetes.io/name`` of pods that read the certificate from Vault when they start
+    #: ``app.kubernetes.io/name`` label of the pods that read the certificate from Vault at startup
     vault_readers: str | None = None
-    #: whether peers remember certificates by their common name and refuse another one with the same name
+    #: whether peers remember certificates by common name and reject a different one with the same name
     remembered: bool = False
-    #: the DNS names that the certificate must contain, because clients refuse the server without them
+    #: DNS names that the certificate must contain for clients to accept the server
     names: tuple[str, ...] = ()
-    #: ``service:port`` where the server must show the new certificate after its restart
+    #: ``service:port`` at which the server must present the new certificate after restarting
     shown_at: str | None = None
 
     @property
     def places(self) -> tuple[str, ...]:
-        """The entries with certificates."""
+        """The Secret entries that contain certificates."""
         return (self.certificate, *((self.trusted,) if self.trusted else ()))
 
 
 @dataclass(frozen=True, slots=True)
 class RenewalAdvice:
-    """How to replace a certificate without damage to the ledger. `is_manual`: `bevel-tui renew` cannot do it."""
+    """Advice on replacing a certificate without harming the ledger.
+
+    `is_manual` is true if `bevel-tui renew` cannot do it.
+    """
 
     text: str
     is_manual: bool = False
 
 
 def certificates_in(value: bytes) -> bytes:
-    """The certificates (PEM) in a value of a Secret, with everything between them. Empty if it has none."""
+    """Extract the PEM certificates, and any text between them, from a Secret value.
+
+    The result is empty if there are none.
+    """
     match = _CERTIFICATES.search(_decode_value(value))
     return match.group(0) if match else b""
 
 
 def with_certificate(value: bytes, new: bytes) -> bytes:
-    """The value of a Secret with `new` (PEM) instead of its certificates. A private key in it stays."""
+    """Replace the certificates in a Secret value with `new` (PEM), keeping any private key."""
     text = _decode_value(value)
     new_text = _CERTIFICATES.sub(lambda _: new.strip(), text, count=1)
     return new_text if text is value else base64.b64encode(new_text)

@@ -1,6 +1,6 @@
-"""Extend a certificate with a signature from a key that is not available here.
+"""Extend a certificate's validity without local access to the signing key.
 
-This module builds the certificate. Only the bytes to sign are sent to the owner of the key.
+This module builds the certificate, and only the bytes to be signed are sent to the holder of the key.
 """
 
 from __future__ import annotations
@@ -21,18 +21,19 @@ if TYPE_CHECKING:
 
 
 def lifetime(pem: bytes) -> timedelta:
-    """The time from a certificate's beginning to its end. Raises ValueError for unreadable PEM."""
+    """Return the length of a certificate's validity period. Raises ValueError if the PEM is invalid."""
     old = x509.load_pem_x509_certificate(pem)
     return old.not_valid_after_utc - old.not_valid_before_utc
 
 
 class LongerCertificate:
-    """`old` (PEM) with a later end, `ends`, and the same key, names and extensions. Without an `issuer` (PEM), it is
-    self-signed.
+    """A copy of the certificate `old` (PEM) that expires at `ends`, with the same key, names and extensions.
 
-    It begins with `old`, or at `begins` if given, because ledgers refuse certificates that begin before their CA's.
-    `common_name` replaces that of the subject, and `names` are added to its DNS names. Raises ValueError for unreadable
-    PEM, for keys that are neither EC nor RSA, and for an intermediate CA that would become a root.
+    It is self-signed unless `issuer` (PEM) is given. It is valid from `begins` or else from the same time as `old`,
+    because ledgers reject certificates that become valid before their CA's. `common_name` replaces the subject's common
+    name, and `names` are added to the DNS names.
+
+    Raises ValueError if the PEM is invalid, the key is neither EC nor RSA, or an intermediate CA would become a root.
     """
 
     def __init__(
@@ -59,11 +60,11 @@ class LongerCertificate:
         self._hash = self._issuer.signature_hash_algorithm
         # the bytes to sign do not depend on the signature, so any signature works here
         self.to_sign = self._build(b"\0").tbs_certificate_bytes
-        #: the hash for the signature, with openssl's name
+        #: the signature's hash algorithm, as openssl names it
         self.digest = self._hash.name
 
     def signed(self, signature: bytes) -> bytes:
-        """The certificate (PEM). Raises ValueError if the issuer did not sign it."""
+        """Return the certificate (PEM) with this signature. Raises ValueError if the signature is not the issuer's."""
         from cryptography.exceptions import InvalidSignature
 
         certificate = self._build(signature)
@@ -84,11 +85,11 @@ class LongerCertificate:
             .not_valid_before(self._begins)
             .not_valid_after(self._ends)
         )
-        signs_itself_now = self._issuer is old and not is_self_signed(old)
+        becomes_self_signed = self._issuer is old and not is_self_signed(old)
         alternative_names: list[x509.GeneralName] = []
         for extension in old.extensions:
-            if signs_itself_now and isinstance(extension.value, x509.AuthorityKeyIdentifier):
-                continue  # it contains the key id of the previous issuer
+            if becomes_self_signed and isinstance(extension.value, x509.AuthorityKeyIdentifier):
+                continue  # this extension contains the previous issuer's key ID
             if self._names and isinstance(extension.value, x509.SubjectAlternativeName):
                 alternative_names = list(extension.value)
                 continue
@@ -105,7 +106,7 @@ def _with_common_name(name: x509.Name, common_name: str) -> x509.Name:
 
 
 def imitate_signing_key(issuer: x509.Certificate, signature: bytes) -> CertificateIssuerPrivateKeyTypes:
-    """A private key object whose only function is to return the given signature."""
+    """Return a stub private key that always produces the given signature."""
     public = issuer.public_key()
     if isinstance(public, ec.EllipticCurvePublicKey):
         kind: type[Any] = ec.EllipticCurvePrivateKey

@@ -1,5 +1,4 @@
-"""Records for the renewal of certificates with their existing keys, and the protocol of the platforms' `renewal`
-modules."""
+"""Data types for renewing certificates with their existing keys, and the protocol for the platforms' `renewal` modules."""
 
 from __future__ import annotations
 
@@ -17,16 +16,18 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.renewal.script_job import ScriptJob
     from bevel_tui.records.network import Network, Organization
 
-#: suffix of the key under which a Secret keeps a replaced certificate
+#: suffix of the Secret key that retains a replaced certificate
 BEFORE = ".before-renewal"
-#: annotation of a user's Secrets. They stay after a revocation, so that the user can return as after a leaked key
+#: annotation on a user's Secrets, which are retained after a revocation so that the user can be reinstated, as after a
+#: key leak
 USER_STATE = "bevel-tui.dev/user"
 REVOKING = "revoking"
 REVOKED = "revoked"
 REPLACED = "replaced"
-#: annotation of a user's Secret: serial numbers (hexadecimal) of renewed certificates, which a restored CA has forgotten
+#: annotation on a user's Secret with the hex serial numbers of renewed certificates, which a restored CA would not know
+#: about
 EARLIER_SERIALS = "bevel-tui.dev/earlier-serials"
-#: the ConfigMap with an organization's revocations; its keys for the lists, and for the identities that cannot log in
+#: the ConfigMap with an organization's revocations, and its keys for the revocation lists and the blocked identities
 REVOCATIONS = "bevel-tui-revocations"
 LISTS_KEY = "lists.json"
 IDENTITIES_KEY = "identities"
@@ -34,8 +35,11 @@ IDENTITIES_KEY = "identities"
 
 @dataclass(frozen=True)
 class HeldCertificate:
-    """A certificate (PEM) in a Secret. `certificate` and `key` are the Secret's keys for the certificate and its
-    private key. `before` is the replaced certificate, while the Secret still keeps it."""
+    """A certificate (PEM) stored in a Secret.
+
+    `certificate` and `key` are the Secret's data keys for the certificate and its private key. `before` is the previous
+    certificate, if the Secret still retains it.
+    """
 
     secret: str
     certificate: str
@@ -51,14 +55,16 @@ class HeldCertificate:
 
     @property
     def ends(self) -> float:
-        """The end of the certificate in seconds since the epoch."""
+        """When the certificate expires, in seconds since the epoch."""
         return self.parsed.not_valid_after_utc.timestamp()
 
 
 @dataclass(frozen=True, slots=True)
 class AuthorityCopy:
-    """An outdated copy (PEM) of the CA's certificate in an identity's Secret. `before` is set if the copy was renewed
-    and the Secret still keeps the old one."""
+    """An outdated copy (PEM) of the CA certificate in an identity's Secret.
+
+    `before` is set if the copy has been renewed and the Secret still retains the old one.
+    """
 
     secret: str
     key: str
@@ -68,7 +74,9 @@ class AuthorityCopy:
 
 @dataclass(frozen=True, slots=True)
 class EnrolledIdentity:
-    """A node or a user. `name` is the prefix of its Secrets (``orderer1``), and `enrolment` its name at the CA."""
+    """A node or user that is enrolled with the CA. `name` is the prefix of its Secrets (``orderer1``), and `enrolment`
+    is its CA name.
+    """
 
     name: str
     enrolment: str
@@ -81,29 +89,32 @@ class EnrolledIdentity:
 
     @property
     def serials(self) -> set[int]:
-        """The serial numbers of the certificates in its Secrets."""
+        """The serial numbers of the certificates in the identity's Secrets."""
         return {certificate.parsed.serial_number for certificate in self.held}
 
     @property
     def ends(self) -> float:
-        """The earliest end of its certificates in seconds since the epoch."""
+        """When the first of the identity's certificates expires, in seconds since the epoch."""
         return min(certificate.ends for certificate in self.held)
 
     @property
     def cut_off(self) -> bool:
-        """Whether an earlier renewal was interrupted after it wrote new certificates and before it verified them."""
+        """Whether an earlier renewal was interrupted after writing new certificates but before verifying them."""
         return any(certificate.before is not None for certificate in self.held)
 
     @property
     def outdated(self) -> bool:
-        """Whether its Secrets contain a certificate that the CA no longer uses."""
+        """Whether the identity's Secrets contain a certificate that the CA no longer uses."""
         return any(authority_copy.before is None for authority_copy in self.authorities)
 
 
 @dataclass(frozen=True, slots=True)
 class Identities:
-    """All identities of a namespace. `ca` is the CA's certificate (PEM), and `ca_before` the replaced one until the
-    renewal of the CA has finished. `administrators` are the contents of ``admincerts`` by MSP Secret."""
+    """All identities in a namespace.
+
+    `ca` is the CA certificate (PEM), and `ca_before` is the previous one while the CA's renewal is in progress.
+    `administrators` maps each MSP Secret to the contents of its ``admincerts``.
+    """
 
     ca: bytes
     all: tuple[EnrolledIdentity, ...]
@@ -111,19 +122,22 @@ class Identities:
     ca_before: bytes | None = None
 
     def of(self, *roles: Role) -> tuple[EnrolledIdentity, ...]:
-        """The identities with these roles."""
+        """Return the identities with the given roles."""
         return tuple(identity for identity in self.all if identity.role in roles)
 
 
 def parse_certificate(pem: bytes) -> Certificate:
-    """Parse a certificate (PEM). Raises ValueError."""
+    """Parse a PEM certificate. Raises ValueError if it is invalid."""
     from cryptography import x509
 
     return x509.load_pem_x509_certificate(pem)
 
 
 def is_self_signed(certificate: Certificate) -> bool:
-    """Whether its own key signed it. Equal names do not prove that: Corda's database and its CA have the same."""
+    """Return whether a certificate is signed with its own key.
+
+    Comparing subject and issuer is not enough, because Corda's database has the same name as its CA.
+    """
     from cryptography.exceptions import InvalidSignature
 
     try:
@@ -134,19 +148,19 @@ def is_self_signed(certificate: Certificate) -> bool:
 
 
 def is_authority(certificate: Certificate) -> bool:
-    """Whether it may sign other certificates."""
+    """Return whether a certificate is allowed to sign other certificates."""
     from cryptography.x509 import BasicConstraints
 
     return any(isinstance(each.value, BasicConstraints) and each.value.ca for each in certificate.extensions)
 
 
 def describe_issuer(certificate: Certificate) -> str:
-    """Why bevel-tui does not renew a certificate that somebody else issued, and who has to."""
+    """Explain that a certificate must be renewed by its issuer rather than by bevel-tui."""
     return f"it is not self-signed, so its issuer has to renew it ({certificate.issuer.rfc4514_string()})"
 
 
 def subject_values(certificate: Certificate, attribute: str) -> tuple[str, ...]:
-    """The values of ``CN`` or ``OU`` in a certificate's subject."""
+    """Return the ``CN`` or ``OU`` values in a certificate's subject."""
     from cryptography.x509.oid import NameOID
 
     oid = {"CN": NameOID.COMMON_NAME, "OU": NameOID.ORGANIZATIONAL_UNIT_NAME}[attribute]
@@ -154,21 +168,21 @@ def subject_values(certificate: Certificate, attribute: str) -> tuple[str, ...]:
 
 
 def compute_fingerprint(pem: bytes) -> str:
-    """The SHA-256 of a certificate in hex. Raises ValueError."""
+    """Return a certificate's SHA-256 fingerprint in hex. Raises ValueError if the PEM is invalid."""
     from cryptography.hazmat.primitives import hashes
 
     return parse_certificate(pem).fingerprint(hashes.SHA256()).hex()
 
 
 def read_public_key(pem: bytes) -> bytes:
-    """The public key (DER) in a certificate. Raises ValueError."""
+    """Return a certificate's public key as DER. Raises ValueError if the PEM is invalid."""
     from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
     return parse_certificate(pem).public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
 
 
 def replaced_by(copy: bytes, ca: bytes) -> bool:
-    """Whether `ca` is another certificate for the same key as `copy` (both PEM)."""
+    """Return whether `ca` is a different certificate for the same key as `copy` (both PEM)."""
     try:
         old, new = parse_certificate(copy), parse_certificate(ca)
     except ValueError:
@@ -177,7 +191,7 @@ def replaced_by(copy: bytes, ca: bytes) -> bool:
 
 
 def find_refusal(old: HeldCertificate, new: bytes, enrolment: str, ca: bytes) -> str | None:
-    """The reason why a new certificate must not replace the old one. None if it can."""
+    """Return why a new certificate must not replace the old one, or None if it is acceptable."""
     from cryptography.exceptions import InvalidSignature
 
     try:
@@ -199,10 +213,10 @@ def find_refusal(old: HeldCertificate, new: bytes, enrolment: str, ca: bytes) ->
 
 @dataclass(frozen=True, slots=True)
 class Enrolment:
-    """A request for a new certificate for an existing key. `secret` contains the private key under `key` and the old
-    certificate under `certificate`.
+    """A request for a new certificate for an existing key.
 
-    `profile` is ``tls`` or empty; `hosts` are the names in the certificate.
+    `secret` contains the private key under `key` and the old certificate under `certificate`. `profile` is ``tls`` or
+    empty, and `hosts` are the hostnames to include in the certificate.
     """
 
     number: int
@@ -215,7 +229,7 @@ class Enrolment:
 
     @property
     def argument(self) -> str:
-        """The task as an argument of the script: words, with ``-`` for an empty value."""
+        """The task as a script argument: space-separated fields, with ``-`` for an empty value."""
         hosts = ",".join(self.hosts) or "-"
         profile = self.profile or "default"
         return f"enrol {self.number} {self.identity} {profile} {self.secret} {self.certificate} {self.key} {hosts}"
@@ -223,20 +237,23 @@ class Enrolment:
 
 @dataclass(frozen=True, slots=True)
 class RenewedNode:
-    """A node that must be healthy. It must present the certificate with the SHA-256 `fingerprint` (hex; empty: any).
-    With `channels`, it must be an active consenter in all its channels."""
+    """A node whose health must be verified during a renewal.
+
+    The node must present the certificate with the hex SHA-256 `fingerprint`, or any certificate if that is empty. If
+    `channels` is true, it must also be an active consenter in all of its channels.
+    """
 
     name: str
     host: str
     port: int
     fingerprint: str = ""
     channels: bool = False
-    #: the IP address of an orderer's pod, which is tried first: the cluster's DNS keeps an old address for 30 s
+    #: the orderer pod's IP address, which is tried first because the cluster's DNS caches an old address for 30 s
     pod_address: str = ""
 
     @property
     def argument(self) -> str:
-        """The task as an argument of the script."""
+        """The task as a script argument."""
         expected = f"{self.fingerprint or '-'} {'channels' if self.channels else '-'}"
         address = f"[{self.pod_address}]" if ":" in self.pod_address else self.pod_address
         return f"node {self.name} {self.host} {self.port} {expected} {address}".rstrip()
@@ -244,11 +261,11 @@ class RenewedNode:
 
 @dataclass(frozen=True, slots=True)
 class CertificateChange:
-    """A change of an organization's certificates (PEM) in the ledger's configuration.
+    """A change to an organization's certificates (PEM) in the ledger's configuration.
 
-    ``replace`` replaces the CA's certificate `old` with `new`; ``add`` and ``remove`` change the administrators. With
-    `signed_before`, the administrator signs with the replaced certificate that its Secret still keeps. ``revoke`` adds
-    the lists in the ConfigMap `REVOCATIONS`, and reports all lists of the organization.
+    ``replace`` replaces the CA certificate `old` with `new`, and ``add`` and ``remove`` change the administrators.
+    ``revoke`` adds the lists from the `REVOCATIONS` ConfigMap and reports all of the organization's lists. If
+    `signed_before` is true, the administrator signs with the previous certificate that its Secret still retains.
     """
 
     kind: Literal["replace", "add", "remove", "revoke"]
@@ -259,10 +276,11 @@ class CertificateChange:
 
 @dataclass(frozen=True, slots=True)
 class RenewalResults:
-    """The results of the Job. `certificates` (PEM) and `refusals` are by task number, and `nodes` by name as (state,
-    channels). `leads` of a channel: the node is its leader.
+    """The results of a renewal Job.
 
-    A state is ``well``, ``silent``, ``other-certificate``, ``no-channels`` or ``no-consenter``.
+    `certificates` (PEM) and `refusals` are keyed by task number. `nodes` maps each node's name to (state, channels),
+    where a channel's `leads` entry is true if the node is its leader. The state is ``well``, ``silent``,
+    ``other-certificate``, ``no-channels`` or ``no-consenter``.
     """
 
     certificates: Mapping[int, bytes]
@@ -272,8 +290,11 @@ class RenewalResults:
 
 @dataclass(frozen=True, slots=True)
 class RevocationRequest:
-    """What a CA must revoke. `users` get their stored password and these attributes; an empty value removes one.
-    `identities` are names at the CA, which can never log in again."""
+    """What a CA must revoke.
+
+    `users` are reset to their stored password and given these attributes, where an empty value removes an attribute.
+    `identities` are names at the CA that will never be able to log in again.
+    """
 
     users: Mapping[str, Mapping[str, str]]
     identities: Sequence[str] = ()
@@ -281,94 +302,102 @@ class RevocationRequest:
 
 
 class RenewalModule(Protocol):
-    """Module `renewal`: the platform's functions for renewing certificates. Pure."""
+    """The `renewal` module, with the platform's functions for renewing certificates. All methods are pure."""
 
     #: the Secret with the CA's certificate
     CA_SECRET: str
-    #: the init container of a node whose image the Job uses
+    #: the node init container whose image the Job uses
     PREPARES: str
     #: part of the CA's error message for an unknown identity
     UNKNOWN: str
-    #: descriptions of a node's states, by the names in `RenewalResults`
+    #: node state in `RenewalResults` -> its description
     STATES: Mapping[str, str]
 
     def identities(self, secrets: Iterable[MutableObject]) -> Identities:
-        """Find the identities in a namespace's Secrets (as the API returns them). The result does not contain private
-        keys."""
+        """Find the identities in a namespace's Secrets, as returned by the API. The result does not contain private
+        keys.
+        """
         ...
 
     def list_users(self, organization: Organization) -> dict[str, Mapping[str, str]]:
-        """The attributes of the preset's users, by name."""
+        """Return the attributes of each user in the preset, keyed by name."""
         ...
 
     def read_attributes(self, user: EnrolledIdentity) -> dict[str, str]:
-        """The attributes in a user's certificate, without those that the CA adds."""
+        """Return the attributes in a user's certificate, except those that the CA adds."""
         ...
 
     def name_user(self, user: str, namespace: str) -> str:
-        """A user's name at the CA."""
+        """Return the name under which a user is registered with the CA."""
         ...
 
     def ca_admin_name(self, organization: Organization) -> str:
-        """The name of the CA's own administrator."""
+        """Return the name of the CA's own administrator."""
         ...
 
     def locate_password(self, enrolment: str) -> tuple[str, str]:
-        """The Secret and the key with an identity's password. An open organization lacks the Secret."""
+        """Return the Secret and key that hold an identity's password. Open organizations do not have this Secret."""
         ...
 
     def changeable_channels(self, network: Network, organization: Organization) -> tuple[str, ...]:
-        """The places in the ledger that `build_ledger_job` changes."""
+        """Return the channels that `build_ledger_job` changes."""
         ...
 
     def build_revocation_job(
         self, network: Network, organization: Organization, withdrawal: RevocationRequest, ca: bytes
     ) -> ScriptJob:
-        """The Job that revokes at the CA. It reports each certificate as ``issued`` (DER in Base64), or ``refused``."""
+        """Build the Job that performs a revocation at the CA. It reports each certificate as ``issued`` (base64 DER) or
+        ``refused``.
+        """
         ...
 
     def is_administrator_in_ledger(self, organization: Organization) -> bool:
-        """Whether the ledger contains the administrators' certificates, and not only their role."""
+        """Return whether the ledger stores the administrators' certificates rather than only their role."""
         ...
 
     def workload(self, one: EnrolledIdentity) -> str:
-        """The StatefulSet of a node."""
+        """Return the name of a node's StatefulSet."""
         ...
 
     def authority(self, network: Network, organization: Organization) -> str:
-        """The name of an organization's CA."""
+        """Return the name of an organization's CA."""
         ...
 
     def authority_workload(self, network: Network, organization: Organization) -> str:
-        """The StatefulSet of an organization's CA."""
+        """Return the name of the StatefulSet that runs an organization's CA."""
         ...
 
     def build_ledger_job(
         self, network: Network, organization: Organization, change: CertificateChange
     ) -> ScriptJob | None:
-        """The Job that changes the ledger's configuration. None if the ledger does not contain the certificate."""
+        """Build the Job that changes the ledger's configuration, or return None if the ledger does not contain the
+        certificate.
+        """
         ...
 
     def vault_entries(
         self, known: Identities, changes: Mapping[str, Mapping[str, bytes]]
     ) -> dict[str, dict[str, bytes]]:
-        """The entries in Vault that change with the certificates (PEM) in Secrets, by path below the organization's
-        prefix."""
+        """Return the Vault entries to update when certificates (PEM) in Secrets change, keyed by path under the
+        organization's prefix.
+        """
         ...
 
     def read_ledger(self, lines: Iterable[str]) -> Mapping[str, tuple[bool, str]]:
-        """The results in the log of the ledger's Job: for each place in the ledger, whether it has the change, or
-        else the reason."""
+        """Parse the ledger Job's log into a result for each channel: whether it has the change and, if not, why."""
         ...
 
     def node(self, network: Network, one: EnrolledIdentity, namespace: str, fingerprint: str) -> RenewedNode:
-        """The expected state of a node."""
+        """Return the expected state of a node."""
         ...
 
     def build_renewal_job(self, namespace: str, tasks: Sequence[Enrolment | RenewedNode], ca_host: str) -> ScriptJob:
-        """The Job that enrols identities and queries nodes. `ca_host` is a name in the CA's certificate."""
+        """Build the Job that enrols identities and queries nodes.
+
+        `ca_host` must be a hostname in the CA's certificate.
+        """
         ...
 
     def read_results(self, lines: Iterable[str]) -> RenewalResults:
-        """Read the results from that Job's log."""
+        """Parse the results from the renewal Job's log."""
         ...

@@ -1,6 +1,7 @@
-"""Revocation lists that bevel-tui builds, and that the CA's key signs in its cluster.
+"""Build certificate revocation lists locally, to be signed with the CA's key inside its cluster.
 
-The CA's own list would omit what a lost database has forgotten, and the certificates that `renew` signed without it.
+The CA's own list would omit entries that were lost with its database, and certificates that `renew` signed without the
+CA.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from bevel_tui.platforms.common.renewal.extend_certificate import imitate_signin
 
 
 class RevocationList:
-    """A list of serial numbers of the CA with the certificate `issuer` (PEM)."""
+    """A revocation list of the given serial numbers, for the CA whose certificate is `issuer` (PEM)."""
 
     digest = "sha256"
 
@@ -27,7 +28,7 @@ class RevocationList:
         self._issuer = x509.load_pem_x509_certificate(issuer)
         now = datetime.now(UTC)
         key_id = self._issuer.extensions.get_extension_for_class(x509.SubjectKeyIdentifier).value
-        # nodes find a list by the key's identifier, and ignore its dates [fabric: msp/mspimplvalidate.go]
+        # nodes look up a list by key identifier and ignore its dates [fabric: msp/mspimplvalidate.go]
         self._builder = x509.CertificateRevocationListBuilder(
             self._issuer.subject,
             now,
@@ -37,7 +38,7 @@ class RevocationList:
         self.to_sign = self._build(b"\0").tbs_certlist_bytes
 
     def signed(self, signature: bytes) -> bytes:
-        """The list (PEM). Raises ValueError if the issuer did not sign it."""
+        """Return the list (PEM) with this signature. Raises ValueError if the signature is not the issuer's."""
         revocations = self._build(signature)
         if not revocations.is_signature_valid(cast("Any", self._issuer.public_key())):
             raise ValueError("the issuer did not sign it")
@@ -48,7 +49,7 @@ class RevocationList:
 
 
 def read_serials(lists: Iterable[str]) -> set[int]:
-    """The serial numbers in the readable ones of these lists (PEM in Base64)."""
+    """Return the serial numbers in the given lists (base64-encoded PEM), skipping lists that cannot be parsed."""
     serials: set[int] = set()
     for text in lists:
         with contextlib.suppress(ValueError):

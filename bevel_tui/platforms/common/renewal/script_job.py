@@ -1,4 +1,7 @@
-"""What a Job of a renewal does. Its caller decides where it runs, so that all of them are named and placed in one way."""
+"""Describe what a renewal Job runs.
+
+The caller decides where it runs, so that all Jobs are named and scheduled consistently.
+"""
 
 from __future__ import annotations
 
@@ -9,27 +12,27 @@ from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.restricted_job import SCRATCH, JobVolume, restricted_job
 
-#: the part of a Job's timeout that is for pulling its image
+#: the part of a Job's timeout that is reserved for pulling its image
 PULL_SECONDS = 120
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ScriptJob:
-    """A script with its inputs. `role` is the value of the Job's label for its purpose, and the name of its container."""
+    """A script and its inputs. `role` is used as both the Job's role label and its container name."""
 
     role: str
     script: str
     arguments: Sequence[str]
-    #: the pod's timeout, which includes the pull of its image
+    #: the pod's timeout, including the image pull
     seconds: int
     environment: Mapping[str, str] = field(default_factory=dict)
     volumes: Sequence[JobVolume] = ()
     memory: str = "64Mi"
-    #: only for a script that needs programs of the ledger
+    #: set only if the script needs the ledger's own tools
     own_image: str = ""
 
     def build(self, name: str, namespace: str, labels: Mapping[str, str], image: str, pod: Object) -> MutableObject:
-        """The Job as JSON. `pod` is added to the pod's spec."""
+        """Build the Job's manifest. `pod` is merged into the pod spec."""
         return restricted_job(
             name,
             namespace,
@@ -47,7 +50,7 @@ class ScriptJob:
 
 
 def mount_keys(secrets: Iterable[str], **source: object) -> list[JobVolume]:
-    """A volume at ``/keys/<name>`` for each Secret. `source` are further fields of the volumes."""
+    """Return a volume at ``/keys/<name>`` for each Secret. `source` contains extra fields for the volume sources."""
     return [
         JobVolume(f"keys-{number}", f"/keys/{secret}", {"secret": {"secretName": secret, **source}})
         for number, secret in enumerate(secrets)

@@ -1,7 +1,6 @@
-"""A Job that signs data with private keys in Secrets, so that the keys stay there. The data and signatures are
-public.
+"""A Job that signs data with private keys from Secrets, so that the keys never leave the cluster.
 
-Its image needs sh and openssl.
+The data and the signatures are public. The Job's image must include sh and openssl.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ from bevel_tui.records.text.shell import read_script
 
 
 def build_job(secret: str, key: str, wanted: Sequence[LongerCertificate | RevocationList]) -> ScriptJob:
-    """The Job that signs with the private key in the entry `key` of a Secret. It mounts no other entry."""
+    """Build the Job that signs with the private key stored under `key` in a Secret. No other entry is mounted."""
     arguments = [
         f"{number} {secret} {key} {unsigned.digest} {base64.b64encode(unsigned.to_sign).decode()}"
         for number, unsigned in enumerate(wanted)
@@ -29,7 +28,7 @@ def build_job(secret: str, key: str, wanted: Sequence[LongerCertificate | Revoca
 
 
 def read_signatures(lines: Iterable[str]) -> tuple[dict[int, bytes], dict[int, str]]:
-    """The signatures and errors in the Job's log, by position of the data."""
+    """Parse the signatures and errors from the Job's log, keyed by the index of the signed item."""
     signatures: dict[int, bytes] = {}
     refusals: dict[int, str] = {}
     for kind, details in read_reports(lines):

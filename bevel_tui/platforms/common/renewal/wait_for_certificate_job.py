@@ -1,6 +1,6 @@
-"""A Job that connects to a server with TLS until the server shows an expected certificate.
+"""A Job that repeatedly connects to a TLS server until it presents the expected certificate.
 
-Its image needs sh and openssl.
+The Job's image must include sh and openssl.
 """
 
 from __future__ import annotations
@@ -11,12 +11,14 @@ from bevel_tui.platforms.common.renewal.script_job import ScriptJob
 from bevel_tui.records.restricted_job import read_reports
 from bevel_tui.records.text.shell import read_script
 
-#: seconds that the server has to show the certificate
+#: seconds to wait for the server to present the certificate
 PATIENCE = 180
 
 
 def build_job(server: str, fingerprint: str) -> ScriptJob:
-    """`server` is ``host:port``, and `fingerprint` the certificate's SHA-256 in hex."""
+    """Build the Job that waits for `server` (``host:port``) to present the certificate with the hex SHA-256
+    `fingerprint`.
+    """
     return ScriptJob(
         role="shown-certificate",
         script=read_script(__file__, "wait_for_certificate_job.sh"),
@@ -27,5 +29,5 @@ def build_job(server: str, fingerprint: str) -> ScriptJob:
 
 
 def read_refusal(lines: Iterable[str]) -> str | None:
-    """The reason why the server does not show the certificate, from the Job's log. None if it does."""
+    """Return the reason from the Job's log why the server did not present the certificate, or None if it did."""
     return next((reason.strip() for kind, reason in read_reports(lines) if kind == "refused"), None)

@@ -1,1 +1,1 @@
-"""What is known about the versions of the ledgers: which are current, which start, and which convert data."""
+"""Facts about ledger versions: which are current, which can start, and which convert their data."""

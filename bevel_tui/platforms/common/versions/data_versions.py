@@ -1,7 +1,7 @@
-"""Whether an image can read the data that other images have written. `versions.toml` has the facts, in ``programs``.
+"""Determine whether an image can read data that was written by another image, using ``programs`` in `versions.toml`.
 
-The rule compares images and not settings, because many settings choose an image: the ledger's version, `defaults`, and
-the images in `pods`.
+The check compares images rather than settings, because many settings affect the image: the ledger's version,
+`defaults`, and the images in `pods`.
 """
 
 from __future__ import annotations
@@ -14,28 +14,28 @@ from bevel_tui.platforms.common.versions.supported_node_versions import Version
 from bevel_tui.platforms.common.versions.version_facts import read_programs, split_version
 from bevel_tui.records.objects import JsonView
 
-#: the version of Bevel's own build of a program, whose tag does not name it. It is older than the makers' images in use
+#: stand-in version for Bevel's own builds, whose tags have no version; they are older than any upstream image in use
 _BEVEL_BUILD: Version = (0,)
 
 
 @dataclass(frozen=True, slots=True)
 class ImageChange:
-    """One image after another on the same volume. `old` and `new` name their versions for people.
+    """A switch from one image to another on the same volume. `old` and `new` are the versions as shown to users.
 
-    `conversion` says why the older of the two cannot read what the newer one writes; empty if it can.
+    `conversion` explains why the older version cannot read what the newer one writes, and is empty if it can.
     """
 
     program: str
     old: str
     new: str
     is_downgrade: bool = False
-    #: a tag names no version, so the new image may be the older one
+    #: whether one of the tags is not a version, in which case the new image may be the older one
     is_unknown: bool = False
     conversion: str = ""
 
 
 def compare_images(old_image: str, new_image: str) -> ImageChange | None:
-    """Return what the change means for the data. None if both images have the same version of the same program."""
+    """Return how an image change affects the data, or None if the version is unchanged or the software is not known."""
     (old_name, old_tag) = read_name_and_tag(old_image)
     (new_name, new_tag) = read_name_and_tag(new_image)
     facts = _find_program(old_name) or _find_program(new_name)
@@ -49,7 +49,7 @@ def compare_images(old_image: str, new_image: str) -> ImageChange | None:
         "Bevel's build" if version == _BEVEL_BUILD else tag for version, tag in ((old, old_tag), (new, new_tag))
     )
     if old is None or new is None:
-        # an unknown image may be the newest one
+        # assume that an image with an unknown version may be the newest
         known = new if old is None else old
         conversion = "" if known is None else _find_conversion(facts, known, None)
         return ImageChange(facts["title"], old_text, new_text, old is None, True, conversion)
@@ -69,10 +69,13 @@ def _read_version(facts: JsonView, name: str, tag: str) -> Version | None:
 
 
 def _find_conversion(facts: JsonView, older: Version, newer: Version | None) -> str:
-    """`newer` None: any later version."""
+    """Explain the data conversion between two versions, or return "" if there is none.
+
+    If `newer` is None, any later version counts.
+    """
     title = facts["title"]
     if older == _BEVEL_BUILD:
-        return f"the makers' {title} converts the database of Bevel's build"
+        return f"upstream {title} converts the database written by Bevel's build"
     if "always" in facts:
         return f"each version of {title} may {facts['always']}"
     for step in facts.get("no_way_back", ()):

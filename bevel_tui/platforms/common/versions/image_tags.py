@@ -1,4 +1,4 @@
-"""The tags of container images, by which presets and pods name a version."""
+"""Container image tags, which presets and pods use to specify a version."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ ImageTag = Annotated[str, Field(pattern=TAG_PATTERN)]
 
 
 def read_name_and_tag(image: str) -> tuple[str, str]:
-    """The last part of an image's repository, which a mirror keeps, and its tag or else the beginning of its digest."""
+    """Return the last component of an image's repository (which a mirror preserves), and its tag or shortened digest."""
     reference, _, digest = image.partition("@")
     name, _, tag = reference.rpartition("/")[2].partition(":")
     return name, tag or digest[:19] or "latest"

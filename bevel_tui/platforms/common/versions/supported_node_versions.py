@@ -1,6 +1,6 @@
-"""Versions of a node that Bevel's chart can start. `versions.toml` has the limits of each platform.
+"""Determine which node versions Bevel's charts can start, using each platform's limits in `versions.toml`.
 
-A node ends at once when it gets an option that it does not have.
+The limits matter because a node exits immediately if it is passed an option that it does not support.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
 Version = tuple[int, ...]
 
-#: the code of the problem. A network that runs already may keep such a version
+#: problem code for such a version; a network that is already running may keep it
 CANNOT_START = "version-cannot-start"
 #: hosts of Bevel's own Helm repositories
 PUBLIC_HOSTS = ("hyperledger-bevel.github.io", "hyperledger.github.io")
@@ -24,8 +24,11 @@ PUBLIC_HOSTS = ("hyperledger-bevel.github.io", "hyperledger.github.io")
 
 @dataclass(frozen=True, slots=True)
 class Limit:
-    """The first or the last version that a chart can start. `only_with`: a choice of the preset without which the limit
-    does not apply, such as ``tessera``. The last version (4, 11) includes 4.11.3."""
+    """The first or last version that a chart can start.
+
+    If `only_with` is set, the limit applies only if the preset makes that choice, such as ``tessera``. A last version
+    of (4, 11) includes 4.11.3.
+    """
 
     side: Literal["first", "last"]
     version: Version
@@ -33,13 +36,16 @@ class Limit:
     only_with: str | None = None
 
     def excludes(self, version: Version) -> bool:
-        """Whether the chart cannot start this version."""
+        """Return whether this limit rules out `version`."""
         return version < self.version if self.side == "first" else version[: len(self.version)] > self.version
 
 
 @dataclass(frozen=True, slots=True)
 class VersionLimit:
-    """Why a version does not start, and the versions that do. `side` says which end of them it exceeds."""
+    """Why a version cannot start, and which versions can.
+
+    `side` indicates which end of the supported range it is beyond.
+    """
 
     side: Literal["first", "last"]
     reason: str
@@ -50,8 +56,10 @@ class VersionLimit:
 
 
 def find_obstacle(limits: Sequence[Limit], tag: str, *choices: str) -> VersionLimit | None:
-    """The reason why a chart does not start an image tag. None if it does, and for tags that are no version, about which
-    nothing is known. `choices` are the preset's choices that `Limit.only_with` names."""
+    """Return why a chart cannot start an image tag, or None if it can or if the tag is not a version number.
+
+    `choices` are the preset's choices, which are matched against `Limit.only_with`.
+    """
     version = parse_version(tag)
     if version is None:
         return None
@@ -73,41 +81,46 @@ def _describe_usable(limits: Sequence[Limit]) -> str:
 
 
 def has_own_charts(network: Network) -> bool:
-    """Whether the preset names ledger charts other than those in Bevel's repositories. They may start other versions."""
+    """Return whether the preset uses ledger charts from outside Bevel's repositories, which may support other versions."""
     source = network.charts.ledger
     return source is not None and urlsplit(source.repository or "").hostname not in PUBLIC_HOSTS
 
 
 def report_obstacle(network: Network, title: str, obstacle: VersionLimit | None) -> Iterator[PresetProblem]:
-    """The problem of a version that does not start: an error, or a warning if the charts are the user's own or the nodes
-    were deployed by others and run."""
+    """Report a version that cannot start.
+
+    This is only a warning if the user has their own charts, the network is adopted, or the version is too old.
+    Otherwise, it is an error.
+    """
     if obstacle is None:
         return
     version = network.platform.read_version()
     path = ("platform", "version")
     if has_own_charts(network):
         yield warning(
-            CANNOT_START, path, f"with Bevel's own charts, nodes do not start with {title} {version}: {obstacle.reason}"
+            CANNOT_START, path, f"with Bevel's own charts, nodes cannot start with {title} {version}: {obstacle.reason}"
         )
     elif any(organization.state == "existing" for organization in network.organizations):
-        yield warning(CANNOT_START, path, f"new nodes do not start with {title} {version}: {obstacle}")
+        yield warning(CANNOT_START, path, f"new nodes cannot start with {title} {version}: {obstacle}")
     elif obstacle.side == "first":  # earlier versions of `import` wrote such presets, which must stay readable
-        yield warning(CANNOT_START, path, f"nodes do not start with {title} {version}: {obstacle}")
+        yield warning(CANNOT_START, path, f"nodes cannot start with {title} {version}: {obstacle}")
     else:
         yield error(
             CANNOT_START,
             path,
-            f"nodes do not start with {title} {version}: {obstacle}, or specify your own chart in charts.ledger",
+            f"nodes cannot start with {title} {version}: {obstacle}, or specify your own chart in charts.ledger",
         )
 
 
 def parse_version(tag: str) -> Version | None:
-    """The numbers of a release's tag; a missing third one is 0, and what follows a hyphen does not count. None for other
-    tags."""
+    """Parse a release tag into three numbers, or return None if it is not a version.
+
+    A missing patch number counts as 0, and anything after a hyphen is ignored.
+    """
     match = re.fullmatch(r"v?(\d+)\.(\d+)(?:\.(\d+))?(?:-.*)?", tag)
     return tuple(int(number or 0) for number in match.groups()) if match else None
 
 
 def format_version(version: Version) -> str:
-    """A version as in an image tag."""
+    """Format a version as it appears in an image tag."""
     return ".".join(map(str, version))

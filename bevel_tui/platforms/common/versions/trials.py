@@ -1,6 +1,6 @@
-"""The versions of each ledger that have run on real nodes, so that the wizard says "tried" only of those.
+"""The versions of each ledger that have been tested on real nodes, so that the wizard marks only those as tested.
 
-docs/limits.md describes the trials. A ledger without an entry has run only on simulated clusters.
+docs/limits.md describes the tests. A ledger without an entry has run only on simulated clusters.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""The facts in `versions.toml`, and what a plan says about a version.
+"""Read the facts in `versions.toml`, and build a plan's messages about versions.
 
-Releases appear more often than bevel-tui changes. So the facts are data in one file, and a version that is newer than
-all of them counts as maintained.
+Ledgers are released more often than bevel-tui, so the facts are kept as data in one file. A version that is newer than
+all listed versions counts as maintained.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from bevel_tui.platforms.common.versions.supported_node_versions import Limit, V
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import JsonView
 
-#: Begins the names of chart patches without which a version does not start. Adopted releases get them, too
+#: name prefix of the chart patches that a version needs in order to start; adopted releases get them too
 VERSION_PATCH = "version-"
 _REVIEW_LIFETIME = timedelta(days=183)
 
@@ -29,28 +29,28 @@ def _load_facts() -> dict[str, Any]:
 
 
 def split_version(text: str) -> Version:
-    """The numbers of a version in the file."""
+    """Parse a dotted version from `versions.toml` into its numbers."""
     return tuple(map(int, text.split(".")))
 
 
 def has_releases(platform: str) -> bool:
-    """Whether the file follows the releases of a platform."""
+    """Return whether `versions.toml` tracks the platform's releases."""
     return "maintained" in _load_facts().get(platform, {})
 
 
 def read_current(platform: str) -> str:
-    """The version that a new network gets of a platform, or of another program in the table ``defaults``."""
+    """Return the version that a new network gets for a platform or another component in the ``defaults`` table."""
     return str(_load_facts()["defaults"][platform]["version"])
 
 
 def list_images(name: str) -> list[str]:
-    """The full names of an image in the table ``defaults`` that new networks have got, the oldest first."""
+    """Return the full names of the past and current default images for an entry in ``defaults``, oldest first."""
     entry = _load_facts()["defaults"][name]
     return [f"{entry['repository']}:{version}" for version in (*entry["earlier"], entry["version"])]
 
 
 def list_unreviewed_defaults(today: date) -> dict[str, date]:
-    """The defaults whose last review is more than six months old, each with its version and the day of that review."""
+    """Return the defaults that were last reviewed more than six months ago, mapping "name version" to the review date."""
     return {
         f"{name} {entry['version']}": entry["reviewed"]
         for name, entry in _load_facts()["defaults"].items()
@@ -59,13 +59,13 @@ def list_unreviewed_defaults(today: date) -> dict[str, date]:
 
 
 def list_fork_faults(platform: str) -> list[tuple[str, Version, Version]]:
-    """Triples (fork, first faulty version, first corrected version)."""
+    """Return (fork, first faulty version, first fixed version) for each known fork bug."""
     faults = _load_facts()[platform].get("fork_faults", ())
     return [(fault["fork"], split_version(fault["first"]), split_version(fault["corrected"])) for fault in faults]
 
 
 def list_advisories(network: Network) -> list[str]:
-    """The names of the published advisories that apply to the version and the settings of a resolved network."""
+    """Return the IDs of the published advisories that apply to a resolved network's version and settings."""
     version = parse_version(network.platform.read_version())
     choices = {str(value) for _, value in network.platform}
     return [
@@ -77,26 +77,32 @@ def list_advisories(network: Network) -> list[str]:
 
 
 def describe_advisories(network: Network) -> str:
-    """A sentence that names the advisories of a resolved network, and the way to a corrected version. Empty without any."""
+    """Return a message that lists a resolved network's advisories and how to get a fixed version, or "" if there are
+    none.
+    """
     names = list_advisories(network)
     if not names:
         return ""
     title = _load_facts()[network.platform.type]["title"]
     current = read_current(network.platform.type)
-    ended = _find_limit(network, split_version(current))
-    way = f"Set platform.version to {current}, and deploy" if ended is None else f"No upgrade helps: {ended.reason}"
-    return f"{title} {network.platform.read_version()} has security advisories, such as {', '.join(names)}. {way}."
+    blocking_limit = _find_limit(network, split_version(current))
+    remedy = (
+        f"Set platform.version to {current}, and deploy"
+        if blocking_limit is None
+        else f"Upgrading cannot fix this: {blocking_limit.reason}"
+    )
+    return f"{title} {network.platform.read_version()} has security advisories, such as {', '.join(names)}. {remedy}."
 
 
 @cache
 def read_since(platform: str, change: str) -> Version:
-    """The first version with a change."""
+    """Return the first version that includes the named change."""
     return split_version(_load_facts()[platform]["since"][change])
 
 
 @cache
 def read_limits(platform: str) -> tuple[Limit, ...]:
-    """The first and last versions that can start."""
+    """Return the limits on which versions of a platform can start."""
     return tuple(
         Limit(limit["side"], split_version(limit["version"]), limit["reason"], limit.get("only_with"))
         for limit in _load_facts()[platform].get("limits", ())
@@ -104,12 +110,12 @@ def read_limits(platform: str) -> tuple[Limit, ...]:
 
 
 def read_programs() -> list[JsonView]:
-    """The programs that keep data in volumes, for `data_versions`."""
+    """Return the facts about software that stores data in volumes, for `data_versions`."""
     return [JsonView(program) for program in _load_facts()["programs"]]
 
 
 def describe_maintenance(network: Network) -> Iterator[str]:
-    """A note if the makers no longer maintain the version of a resolved network."""
+    """Yield a note if a resolved network's version is no longer maintained upstream."""
     facts = _load_facts().get(network.platform.type, {})
     tag = network.platform.read_version()
     version = parse_version(tag)
@@ -121,15 +127,15 @@ def describe_maintenance(network: Network) -> Iterator[str]:
         return
     successor = min(release for release in maintained if release > version)
     known = f"{facts['title']} {tag} is no longer maintained (as of {_load_facts()['as_of']})"
-    ended = _find_limit(network, successor)
-    if ended is None:
+    blocking_limit = _find_limit(network, successor)
+    if blocking_limit is None:
         yield f"{known}; platform.version: {format_version(successor)} has the corrections"
     else:
-        yield f"{known}. {ended.reason}, so this network cannot use a version after {format_version(ended.version)}"
+        yield f"{known}. {blocking_limit.reason}, so this network cannot use a version after {format_version(blocking_limit.version)}"
 
 
 def _find_limit(network: Network, version: Version) -> Limit | None:
-    """The strictest limit by which a choice of the network excludes a version."""
+    """Return the strictest limit that excludes `version` because of one of the network's settings."""
     choices = [str(value) for _, value in network.platform]
     limits = [limit for limit in read_limits(network.platform.type) if limit.only_with in choices]
     return min((limit for limit in limits if limit.excludes(version)), key=lambda limit: limit.version, default=None)
