@@ -26,7 +26,7 @@ def check_open_organizations(network: Network) -> Iterator[PresetProblem]:
             yield warning(
                 "exposure-open",
                 path,
-                f"{organization.name} uses Bevel's chart defaults, so anyone who can reach the gateway may be "
+                f"{organization.name} has the defaults of Bevel's charts, with which anyone who reaches the gateway may be "
                 "able to administer its nodes; run `bevel-tui close --preset FILE`",
             )
 
@@ -40,7 +40,7 @@ def check_source_ranges(network: Network) -> Iterator[PresetProblem]:
             yield warning(
                 "source-ranges-unused",
                 ("exposure", "source_ranges"),
-                f"bevel-tui does not change the existing gateway in cluster {cluster.name}, so it accepts any source address; "
+                f"bevel-tui does not change the existing gateway of cluster {cluster.name}, so it accepts every address; "
                 "ask its owner to set loadBalancerSourceRanges on its Service",
             )
 

@@ -80,8 +80,8 @@ def check_annotations(network: Network) -> Iterator[PresetProblem]:
             yield warning(
                 "balancer-may-be-public",
                 path,
-                f"if bevel-tui 0.3 or earlier installed the gateway in {cluster.name}, its load balancer may be public, because "
-                f'the built-in EKS controller only reads {AWS_INTERNAL}: "true"; see docs/clusters.md',
+                f"if bevel-tui 0.3 or earlier installed the gateway of {cluster.name}, its load balancer may be public, because "
+                f'the built-in controller of EKS only reads {AWS_INTERNAL}: "true"; see docs/clusters.md',
             )
         keys = _find_proxy_headers(cluster.gateway_annotations)
         if keys:

@@ -146,7 +146,7 @@ def check_release_lengths(network: Network) -> Iterator[PresetProblem]:
             (
                 len(name) - limit,
                 release,
-                f"{organization.name}'s {kind} {name} would be {len(name)} characters long, but the limit is {limit}",
+                f"{kind} {name} of {organization.name} would have {len(name)} characters, but the limit is {limit}",
             )
             for release in names_and_ports.releases(network, organization)
             for kind, name, limit in (("Helm release", release.name, HELM_RELEASE), *list_objects(network, release))
@@ -169,9 +169,7 @@ def check_host_lengths(network: Network) -> Iterator[PresetProblem]:
             label = max(host.split("."), key=len)
             if len(host) > HOST:
                 position = [cluster.name for cluster in network.clusters].index(organization.cluster)
-                message = (
-                    f"host {host} would be {len(host)} characters long, but the limit is {HOST}; shorten the domain"
-                )
+                message = f"host {host} would have {len(host)} characters, but the limit is {HOST}; shorten the domain"
                 yield error("host-too-long", ("clusters", position, "domain"), message)
                 break
             if len(label) > LABEL:

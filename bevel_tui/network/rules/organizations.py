@@ -109,8 +109,8 @@ def check_subjects(network: Network) -> Iterator[PresetProblem]:
             yield warning(
                 "subject",
                 path,
-                "contains a combining accent, which results in a different certificate name; retype the "
-                "letter as a single character",
+                "contains an accent as a separate character, which results in a different certificate name; type the "
+                "letter again",
             )
         elif not platform(network.platform.type).subjects:
             yield warning(

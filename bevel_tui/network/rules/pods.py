@@ -104,7 +104,7 @@ def check_platform(network: Network) -> Iterator[PresetProblem]:
                 yield error("pod-policy-platform", (*path, field), f"is not available for {record.title}")
         if adopted and _has_more_than_volumes(pods):
             names = ", ".join(adopted)
-            message = f"`pods` applies to new nodes of adopted organizations ({names}); on their running nodes, it changes only the volumes"
+            message = f"`pods` applies to new nodes of adopted organizations ({names}); of their running nodes, it changes only the volumes"
             yield warning("pods-adopted", path, message)
 
 
@@ -114,7 +114,7 @@ def check_mesh(network: Network) -> Iterator[PresetProblem]:
         if pods.allow_mesh:
             message = (
                 f"with allow_mesh: {pods.allow_mesh}, clients in the mesh can also reach the nodes' databases and "
-                "administration ports; restrict them with a mesh authorization policy"
+                "administration ports; restrict them with an authorization policy of the mesh"
             )
             yield warning("mesh-opens-ports", (*path, "allow_mesh"), message)
 
@@ -136,7 +136,7 @@ def check_mirror(network: Network) -> Iterator[PresetProblem]:
         yield warning(
             "registry-without-mirror",
             ("registry",),
-            "the charts' images come from public registries such as ghcr.io, because `registry` only sets credentials; "
+            "the charts' images come from public registries such as ghcr.io, because `registry` is only a login; "
             f"to pull them from {server}, set `pods.mirror`",
         )
 
@@ -151,11 +151,11 @@ def check_amounts(network: Network) -> Iterator[PresetProblem]:
                 request = getattr(resources.requests, name)
                 if limit and quantity(limit) < quantity(minimum := _find_min_limit(network, path, field, name)):
                     message = (
-                        f"containers with a {name} limit of {limit} are unlikely to start; they need at least {minimum}"
+                        f"containers with a {name} limit of {limit} will hardly start; they need at least {minimum}"
                     )
                     yield warning("amount-unlikely", (*path, field, "limits", name), message)
                 if request and quantity(request) > quantity(maximum):
-                    message = f"few Kubernetes nodes can satisfy a {name} request of {request}; check its unit"
+                    message = f"hardly any Kubernetes node has room for a {name} request of {request}; check its unit"
                     yield warning("amount-unlikely", (*path, field, "requests", name), message)
         for field in ("volume", "database_volume"):
             size = getattr(settings, field)

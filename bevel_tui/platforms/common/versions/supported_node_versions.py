@@ -98,17 +98,17 @@ def report_obstacle(network: Network, title: str, obstacle: VersionLimit | None)
     path = ("platform", "version")
     if has_own_charts(network):
         yield warning(
-            CANNOT_START, path, f"with Bevel's own charts, nodes cannot start with {title} {version}: {obstacle.reason}"
+            CANNOT_START, path, f"with Bevel's own charts, nodes do not start with {title} {version}: {obstacle.reason}"
         )
     elif any(organization.state == "existing" for organization in network.organizations):
-        yield warning(CANNOT_START, path, f"new nodes cannot start with {title} {version}: {obstacle}")
+        yield warning(CANNOT_START, path, f"new nodes do not start with {title} {version}: {obstacle}")
     elif obstacle.side == "first":  # earlier versions of `import` wrote such presets, which must stay readable
-        yield warning(CANNOT_START, path, f"nodes cannot start with {title} {version}: {obstacle}")
+        yield warning(CANNOT_START, path, f"nodes do not start with {title} {version}: {obstacle}")
     else:
         yield error(
             CANNOT_START,
             path,
-            f"nodes cannot start with {title} {version}: {obstacle}, or specify your own chart in charts.ledger",
+            f"nodes do not start with {title} {version}: {obstacle}, or specify your own chart in charts.ledger",
         )
 
 
