@@ -15,6 +15,7 @@ from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION, ROUNDS
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.gateways.facts import ROUTE_KINDS
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 Part = Literal["nodes", "organization", "gateway", "name", "link", "cluster"]
@@ -79,9 +80,9 @@ def locate_cause(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts
 
 
 def _is_gateway_certificate(diagnosis: Diagnosis, root: Finding) -> bool:
-    """Return whether a root cause is a Secret that breaks hostnames but no pods."""
+    """Return whether a root cause is a Secret that breaks routes and hostnames, but no pods."""
     kinds = {consequence.kind for consequence in diagnosis.consequences(root)}
-    return root.kind == "Secret" and kinds - {"Ledger"} == {"Host"}
+    return root.kind == "Secret" and bool(kinds) and kinds <= {"Host", "Ledger", *ROUTE_KINDS}
 
 
 def _list_links(health: Health) -> frozenset[Direction]:

@@ -27,6 +27,7 @@ FIRST_CAUSES = {
     "besu-large-packets-both": "NET-PARTITION link east>west west>east",
     "besu-lost-proposals": "NET-PARTITION link east>west west>east",
     "besu-mtu": "LEDGER-BEHIND nodes carrier/member-carrier-1",
+    "besu-out-of-memory": "POD-OOM nodes carrier/member-carrier-1",
     # recorded without connection counts, so the lossy link is unknown
     "besu-packet-loss": "NODE-CPU nodes supplychain/validator-1 supplychain/validator-2 supplychain/member-supplychain-1",
     "besu-removed-peers": "NET-PARTITION link east>west west>east",
@@ -191,3 +192,10 @@ def test_orderers_that_keep_their_last_figures_are_named():
 )
 def test_old_logs_and_a_slow_api_hide_no_cause(name, code):
     assert diagnose(load(REAL / f"{name}.json.gz")).roots[0].code == code
+
+
+def test_the_remedy_for_a_memory_kill_replaces_the_failing_pod():
+    (root,) = diagnose(load(REAL / "besu-out-of-memory.json.gz")).roots
+    change, replacement = root.command.split(" && ")
+    assert "set resources statefulset besu-node-member-carrier-1 " in change
+    assert replacement == "kubectl --context bevel-west -n carrier-bes delete pod besu-node-member-carrier-1-0"

@@ -207,11 +207,15 @@ def report_memory_kill(snapshot: ClusterSnapshot, pod: Pod, status: ContainerSta
     if _SIZED_BY_FILE_LIMIT.search(status.image) and 0 <= lifetime < _STARTUP_SECONDS:
         remedy = load_advice("lower-file-limit") + " If that limit is already low, give the container more memory."
         arguments = ""
+    command = kubectl(pod.namespace, arguments or f"describe pod {pod.name}")
+    if arguments and not pod.is_ready and workload_of(snapshot, pod, "Pod")[0] == "StatefulSet":
+        # A StatefulSet does not roll out a change while its pod is failing.
+        command += f" && {kubectl(pod.namespace, f'delete pod {pod.name}')}"
     return locate(snapshot, "Pod", pod).report(
         "POD-OOM",
         f"Container {container} was killed because {reason}.",
         remedy,
-        command=kubectl(pod.namespace, arguments or f"describe pod {pod.name}"),
+        command=command,
         evidence=(f"exit code {ended.exit_code}, {status.restarts} restarts", f"limit {limit}" if limit else ""),
         severity="warning" if status.is_ready else None,
     )
@@ -417,6 +421,8 @@ def _report_failing_probe(snapshot: ClusterSnapshot, pod: Pod, unready_for: floa
         general_remedy = UNKNOWN
     elif _PROBE_TIMEOUT.search(failures[0]):
         general_remedy = _CHECK_SLOW_PROBE
+    elif failures[0].startswith("Startup probe"):
+        general_remedy = f"The container may still be starting, which takes minutes on a busy machine. {general_remedy}"
     yield locate(snapshot, "Pod", pod).report(
         "POD-PROBE",
         f"Pod {pod.name} is running, but is still not ready after {unready_for:.0f} s: {result}.{details}",
