@@ -37,6 +37,9 @@ async def print_demo(network: Network, speed: float) -> int:
         with cancel_on_signals() as cancel:
             async for event in api.deploy(simulated, api.RunOptions(kubeconfig=kubeconfig), cancel=cancel):
                 view.apply(event)
+        if view.finished is not None and view.finished.exit_code == ExitCode.INTERRUPTED:
+            printer.line("The demo was interrupted. The simulated clusters are gone.")
+            return ExitCode.INTERRUPTED
         if view.finished is None or not short_summary.is_short(view):
             summary.write(printer, view)
             return view.finished.exit_code if view.finished else ExitCode.FAILED

@@ -17,6 +17,12 @@ _MATERIALS = (
     (r"-tx$|^update", "channel settings"),
     (r"definition", "chaincode definition"),
 )
+#: what to show for releases whose names mean nothing to users
+RELEASE_PURPOSES = {
+    "announce-validators": "validator sync",
+    "admit-validators": "validator votes",
+    "ledger-policies": "network policies",
+}
 
 
 def namespace_id(cluster: str, namespace: str) -> str:

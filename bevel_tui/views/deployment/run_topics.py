@@ -11,7 +11,7 @@ from collections import deque
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from bevel_tui.platforms.common.step_ids import describe_material
+from bevel_tui.platforms.common.step_ids import RELEASE_PURPOSES, describe_material
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.drawing import name_role
 from bevel_tui.views.run_parts import StepView
@@ -121,6 +121,7 @@ def name_step(step: StepView) -> str:
     if step.kind == "keys":
         return step.id.rpartition("/")[2]
     label = re.sub(r"-[0-9a-f]{8}$", "", step.label)  # the digest that distinguishes releases means nothing to users
+    label = RELEASE_PURPOSES.get(label, label)
     return {"address": "gateway address", "dns": "DNS records", "cluster": "cluster"}.get(step.kind, label)
 
 
