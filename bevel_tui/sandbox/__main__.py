@@ -1,6 +1,6 @@
-"""``python -m bevel_tui.sandbox --contexts a,b``: run simulated clusters in the foreground.
+"""Run simulated clusters in the foreground: ``python -m bevel_tui.sandbox --contexts a,b``.
 
-The first line on stdout is the path of their kubeconfig. All other output is on stderr.
+The first line on stdout is the path to their kubeconfig. All other output goes to stderr.
 """
 
 from __future__ import annotations
@@ -17,13 +17,13 @@ from bevel_tui.records.errors import BevelError, ExitCode
 
 def _parse_arguments(argv: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m bevel_tui.sandbox", description="Simulated clusters on loopback.")
-    parser.add_argument("--contexts", default="", help="names of the kubeconfig contexts, separated by commas")
-    parser.add_argument("--context", action="append", default=[], help="one more context, whatever its name holds")
-    parser.add_argument("--domain", action="append", default=[], help="a zone that the name server serves at once")
-    parser.add_argument("--speed", type=float, default=1.0, help="how much faster than real time (default 1)")
+    parser.add_argument("--contexts", default="", help="comma-separated names of the kubeconfig contexts")
+    parser.add_argument("--context", action="append", default=[], help="add a context; its name may contain commas")
+    parser.add_argument("--domain", action="append", default=[], help="a DNS zone to serve from startup")
+    parser.add_argument("--speed", type=float, default=1.0, help="speed relative to real time (default: 1)")
     parser.add_argument("--state", type=Path, default=None, help="folder for the kubeconfig (default: XDG state)")
-    parser.add_argument("--follow-parent", action="store_true", help="end when stdin is closed")
-    parser.add_argument("--verbose", action="store_true", help="say more on stderr")
+    parser.add_argument("--follow-parent", action="store_true", help="exit when stdin is closed")
+    parser.add_argument("--verbose", action="store_true", help="log debug messages to stderr")
     return parser.parse_args(argv)
 
 
@@ -33,7 +33,7 @@ def _print_path(path: Path) -> None:
 
 
 def main(argv: list[str] | None = None) -> int:
-    """Run until a signal arrives. Returns the exit code."""
+    """Run the sandbox until it receives a signal, and return the exit code."""
     reduce_garbage_collection()
     from bevel_tui.sandbox.process import run_foreground
 
@@ -43,7 +43,7 @@ def main(argv: list[str] | None = None) -> int:
     )
     contexts = [*filter(None, options.contexts.split(",")), *options.context]
     if not contexts or not options.speed > 0:
-        sys.stderr.write("sandbox: --contexts is needed, and --speed must be positive\n")
+        sys.stderr.write("sandbox: --contexts is required, and --speed must be positive\n")
         return ExitCode.USAGE
     try:
         asyncio.run(

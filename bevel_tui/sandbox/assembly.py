@@ -1,10 +1,11 @@
-"""Assembly of a sandbox in one event loop: simulators, name server, gateways, DNS administrator, external-dns.
+"""Runs the parts of a sandbox in one event loop: simulators, name server, gateways, DNS administrator and external-dns.
 
-The module gets clients of API servers, which are simulated (`sandbox.process`) or, in tests, real control planes.
+The caller supplies clients for the API servers, which are either simulated (`sandbox.process`) or, in tests, real
+control planes.
 
-It also keeps a description of the simulation in each cluster up to date: the dial map, the DNS server, the speed. All
-bevel-tui processes read it (`records.simulation`). Every cluster has the same complete map, because processes connect
-to the addresses of all clusters.
+This module also maintains a description of the simulation (dial map, DNS server and speed) in each cluster, which every
+bevel-tui process reads (`records.simulation`). Each cluster gets the complete dial map, because a process connects to
+addresses in all clusters.
 """
 
 from __future__ import annotations
@@ -35,33 +36,39 @@ log = logging.getLogger(__name__)
 
 
 class Descriptions:
-    """Writes the descriptions to ConfigMaps. Call `changed` after a change."""
+    """Publishes the description of the simulation to a ConfigMap in each cluster.
+
+    Call `changed` to trigger an update.
+    """
 
     def __init__(self, world: World) -> None:
         self.world = world
-        self._wakes: defaultdict[str, asyncio.Event] = defaultdict(asyncio.Event)
+        self._change_events: defaultdict[str, asyncio.Event] = defaultdict(asyncio.Event)
 
     def changed(self) -> None:
-        """Schedule an update."""
+        """Schedule an update of the description in every cluster."""
         for name in self.world.sites:
-            self._wakes[name].set()
+            self._change_events[name].set()
 
     async def run(self) -> None:
-        """Write after every change, until cancelled. A cluster that does not answer does not delay the others."""
-        await gather_or_stop(*map(self._keep, self.world.sites.values()))
+        """Rewrite the descriptions after every change until cancelled.
 
-    async def _keep(self, site: Site) -> None:
-        wake = self._wakes[site.name]
+        An unresponsive cluster does not delay the others.
+        """
+        await gather_or_stop(*map(self._keep_updated, self.world.sites.values()))
+
+    async def _keep_updated(self, site: Site) -> None:
+        wake = self._change_events[site.name]
         while True:
             await wake.wait()
             wake.clear()
             try:
                 await self.write(site)
             except ApiError as error:
-                log.info("the description of %s was not written: %s", site.name, error)
+                log.info("cannot write the simulation description to %s: %s", site.name, error)
 
     async def write(self, site: Site) -> None:
-        """Write one cluster's description. Raises ApiError."""
+        """Write the description to one cluster. Raise ApiError if the write fails."""
         simulation = Simulation(
             cluster=site.name,
             speed=self.world.clock.speed,
@@ -80,7 +87,7 @@ class Descriptions:
 
 
 class SandboxRuntime:
-    """All simulated parts except the API servers. Call `start`, then `stop`."""
+    """Runs every part of the simulation except the API servers. Call `start` to run it and `stop` to shut it down."""
 
     def __init__(self, *, speed: float = 1.0, catalogue: Catalogue | None = None, controllers: bool = True) -> None:
         services = load_services()
@@ -91,17 +98,17 @@ class SandboxRuntime:
         self.followers = [service.follow(self.world) for service in services if service.follow is not None]
         self.descriptions = Descriptions(self.world)
         self.gateways = Gateways(self.world, self.descriptions.changed)
-        self.person = DnsAdministrator(self.world)
+        self.dns_admin = DnsAdministrator(self.world)
         self.external_dns = FakeExternalDns(self.world)
         self.world.active_faults.listeners += [self.descriptions.changed, self.external_dns.changed]
         self._simulators: list[Simulator] = []
         self._tasks: list[asyncio.Task[None]] = []
 
     async def start(self, clients: Mapping[str, KubeClient], *, domains: tuple[str, ...] = ()) -> None:
-        """Simulate the clusters of these clients (by context name). `domains` are the initial zones of the name
-        server.
+        """Start simulating the clusters behind `clients`, which are keyed by context name.
 
-        Returns when nodes and descriptions exist. Raises ApiError and OSError.
+        `domains` are the name server's initial zones. Return once the nodes and the descriptions exist. Raise ApiError
+        or OSError if startup fails.
         """
         await self.world.names.start()
         for domain in domains:
@@ -112,7 +119,7 @@ class SandboxRuntime:
         for number, (name, client) in enumerate(clients.items(), start=1):
             self._simulators.append(Simulator(self.world, name, number, client, controllers=self.controllers))
         await gather_or_stop(*(simulator.start() for simulator in self._simulators))
-        parts: list[Follower] = [self.gateways, GatewayController(), self.person, self.external_dns, *self.followers]
+        parts: list[Follower] = [self.gateways, GatewayController(), self.dns_admin, self.external_dns, *self.followers]
         for simulator in self._simulators:
             for part in parts:
                 part.watch(simulator.site)
@@ -120,7 +127,7 @@ class SandboxRuntime:
         self._tasks = [asyncio.create_task(self.gateways.run()), asyncio.create_task(self.descriptions.run())]
 
     async def stop(self) -> None:
-        """Stop the simulation. The clusters' objects are kept."""
+        """Stop the simulation, leaving the objects in the clusters."""
         await stop_tasks(*self._tasks)
         await gather_outcomes(simulator.stop() for simulator in self._simulators)
         await self.world.names.stop()

@@ -1,4 +1,4 @@
-"""Simulated time: all waits in the sandbox use one clock, so that --speed scales them equally."""
+"""Simulated time. All waits in the sandbox use the same clock, so that --speed scales them equally."""
 
 from __future__ import annotations
 
@@ -8,8 +8,10 @@ from datetime import UTC, datetime
 
 
 class Clock:
-    """A clock on which `speed` nominal seconds pass per real second (2.0: twice as fast). Raises ValueError unless
-    positive."""
+    """A clock that advances `speed` simulated seconds per real second, so 2.0 is twice as fast.
+
+    The constructor raises ValueError unless `speed` is positive.
+    """
 
     def __init__(self, speed: float = 1.0) -> None:
         if not speed > 0:
@@ -17,19 +19,19 @@ class Clock:
         self.speed = speed
 
     async def sleep(self, seconds: float) -> None:
-        """Wait `seconds` of nominal time."""
+        """Sleep for the given number of simulated seconds."""
         await asyncio.sleep(max(seconds, 0.0) / self.speed)
 
     def now(self) -> float:
-        """Nominal seconds on the event loop's clock. Only differences are meaningful."""
+        """Return the event loop's time in simulated seconds. Only differences between values are meaningful."""
         return asyncio.get_running_loop().time() * self.speed
 
 
 def timestamp() -> str:
-    """The current time in Kubernetes' format (RFC 3339, UTC, whole seconds)."""
+    """Return the current time as a Kubernetes timestamp (RFC 3339, UTC, whole seconds)."""
     return moment().strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def moment() -> datetime:
-    """The current time in UTC."""
+    """Return the current time in UTC."""
     return datetime.fromtimestamp(time.time(), UTC)

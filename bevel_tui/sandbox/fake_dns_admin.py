@@ -1,9 +1,9 @@
-"""A simulated DNS administrator, who creates the records for a gateway's address by hand.
+"""Simulates a DNS administrator who manually creates the records that point to a gateway.
 
-The wanted records follow from the inventory that a run stores in each cluster (ConfigMap ``bevel-tui-<network>`` in
-namespace ``bevel-tui``, key ``network.yaml``: the applied Network). The administrator handles only domains in manual
-mode, because external-dns and dynamic updates create their own records. Records change with the address, but a record
-that was deleted on purpose is not restored.
+The required records are derived from the inventory that a run stores in each cluster: the applied Network, under the
+key ``network.yaml`` of ConfigMap ``bevel-tui-<network>`` in namespace ``bevel-tui``. The administrator only handles
+domains in manual mode, because external-dns and dynamic updates create their own records. Records are updated when the
+address changes, but a record that was deleted on purpose is not restored.
 """
 
 from __future__ import annotations
@@ -27,19 +27,21 @@ log = logging.getLogger(__name__)
 INVENTORY_NAMESPACE = "bevel-tui"
 INVENTORY_PREFIX = "bevel-tui-"
 INVENTORY_KEY = "network.yaml"
-#: seconds between the appearance of an address and the creation of its records
+#: seconds from when a gateway gets an address until its records are created
 TYPING_SECONDS = 3.0
 
 
 @lru_cache(maxsize=32)
 def _parse_network(text: str) -> Network:
-    """Parse a network in an inventory, which is read after each change of an address."""
+    """Parse the network in an inventory. This is cached because inventories are reread after every address change."""
     return Network.model_validate(yaml.safe_load(text))
 
 
 def networks_in(site: Site) -> list[tuple[Network, Cluster]]:
-    """The networks that include this cluster, each with its entry for the cluster. The context may have another name
-    in a user's kubeconfig."""
+    """Return each network that includes this cluster, together with its entry for the cluster.
+
+    The cluster's context may have a different name in the user's kubeconfig.
+    """
     network_entries = []
     for obj in site.view.read_all("ConfigMap", INVENTORY_NAMESPACE):
         text = obj.data.get(INVENTORY_KEY)
@@ -49,7 +51,7 @@ def networks_in(site: Site) -> list[tuple[Network, Cluster]]:
         try:
             network = _parse_network(text)
         except (yaml.YAMLError, ValidationError) as error:
-            log.warning("%s: the inventory cannot be read: %s", obj.name, error)
+            log.warning("%s: cannot read the inventory: %s", obj.name, error)
             continue
         network_entries += [
             (network, cluster)
@@ -60,16 +62,17 @@ def networks_in(site: Site) -> list[tuple[Network, Cluster]]:
 
 
 class DnsAdministrator:
-    """The DNS administrator of all clusters."""
+    """A simulated DNS administrator who manages the records for all clusters."""
 
     def __init__(self, world: World) -> None:
         self.world = world
-        self._typed: dict[tuple[str, str], tuple[str, ...]] = {}
-        #: the network whose gateway a domain leads to. Another network with this domain does not change the records
+        self._published_addresses: dict[tuple[str, str], tuple[str, ...]] = {}
+        #: the network whose gateway each domain points to; other networks with the same domain do not change its
+        #: records
         self._owners: dict[tuple[str, str], str] = {}
 
     def watch(self, site: Site) -> None:
-        """Create the records for a cluster's domain."""
+        """Watch a cluster and keep the records for its domain up to date."""
         site.view.listen(["ConfigMap"], lambda change, _kind, obj: self._handle_inventory(change, site, obj))
         site.view.listen(["Service", "EndpointSlice"], lambda _change, _kind, _obj: self.update_records(site))
 
@@ -89,7 +92,7 @@ class DnsAdministrator:
                 self.update_records(site)
 
     def update_records(self, site: Site) -> None:
-        """Schedule new records if a cluster's gateway address has changed."""
+        """Schedule a record update if a cluster's gateway address has changed."""
         entries = networks_in(site)
         names = {network.name for network, _ in entries}
         for network, cluster in entries:
@@ -101,9 +104,9 @@ class DnsAdministrator:
             if self._owners[key] != network.name:
                 continue
             gateway_addresses = self._find_gateway_addresses(site, cluster, network.gateway.type)
-            if gateway_addresses and self._typed.get(key) != gateway_addresses:
-                self._typed[key] = gateway_addresses
-                site.background_tasks.start(self._type_records(cluster.domain, gateway_addresses, network.dns.ttl))
+            if gateway_addresses and self._published_addresses.get(key) != gateway_addresses:
+                self._published_addresses[key] = gateway_addresses
+                site.background_tasks.start(self._create_records(cluster.domain, gateway_addresses, network.dns.ttl))
 
     def _find_gateway_addresses(self, site: Site, cluster: Cluster, kind: str) -> tuple[str, ...]:
         if cluster.existing_gateway:
@@ -118,11 +121,11 @@ class DnsAdministrator:
             for address in list_public_addresses(site, service) or balancer_addresses(service)
         )
 
-    async def _type_records(self, domain: str, gateway_addresses: tuple[str, ...], ttl: int) -> None:
+    async def _create_records(self, domain: str, gateway_addresses: tuple[str, ...], ttl: int) -> None:
         await self.world.clock.sleep(TYPING_SECONDS)
-        while (trouble := self.world.active_faults.typing(domain)) is not None:
-            for name in (domain, f"*.{domain}") if trouble.address else ():
-                self.world.names.set(name, "A", (trouble.address,), ttl=ttl)
+        while (fault_effect := self.world.active_faults.typing(domain)) is not None:
+            for name in (domain, f"*.{domain}") if fault_effect.address else ():
+                self.world.names.set(name, "A", (fault_effect.address,), ttl=ttl)
             await self.world.clock.sleep(TYPING_SECONDS)
         for name in (domain, f"*.{domain}"):
             self.world.names.set(name, "A", gateway_addresses, ttl=ttl)

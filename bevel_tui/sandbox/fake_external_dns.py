@@ -1,11 +1,14 @@
-"""A simulated external-dns: names on LoadBalancer Services become A records, each with a TXT record for its owner.
+"""Simulates external-dns, which creates an A record and a TXT ownership record for each hostname on a LoadBalancer
+Service.
 
-If external-dns is or will be installed in a cluster, the simulation follows its arguments while it has a ready pod.
-For all other clusters it assumes an external-dns of another owner, because Bevel only sets the annotation. Like the
-real one, it works in rounds and changes only records that the registry assigns to its owner id. With the policy sync
-it deletes records without a Service, including those of another controller with the same owner id. With the
-provider rfc2136 and no port, it stays ready and logs an error in each round.
-`tests/gateways/external_dns` checks the real one against the same expectations.
+If external-dns is or will be installed in a cluster, the simulation runs while it has a ready pod and honours its
+arguments. Every other cluster is assumed to have an external-dns that somebody else manages, because Bevel only sets
+the annotation.
+
+Like the real controller, the simulation reconciles in rounds and only changes records that the registry assigns to its
+owner ID. With the sync policy, it deletes records that no longer have a Service, including those created by another
+controller with the same owner ID. With the rfc2136 provider and no port, it stays ready but logs an error in every
+round. `tests/gateways/external_dns` checks the real controller against the same expectations.
 """
 
 from __future__ import annotations
@@ -22,29 +25,29 @@ from bevel_tui.sandbox.workloads.services import balancer_addresses
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 
 TTL_ANNOTATION = "external-dns.alpha.kubernetes.io/ttl"
-#: nominal seconds between a change and the round that handles it
+#: simulated seconds between a change and the round that handles it
 ROUND_SECONDS = 2.0
 
 
 class FakeExternalDns:
-    """The controllers of all clusters."""
+    """Simulates the external-dns controllers of all clusters."""
 
     def __init__(self, world: World) -> None:
         self.world = world
-        #: owner id -> names with records from this owner
-        self._made: dict[str, set[str]] = {}
+        #: owner ID -> the names for which it has created records
+        self._created_names: dict[str, set[str]] = {}
         #: clusters in which external-dns has been installed
         self._installed: set[str] = set()
         self._rounds: dict[str, asyncio.Task[None]] = {}
-        self._again: set[str] = set()
+        self._needs_another_round: set[str] = set()
 
     def watch(self, site: Site) -> None:
-        """Process a cluster's Services, and the arguments of its external-dns."""
+        """Watch a cluster's Services and its external-dns Deployment."""
         site.view.listen(["Service"], lambda _change, _kind, _service: self._schedule_round(site))
         site.view.listen(["Deployment"], lambda _change, _kind, deployment: self._handle_deployment(site, deployment))
 
     def changed(self) -> None:
-        """Schedule a round for every cluster."""
+        """Schedule a reconciliation round in every cluster."""
         for site in self.world.sites.values():
             self._schedule_round(site)
 
@@ -55,16 +58,16 @@ class FakeExternalDns:
 
     def _schedule_round(self, site: Site) -> None:
         if site.name in self._rounds and not self._rounds[site.name].done():
-            self._again.add(site.name)
+            self._needs_another_round.add(site.name)
             return
-        self._rounds[site.name] = asyncio.create_task(self._work(site), name="external-dns")
+        self._rounds[site.name] = asyncio.create_task(self._run_rounds(site), name="external-dns")
 
-    async def _work(self, site: Site) -> None:
+    async def _run_rounds(self, site: Site) -> None:
         while True:
-            self._again.discard(site.name)
+            self._needs_another_round.discard(site.name)
             await self.world.clock.sleep(ROUND_SECONDS)
             await self._log_failures(site)
-            if not self._run_round(site) and site.name not in self._again:
+            if not self._run_round(site) and site.name not in self._needs_another_round:
                 return
 
     async def _log_failures(self, site: Site) -> None:
@@ -82,7 +85,7 @@ class FakeExternalDns:
                     )
 
     def _run_round(self, site: Site) -> bool:
-        """Run one round of a cluster's controllers. Returns whether another round must follow without a change."""
+        """Reconcile a cluster's records once, and return whether a fault blocked a write, so that a retry is needed."""
         is_blocked = False
         for controller in self._find_active_controllers(site):
             if _has_no_port(controller):
@@ -94,9 +97,9 @@ class FakeExternalDns:
                 if controller.manages_domain(name.removeprefix("*."))
                 and not controller.overlooks(_service_key(service))
             }
-            created_names = self._made.setdefault(controller.owner, set())
-            removes = "sync" in (controller.option("policy") or ("sync",)) and not controller.blind
-            for name in sorted(created_names - services_by_name.keys()) if removes else ():
+            created_names = self._created_names.setdefault(controller.owner, set())
+            should_delete = "sync" in (controller.option("policy") or ("sync",)) and not controller.blind
+            for name in sorted(created_names - services_by_name.keys()) if should_delete else ():
                 self.world.names.remove(name, "A")
                 self.world.names.remove(_registry_name(controller, name), "TXT")
                 created_names.discard(name)
@@ -105,7 +108,7 @@ class FakeExternalDns:
         return is_blocked
 
     def _find_active_controllers(self, site: Site) -> list[ExternalDnsController]:
-        if site.name in self._installed or _has_its_own(site):
+        if site.name in self._installed or _will_install_external_dns(site):
             controllers = find_controllers(site.view.all("Deployment"))
             return [controller for controller in controllers if controller.ready]
         if self.world.active_faults.unannounced(site.name):
@@ -114,18 +117,18 @@ class FakeExternalDns:
         return [ExternalDnsController("", "external-dns", True, arguments, "")]
 
     def _write_records(self, controller: ExternalDnsController, name: str, service: MutableObject) -> bool:
-        """Point a name to a Service unless the name has another owner. Returns whether a fault currently prevents it."""
+        """Point a name to a Service unless another owner has the name. Return whether a fault blocked the write."""
         names = self.world.names
-        created_names = self._made[controller.owner]
+        created_names = self._created_names[controller.owner]
         registry = _registry_name(controller, name)
         owners = {owner_of(text) for text in names.values(registry, "TXT")}
         if (names.values(name, "A") and name not in created_names) or owners - {controller.owner, None}:
             return False
         ttl = _record_ttl(service)
-        trouble = self.world.active_faults.typing(name.removeprefix("*."))
-        if trouble is not None:
-            if trouble.address:
-                names.set(name, "A", (trouble.address,), ttl=ttl)
+        fault_effect = self.world.active_faults.typing(name.removeprefix("*."))
+        if fault_effect is not None:
+            if fault_effect.address:
+                names.set(name, "A", (fault_effect.address,), ttl=ttl)
                 created_names.add(name)
             return True
         resource = f"service/{_service_key(service)}"
@@ -140,12 +143,12 @@ class FakeExternalDns:
 
 
 def _has_no_port(controller: ExternalDnsController) -> bool:
-    """Whether a controller sends its updates to port 0, which is the default [pkg/apis/externaldns/types.go]."""
+    """Return whether a controller sends its rfc2136 updates to port 0, the default [pkg/apis/externaldns/types.go]."""
     return controller.option("provider") == ("rfc2136",) and controller.option("rfc2136-port") in ((), ("0",))
 
 
-def _has_its_own(site: Site) -> bool:
-    """Whether a network of the cluster installs external-dns there, possibly after its gateway."""
+def _will_install_external_dns(site: Site) -> bool:
+    """Return whether any network installs external-dns in this cluster, which may happen after the gateway is up."""
     return any(find_settings(network, cluster) is not None for network, cluster in networks_in(site))
 
 

@@ -1,4 +1,4 @@
-"""The work of a Gateway's owner in simulated clusters, so that a preset with `gateway-api` can be rehearsed."""
+"""Sets up Gateways in simulated clusters as their owner would, so that a preset with `gateway-api` can be rehearsed."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.workloads.watch_cache import build_object
 
 _DEFINITION = ("apiextensions.k8s.io/v1", "CustomResourceDefinition")
-#: as in Gateway API 1.3, so that a run must find the versions
+#: the versions in Gateway API 1.3, so that a run has to discover them
 _VERSIONS = {
     "Gateway": "v1",
     "HTTPRoute": "v1",
@@ -25,7 +25,10 @@ _VERSIONS = {
 
 
 async def create_gateways(network: Network, kubeconfig: str) -> None:
-    """Create the Gateways that a network names, with its listeners. `kubeconfig` must be that of a sandbox."""
+    """Create the Gateways that a network refers to, with the listeners it needs.
+
+    `kubeconfig` must belong to a sandbox.
+    """
     for cluster in network.clusters:
         existing = cluster.existing_gateway
         if existing is None or existing.name is None:
@@ -36,17 +39,17 @@ async def create_gateways(network: Network, kubeconfig: str) -> None:
         listeners = list_missing_listeners({}, [need for step in releases for need in list_needs(step)], None, {})
         spec = {"gatewayClassName": "sandbox", "listeners": listeners}
         async with await KubeClient.connect(cluster.context, kubeconfig) as client:
-            await _define_kinds(client)
+            await _install_crds(client)
             await client.apply(build_object("Namespace", None, existing.namespace))
             await client.apply(build_object("Gateway", existing.namespace, existing.name, spec=spec))
 
 
-async def _define_kinds(client: KubeClient) -> None:
-    awaited = {KubeObject(await client.apply(_build_definition(*entry))).name for entry in _VERSIONS.items()}
+async def _install_crds(client: KubeClient) -> None:
+    pending_names = {KubeObject(await client.apply(_build_definition(*entry))).name for entry in _VERSIONS.items()}
     async for change, definition in client.watch(*_DEFINITION):
         if change != "SYNCED" and judge_readiness(_DEFINITION[1], definition).state == "ready":
-            awaited.discard(KubeObject(definition).name)
-        if not awaited:
+            pending_names.discard(KubeObject(definition).name)
+        if not pending_names:
             return
 
 

@@ -1,7 +1,7 @@
-"""The sandbox's own kubeconfig, separate from the user's.
+"""Writes the sandbox's own kubeconfig, which is separate from the user's.
 
-The file is written atomically with mode 0600, because it contains tokens. It includes the CA certificates, so that
-other tools need only this file.
+The file is written atomically, and with mode 0600 because it contains tokens. It embeds the CA certificates, so other
+tools need nothing but this file.
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ from typing import Any
 
 @dataclass(frozen=True, slots=True)
 class KubeconfigEntry:
-    """A user's access to a cluster. `context` is the name of context, cluster and user."""
+    """The connection details for one user and cluster. `context` is used as the context, cluster and user name."""
 
     context: str
     server: str
     authority_pem: bytes
     token: str = field(repr=False)
     namespace: str | None = None
-    #: a certificate and its key as PEM, which replace the token
+    #: a PEM certificate and key to use instead of the token
     client_certificate: tuple[bytes, bytes] | None = field(default=None, repr=False)
 
 
@@ -36,7 +36,7 @@ def _build_user(entry: KubeconfigEntry) -> dict[str, str]:
 
 
 def build_kubeconfig(entries: Iterable[KubeconfigEntry]) -> dict[str, object]:
-    """The kubeconfig as a tree. The first entry is the current context."""
+    """Build a kubeconfig document. The first entry becomes the current context."""
     entries = list(entries)
     return {
         "apiVersion": "v1",
@@ -66,9 +66,9 @@ def build_kubeconfig(entries: Iterable[KubeconfigEntry]) -> dict[str, object]:
 
 
 def write_kubeconfig(entries: Iterable[Any], path: Path) -> Path:
-    """Write the kubeconfig of simulated clusters (or of entries) to `path`, whose directory must exist.
+    """Write a kubeconfig for the given simulated clusters or entries to `path`, whose directory must exist.
 
-    Raises OSError. The file is replaced atomically, so that readers never get an incomplete one.
+    The file is replaced atomically, so readers never see a partial file. Raise OSError if it cannot be written.
     """
     import yaml
 

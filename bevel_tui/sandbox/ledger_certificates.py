@@ -1,4 +1,4 @@
-"""Create certificates like those of Bevel's scripts, with real keys and signatures and the names in the scripts."""
+"""Creates certificates like those from Bevel's scripts, with the same names and with real keys and signatures."""
 
 from __future__ import annotations
 
@@ -26,11 +26,10 @@ PrivateKey = ec.EllipticCurvePrivateKey
 
 
 def make_subject(text: str, common_name: str | None = None, unit: str | None = None) -> x509.Name:
-    """Parse a name in the form ``/C=GB/O=Org`` (openssl) or ``O=Org,C=GB`` (fabric-ca). Invalid attributes are left
-    out.
+    """Parse a subject in the form ``/C=GB/O=Org`` (openssl) or ``O=Org,C=GB`` (fabric-ca), omitting invalid attributes.
 
-    Both separators may occur inside a value (``L=51.50/-0.13/London``), so a part without ``=`` belongs to the one
-    before it.
+    Either separator can occur inside a value (``L=51.50/-0.13/London``), so a part without ``=`` is joined to the
+    previous part.
     """
     separator = "/" if text.startswith("/") else ","
     pieces = re.findall(r"/((?:\\.|[^/\\])*)", text) if separator == "/" else next(csv.reader([text]), [])
@@ -59,15 +58,17 @@ def new_key() -> PrivateKey:
 
 
 def key_pem(key: PrivateKey) -> bytes:
-    """The key as PKCS#8 PEM without a password."""
+    """Serialize a key as unencrypted PKCS#8 PEM."""
     return key.private_bytes(
         serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption()
     )
 
 
 def create_authority(name: x509.Name, hosts: Iterable[str], days: int = 1024, age: float = 0.0) -> tuple[bytes, bytes]:
-    """A self-signed CA, created `age` days ago, whose certificate is also its server certificate, as in the Fabric CA
-    chart. Returns certificate and key (PEM)."""
+    """Create a self-signed CA, backdated by `age` days, and return its certificate and key as PEM.
+
+    As in the Fabric CA chart, the CA certificate doubles as the server certificate.
+    """
     key = new_key()
     return _build_certificate(name, name, key.public_key(), key, hosts, days, ca=True, age=age), key_pem(key)
 
@@ -85,8 +86,10 @@ def issue_certificate(
     attributes: Mapping[str, str] | None = None,
     age: float = 0.0,
 ) -> tuple[bytes, bytes]:
-    """A certificate that the CA signed `age` days ago. Returns certificate and key (PEM). Raises ValueError for
-    unreadable PEM."""
+    """Issue a certificate from the given CA, backdated by `age` days, and return it and its key as PEM.
+
+    Raise ValueError if the CA's certificate or key is not valid PEM.
+    """
     issuer = x509.load_pem_x509_certificate(ca_cert)
     signer = _load_ca_key(ca_key)
     key = new_key()
@@ -104,12 +107,14 @@ def issue_again(
     days: int = 365,
     attributes: Mapping[str, str] | None = None,
 ) -> bytes:
-    """A new certificate (PEM) with the key and the name of an old one. Raises ValueError for unreadable PEM."""
+    """Reissue a certificate with the same key and subject, and return it as PEM. Raise ValueError for invalid PEM
+    input.
+    """
     old_certificate = x509.load_pem_x509_certificate(old)
     issuer = x509.load_pem_x509_certificate(ca_cert)
     key = old_certificate.public_key()
     if not isinstance(key, ec.EllipticCurvePublicKey):
-        raise ValueError("the certificate is for no EC key")
+        raise ValueError("the certificate does not have an EC key")
     signer = _load_ca_key(ca_key)
     return _build_certificate(old_certificate.subject, issuer.subject, key, signer, hosts, days, attributes=attributes)
 
@@ -117,12 +122,12 @@ def issue_again(
 def _load_ca_key(ca_key: bytes) -> PrivateKey:
     signer = serialization.load_pem_private_key(ca_key, None)
     if not isinstance(signer, ec.EllipticCurvePrivateKey):
-        raise ValueError("the CA's key is no EC key")
+        raise ValueError("the CA's key is not an EC key")
     return signer
 
 
 def self_signed(common_name: str, hosts: Iterable[str] = (), days: int = 365, age: float = 0.0) -> tuple[bytes, bytes]:
-    """A self-signed certificate without CA rights, created `age` days ago. Returns certificate and key (PEM)."""
+    """Create a self-signed, non-CA certificate, backdated by `age` days, and return it and its key as PEM."""
     key = new_key()
     name = make_subject("", common_name)
     return _build_certificate(name, name, key.public_key(), key, hosts, days, age=age), key_pem(key)
@@ -177,7 +182,7 @@ def _build_certificate(
 
 
 def names_of(pem: bytes) -> list[str]:
-    """The DNS names in a certificate."""
+    """Return the DNS names in a certificate's subject alternative names."""
     certificate = x509.load_pem_x509_certificate(pem)
     try:
         extension = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName)
@@ -187,13 +192,13 @@ def names_of(pem: bytes) -> list[str]:
 
 
 def common_name_of(pem: bytes) -> str:
-    """The common name of a certificate's subject. Empty if it has none."""
+    """Return the common name in a certificate's subject, or an empty string if there is none."""
     common_names = x509.load_pem_x509_certificate(pem).subject.get_attributes_for_oid(NameOID.COMMON_NAME)
     return str(common_names[0].value) if common_names else ""
 
 
 def signed_by(pem: bytes, trust: bytes) -> bool:
-    """Whether a certificate is in `trust` or was signed by a certificate in `trust`."""
+    """Return whether a certificate is in the `trust` bundle or was signed by a certificate in it."""
     try:
         certificate = x509.load_pem_x509_certificate(pem)
         anchors = x509.load_pem_x509_certificates(trust)

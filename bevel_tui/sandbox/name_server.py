@@ -1,10 +1,11 @@
-"""The sandbox's authoritative name server, with UDP and TCP on loopback. Other parts of the sandbox edit its zones.
+"""The sandbox's authoritative name server, which listens on loopback over UDP and TCP.
 
-Answers follow the rules for authorities: AA, an SOA with every negative answer, a distinction between NODATA and
-NXDOMAIN, wildcards by RFC 4592, CNAMEs resolved within its zones, truncation to the client's limit, and REFUSED
-outside its zones. `queries` records every query, so that tests can check the number and rate of a client's queries.
+Other parts of the sandbox edit its zones. It follows the rules for authoritative servers: it sets the AA flag, includes
+an SOA in every negative response, distinguishes NODATA from NXDOMAIN, expands wildcards according to RFC 4592, follows
+CNAMEs within its zones, truncates responses to the client's limit, and returns REFUSED for other zones. `queries`
+records every query, so that tests can check how many a client sends and how fast.
 
-An address zone answers as sslip.io does: a name with a label such as ``203-0-113-10`` leads to this address.
+An address zone works like sslip.io: a name with a label such as ``203-0-113-10`` resolves to that address.
 """
 
 from __future__ import annotations
@@ -32,19 +33,19 @@ import dns.update
 
 from bevel_tui.records.text import address_names
 
-#: bytes; the checks of a large network send hundreds of queries at once. The system may grant less
+#: in bytes; checking a large network sends hundreds of queries at once. The OS may allocate less
 _RECEIVE_BUFFER = 2**21
 SERVER_NAME = "ns1.bevel-tui.sandbox."
-#: seconds for which clients may cache a negative answer (RFC 2308); short, as in zones that people edit
+#: how many seconds clients may cache a negative response (RFC 2308); short, as is usual for hand-edited zones
 NEGATIVE_TTL = 60
-#: seconds for which clients may cache an address that the name contains; it never changes
+#: how many seconds clients may cache an address that is embedded in the name, and therefore never changes
 ADDRESS_TTL = 604800
 _PLAIN_UDP = 512
 _MAX_CHAIN = 8
 
 
 class Query(NamedTuple):
-    """A received query."""
+    """A DNS query that the server has received."""
 
     name: str
     type: str
@@ -53,21 +54,26 @@ class Query(NamedTuple):
 
 @dataclass(slots=True)
 class _Zone:
-    """A zone. `records` maps owner names to type -> (ttl, values). `has_address_names`: names contain their address."""
+    """A DNS zone. `records` maps each owner name to its TTL and values by record type.
+
+    If `has_address_names` is set, a name resolves to the address embedded in it.
+    """
 
     origin: dns.name.Name
     serial: int = 1
     has_address_names: bool = False
-    #: addresses in names -> the address with which the zone answers instead
+    #: blocked address -> the address that the zone returns instead
     blocked: dict[str, str] = field(default_factory=dict)
     records: dict[dns.name.Name, dict[str, tuple[int, set[str]]]] = field(default_factory=dict)
 
     def exists(self, name: dns.name.Name) -> bool:
-        """Whether a name exists: it or a name below it has records (an empty non-terminal)."""
+        """Return whether a name exists, meaning that it has records or is an empty non-terminal with records below it."""
         return name == self.origin or any(owner.is_subdomain(name) for owner in self.records)
 
     def find(self, name: dns.name.Name) -> dict[str, tuple[int, set[str]]] | None:
-        """The records of a name, or of its wildcard if the name does not exist. None for NXDOMAIN (RFC 4592 3.3)."""
+        """Return a name's records, falling back to a wildcard if the name does not exist, or None for NXDOMAIN (RFC
+        4592 3.3).
+        """
         if self.exists(name):
             return self.records.get(name, {})
         address = self._read_address(name) if self.has_address_names else None
@@ -79,7 +85,7 @@ class _Zone:
         return self.records.get(dns.name.Name((b"*", *encloser.labels)))
 
     def _read_address(self, name: dns.name.Name) -> str | None:
-        """The address in a name of an address zone. None if it contains none."""
+        """Return the address embedded in a name in this address zone, or None if there is none."""
         service = str(self.origin).rstrip(".")
         while name != self.origin:
             address = address_names.read_address(str(name).rstrip("."), service)
@@ -90,13 +96,13 @@ class _Zone:
 
 
 class NameServer:
-    """All zones, and the two sockets that answer for them. `address` is ``ip:port`` after the start."""
+    """Serves all zones over UDP and TCP. Once the server has started, `address` is its ``ip:port``."""
 
     def __init__(self) -> None:
         self.address = ""
         self.queries: deque[Query] = deque(maxlen=10_000)
         self._zones: dict[dns.name.Name, _Zone] = {}
-        #: results of `addresses` since the last change
+        #: caches the results of `addresses` until the next change
         self._resolved: dict[str, list[str]] = {}
         self._udp: asyncio.DatagramTransport | None = None
         self._tcp: asyncio.Server | None = None
@@ -111,18 +117,18 @@ class NameServer:
             self._resolved.clear()
 
     def add_address_zone(self, domain: str) -> None:
-        """Add a zone whose names contain the address that they lead to."""
+        """Add a zone in which each name resolves to the address embedded in it."""
         origin = _absolute_name(domain)
         self._zones.setdefault(origin, _Zone(origin)).has_address_names = True
         self._resolved.clear()
 
     def block_address(self, domain: str, address: str, answer: str) -> None:
-        """Answer the names with `address` in an address zone with `answer`, as sslip.io does after reports of abuse."""
+        """Resolve names that embed `address` to `answer` instead, as sslip.io does after abuse reports."""
         self.add_address_zone(domain)
         self._zones[_absolute_name(domain)].blocked[address] = answer
 
     def add(self, name: str, rdtype: str, value: str, *, ttl: int = 300) -> None:
-        """Add a record. If it has no zone, create one for its name, or for the parent of a wildcard."""
+        """Add a record. If no zone covers it, create a zone for its name, or for the parent name if it is a wildcard."""
         owner = _absolute_name(name)
         zone = self._find_zone(owner)
         if zone is None:
@@ -135,7 +141,7 @@ class NameServer:
         self._resolved.clear()
 
     def remove(self, name: str, rdtype: str | None = None) -> None:
-        """Remove the records of a name, or only those of one type."""
+        """Remove all records for a name, or only those of type `rdtype`."""
         owner = _absolute_name(name)
         zone = self._find_zone(owner)
         if zone is None or owner not in zone.records:
@@ -148,20 +154,20 @@ class NameServer:
         self._resolved.clear()
 
     def set(self, name: str, rdtype: str, values: Iterable[str], *, ttl: int = 300) -> None:
-        """Replace the records of a name and type."""
+        """Replace all records with the given name and type."""
         self.remove(name, rdtype)
         for value in values:
             self.add(name, rdtype, value, ttl=ttl)
 
     def values(self, name: str, rdtype: str) -> frozenset[str]:
-        """The values at exactly this name, without those of a wildcard."""
+        """Return the record values for exactly this name and type, ignoring wildcards."""
         owner = _absolute_name(name)
         zone = self._find_zone(owner)
         records = zone.records.get(owner, {}) if zone is not None else {}
         return frozenset(records[rdtype][1] if rdtype in records else ())
 
     def addresses(self, name: str) -> list[str]:
-        """The IPv4 addresses of a name, as a resolver inside the sandbox gets them (without network traffic)."""
+        """Resolve a name to its IPv4 addresses as a resolver inside the sandbox would, but without network traffic."""
         if name not in self._resolved:
             response = self.respond(dns.message.make_query(_absolute_name(name), "A"))
             self._resolved[name] = [
@@ -177,10 +183,10 @@ class NameServer:
                 return None
             name = name.parent()
 
-    # ------------------------------------------------------------ answers
+    # ------------------------------------------------------------ responses
 
     def respond(self, query: dns.message.Message) -> dns.message.Message:
-        """The complete answer to a parsed query. The transport truncates it."""
+        """Return the full response to a parsed query. Truncation is left to the transport."""
         response = dns.message.make_response(query, recursion_available=False)
         if isinstance(query, dns.update.UpdateMessage):
             response.set_rcode(self._apply_update(query))
@@ -216,18 +222,20 @@ class NameServer:
             alias = dns.rrset.from_text(name, ttl, "IN", "CNAME", *sorted(values))
             response.answer.append(alias)
             name = alias[0].target
-            following = self._find_zone(name)
-            if following is None:
+            next_zone = self._find_zone(name)
+            if next_zone is None:
                 return response
-            zone = following
+            zone = next_zone
         response.set_rcode(dns.rcode.SERVFAIL)
         return response
 
     # ------------------------------------------------------------ dynamic updates (RFC 2136)
 
     def _apply_update(self, update: dns.update.UpdateMessage) -> dns.rcode.Rcode:
-        """Check the prerequisites, then make all changes or none. Updates need no signature, because only this
-        machine can send them."""
+        """Check an update's prerequisites, then apply all of its changes or none.
+
+        Updates do not have to be signed, because only the local machine can send them.
+        """
         zone = self._zones.get(update.zone[0].name)
         if zone is None:
             return dns.rcode.NOTAUTH
@@ -257,7 +265,7 @@ class NameServer:
         return dns.rcode.NOERROR
 
     def _remove_values(self, zone: _Zone, removed: dns.rrset.RRset) -> None:
-        """Remove single records, and keep the others of their name and type."""
+        """Remove individual records, keeping any others with the same name and type."""
         kind = dns.rdatatype.to_text(removed.rdtype)
         ttl, values = zone.records.get(removed.name, {}).get(kind, (0, set()))
         self.set(str(removed.name), kind, values - _rrset_values(removed), ttl=ttl)
@@ -270,7 +278,7 @@ class NameServer:
         return dns.rrset.from_text(zone.origin, 300, "IN", "NS", SERVER_NAME)
 
     def answer(self, wire: bytes, transport: str) -> bytes | None:
-        """The answer to a query, both in wire format. None for a message that gets no answer."""
+        """Return the wire-format response to a wire-format query, or None if the message should be ignored."""
         try:
             query = dns.message.from_wire(wire)
         except dns.exception.DNSException:
@@ -287,15 +295,15 @@ class NameServer:
         try:
             return response.to_wire(max_size=limit)
         except dns.exception.TooBig:
-            short = dns.message.make_response(query)
-            short.flags = response.flags | dns.flags.TC
-            short.set_rcode(response.rcode())
-            return short.to_wire()
+            truncated = dns.message.make_response(query)
+            truncated.flags = response.flags | dns.flags.TC
+            truncated.set_rcode(response.rcode())
+            return truncated.to_wire()
 
     # ------------------------------------------------------------ sockets
 
     async def start(self, host: str = "127.0.0.1", port: int = 0) -> None:
-        """Listen on UDP and TCP on one port. Raises OSError."""
+        """Listen on the same port for UDP and TCP. Raise OSError if binding fails."""
         loop = asyncio.get_running_loop()
         for _ in range(20):
             self._tcp = await asyncio.start_server(self._serve_tcp, host, port)
@@ -307,14 +315,14 @@ class NameServer:
                 self._udp, _ = await loop.create_datagram_endpoint(partial(_Udp, self, udp_socket), sock=udp_socket)
             except OSError:
                 udp_socket.close()
-                # the port that the system chose for TCP is in use for UDP: try another one
+                # the port that the OS picked for TCP is already in use for UDP, so try another
                 self._tcp.close()
                 if port:
                     raise
                 continue
             self.address = f"{host}:{chosen}"
             return
-        raise OSError("no port is free on both UDP and TCP")
+        raise OSError("no port is free for both UDP and TCP")
 
     async def stop(self) -> None:
         """Close both sockets."""
@@ -352,8 +360,11 @@ class _Udp(asyncio.DatagramProtocol):
         self._transport = cast("asyncio.DatagramTransport", transport)
 
     def datagram_received(self, data: bytes, addr: tuple[str, int]) -> None:
-        """Answer all waiting queries. asyncio reads one in each turn of the loop, and a large sandbox has long turns."""
-        with contextlib.suppress(OSError):  # no query is left
+        """Respond to all queued queries at once.
+
+        asyncio reads only one datagram per iteration of the event loop, and iterations are slow in a large sandbox.
+        """
+        with contextlib.suppress(OSError):  # raised when no queries are left
             while True:
                 response = self._server.answer(data, "udp")
                 if response is not None and self._transport is not None:

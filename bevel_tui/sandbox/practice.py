@@ -1,4 +1,4 @@
-"""What a rehearsal does to its simulated clusters: it prepares them as the user would, and adds faults to find and repair."""
+"""Prepares a rehearsal's simulated clusters as the user would, and injects faults for the user to find and fix."""
 
 from __future__ import annotations
 
@@ -19,7 +19,10 @@ from bevel_tui.sandbox.process import start
 
 @asynccontextmanager
 async def simulate_clusters(network: Network, *, speed: float) -> AsyncIterator[tuple[Network, str]]:
-    """Yield the Network and the kubeconfig for simulated clusters that end with the context. Raises BevelError(SANDBOX)."""
+    """Run simulated clusters for the duration of the context, and yield the adapted Network and the kubeconfig path.
+
+    Raise BevelError(SANDBOX) if the sandbox cannot start.
+    """
     clusters = tuple(cluster.model_copy(update={"kubeconfig": None}) for cluster in network.clusters)
     handle = await start(
         list(dict.fromkeys(cluster.context for cluster in clusters)),
@@ -35,7 +38,10 @@ async def simulate_clusters(network: Network, *, speed: float) -> AsyncIterator[
 
 
 async def create_dns_credentials(network: Network, kubeconfig: str) -> None:
-    """Create a placeholder for the Secret that the user creates for external-dns. `kubeconfig` must be that of a sandbox."""
+    """Create a placeholder for the Secret that the user provides for external-dns.
+
+    `kubeconfig` must belong to a sandbox.
+    """
     for cluster in network.clusters:
         settings = external_dns.find_settings(network, cluster)
         if settings is None or settings.credentials is None:
@@ -48,7 +54,10 @@ async def create_dns_credentials(network: Network, kubeconfig: str) -> None:
 
 
 async def set_partition(kubeconfig: str, *, is_cut: bool) -> None:
-    """Cut or heal all links between the clusters. `kubeconfig` must be that of a sandbox, which may run in another process."""
+    """Cut or restore all links between the clusters.
+
+    `kubeconfig` must belong to a sandbox, which can be running in another process.
+    """
     async with AsyncExitStack() as stack:
         clients = {
             context.name: await stack.enter_async_context(await KubeClient.connect(context.name, kubeconfig))
@@ -58,10 +67,10 @@ async def set_partition(kubeconfig: str, *, is_cut: bool) -> None:
 
 
 async def break_something(kubeconfig: str, turn: int = 0) -> str:
-    """Break a ledger node. Turns alternate between deleting its Service and scaling it to zero, and go through the nodes.
-    `kubeconfig` must be that of a sandbox.
+    """Break a ledger node, and return the affected object as NAMESPACE/NAME.
 
-    Returns the changed object as NAMESPACE/NAME. Raises BevelError if no node is deployed.
+    Successive values of `turn` cycle through the nodes, alternating between deleting a node's Service and scaling the
+    node to zero. `kubeconfig` must belong to a sandbox. Raise BevelError if no node is deployed.
     """
     for context in reversed(read(kubeconfig).contexts):
         async with await KubeClient.connect(context.name, kubeconfig) as client:

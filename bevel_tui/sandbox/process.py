@@ -1,6 +1,7 @@
-"""The sandbox as a process: in the foreground, or as a child process of a run.
+"""Runs the sandbox, either in the foreground or as a child process of a run.
 
-Its only file is a kubeconfig in a private folder of the XDG state directory, which is removed at the end.
+The sandbox keeps just one file: a kubeconfig, in a private folder under the XDG state directory. The folder is removed
+on exit.
 """
 
 from __future__ import annotations
@@ -25,22 +26,22 @@ from bevel_tui.records.errors import BevelError, Code
 
 log = logging.getLogger(__name__)
 
-#: timeout in seconds until the child prints its kubeconfig's path; long for busy machines, because a child that fails
-#: ends immediately
+#: how long to wait for the child to print its kubeconfig path. This can be generous for the sake of busy machines,
+#: because a child that fails exits immediately
 START_SECONDS = 120.0
 STOP_SECONDS = 5.0
 
 
 @dataclass(frozen=True, slots=True)
 class ClusterSpec:
-    """A cluster to simulate: the name of its kubeconfig context."""
+    """A cluster to simulate, identified by the name of its kubeconfig context."""
 
     context: str
 
 
 @dataclass(frozen=True, slots=True)
 class RunningSandbox:
-    """A sandbox that runs in this process. Tests use `runtime` to cause faults."""
+    """A sandbox that is running in this process. Tests use `runtime` to inject faults."""
 
     kubeconfig: Path
     runtime: object = field(repr=False)
@@ -48,7 +49,7 @@ class RunningSandbox:
 
 
 def state_folder(state_dir: Path | None = None) -> Path:
-    """Create a private folder for one sandbox. Raises OSError."""
+    """Create and return a private folder for one sandbox. Raise OSError if that fails."""
     base = state_dir or locations.sandboxes()
     base.mkdir(mode=0o700, parents=True, exist_ok=True)
     folder = base / uuid.uuid4().hex[:12]
@@ -57,10 +58,10 @@ def state_folder(state_dir: Path | None = None) -> Path:
 
 
 def save_memory() -> None:
-    """Reduce the TLS buffers, for a process that only runs a sandbox.
+    """Shrink asyncio's TLS buffers. Call this only in a process that runs nothing but a sandbox.
 
-    asyncio allocates a buffer of 256 KiB for each end of each TLS connection. This process has both ends of about a
-    hundred watches, whose buffers would need 50 MB for lines of a few KiB.
+    asyncio allocates 256 KiB for each end of every TLS connection. This process holds both ends of about a hundred
+    watches, so the buffers would take 50 MB even though each line is only a few KiB.
     """
     import asyncio.sslproto
 
@@ -78,11 +79,12 @@ async def serve(
     imitations: Sequence[str] = (),
     certificate_age: float = 0.0,
 ) -> AsyncIterator[RunningSandbox]:
-    """Run simulated clusters and all other parts of the sandbox until the context ends. `faults` (`NAME[:TARGET]`)
-    and `imitations` (`NAME[:CONTEXT]`) are active from the start. `certificate_age` is the age in days of a ledger's
-    new certificates.
+    """Run simulated clusters and the rest of the sandbox for the duration of the context.
 
-    Raises BevelError(USAGE) for an unknown fault or imitation, and BevelError(SANDBOX) if the sandbox cannot start.
+    `faults` (`NAME[:TARGET]`) and `imitations` (`NAME[:CONTEXT]`) are active from the start. `certificate_age`
+    backdates a ledger's new certificates by that many days.
+
+    Raise BevelError(USAGE) for an unknown fault or imitation, and BevelError(SANDBOX) if the sandbox cannot start.
     """
     from bevel_tui.clusters.kube.client import KubeClient
     from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
@@ -99,13 +101,15 @@ async def serve(
             for server in servers.values():
                 stack.push_async_callback(server.stop)
                 await server.start()
-            # the simulator's own credentials are in the same folder, but only until its clients are connected
-            inner = write_kubeconfig([s.simulator_entry for s in servers.values()], folder / ".simulator")
+            # the simulator's own credentials go in the same folder, but only until its clients have connected
+            simulator_kubeconfig = write_kubeconfig(
+                [s.simulator_entry for s in servers.values()], folder / ".simulator"
+            )
             clients = {}
             for name in servers:
-                clients[name] = await KubeClient.connect(name, str(inner), verify=False)
+                clients[name] = await KubeClient.connect(name, str(simulator_kubeconfig), verify=False)
                 stack.push_async_callback(clients[name].close)
-            inner.unlink()
+            simulator_kubeconfig.unlink()
             runtime = SandboxRuntime(speed=speed)
             runtime.world.certificate_age = certificate_age
             stack.push_async_callback(runtime.stop)
@@ -136,10 +140,9 @@ async def run_foreground(
     ready: Callable[[Path], None],
     follow_parent: bool = False,
 ) -> None:
-    """Run until SIGINT, SIGTERM or SIGHUP (with `follow_parent`: or until stdin closes). `ready` gets the
-    kubeconfig's path.
+    """Run the sandbox until SIGINT, SIGTERM or SIGHUP, or, with `follow_parent`, until stdin is closed.
 
-    Raises BevelError(SANDBOX).
+    Once the sandbox is up, `ready` is called with the kubeconfig path. Raise BevelError(SANDBOX) if it cannot start.
     """
     save_memory()
     loop = asyncio.get_running_loop()
@@ -147,7 +150,7 @@ async def run_foreground(
     for name in ("SIGINT", "SIGTERM", "SIGHUP"):
         number = getattr(signal, name, None)
         if number is not None:
-            # without loop support for signals (Windows), Ctrl-C cancels this task, which also ends the sandbox
+            # where the loop does not support signals (Windows), Ctrl-C cancels this task, which also stops the sandbox
             with contextlib.suppress(NotImplementedError):
                 loop.add_signal_handler(number, end.set)
     if follow_parent:
@@ -168,9 +171,9 @@ async def run_foreground(
 
 
 def _follow_stdin(loop: asyncio.AbstractEventLoop, end: asyncio.Event) -> None:
-    """Set `end` when stdin is closed, which happens whenever the parent process ends."""
+    """Set `end` when stdin is closed, which happens whenever the parent process exits."""
 
-    def readable() -> None:
+    def handle_input() -> None:
         try:
             data = os.read(sys.stdin.fileno(), 4096)
         except OSError:
@@ -179,28 +182,28 @@ def _follow_stdin(loop: asyncio.AbstractEventLoop, end: asyncio.Event) -> None:
             loop.remove_reader(sys.stdin.fileno())
             end.set()
 
-    loop.add_reader(sys.stdin.fileno(), readable)
+    loop.add_reader(sys.stdin.fileno(), handle_input)
 
 
 # ---------------------------------------------------------------- as a child process
 
 
 class SandboxHandle:
-    """A sandbox in a child process. It ends with `stop`, or when this process ends."""
+    """A sandbox in a child process, which runs until `stop` is called or this process exits."""
 
     def __init__(self, kubeconfig: Path, process: asyncio.subprocess.Process) -> None:
         self.kubeconfig = kubeconfig
         self._process = process
         #: copies the child's output to the log; without a reader, a full pipe would block the child
-        self._reading = asyncio.create_task(_forward_log(process), name="sandbox output")
+        self._log_task = asyncio.create_task(_forward_log(process), name="sandbox output")
 
     @property
     def pid(self) -> int:
-        """The child's process id."""
+        """The child's process ID."""
         return self._process.pid
 
     async def stop(self) -> None:
-        """End the child process and wait for it. Its kubeconfig is removed."""
+        """Stop the child process, wait for it to exit, and remove its kubeconfig."""
         process = self._process
         if process.returncode is None:
             if process.stdin is not None:
@@ -213,7 +216,7 @@ class SandboxHandle:
                 with contextlib.suppress(ProcessLookupError):
                     process.kill()
                 await process.wait()
-        await self._reading
+        await self._log_task
         shutil.rmtree(self.kubeconfig.parent, ignore_errors=True)
 
 
@@ -231,7 +234,10 @@ async def start(
     state_dir: Path | None = None,
     domains: Sequence[str] = (),
 ) -> SandboxHandle:
-    """Start ``python -m bevel_tui.sandbox`` and wait for its kubeconfig. Raises BevelError(SANDBOX)."""
+    """Start ``python -m bevel_tui.sandbox`` and wait for its kubeconfig.
+
+    Raise BevelError(SANDBOX) if it does not start.
+    """
     command = [sys.executable, "-m", "bevel_tui.sandbox", "--speed", str(speed), "--follow-parent"]
     for context in contexts:
         command += ["--context", context]
@@ -244,7 +250,7 @@ async def start(
         stdin=subprocess.PIPE,
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,
-        # the terminal sends Ctrl-C to its whole process group: the run must end before its sandbox
+        # the terminal sends Ctrl-C to the whole process group, but the run must stop before its sandbox does
         start_new_session=True,
     )
     line = b""

@@ -1,7 +1,8 @@
-"""Certificates of the sandbox's servers. Each simulated cluster gets a new certificate authority at every start.
+"""Issues certificates for the sandbox's servers. Each simulated cluster gets a new certificate authority on every
+start.
 
-Keys stay in memory, except while OpenSSL reads them from a private file (Python can load a certificate chain only
-from a file).
+Keys stay in memory, except for a private temporary file that OpenSSL reads, because Python can load a certificate chain
+only from a file.
 """
 
 from __future__ import annotations
@@ -19,26 +20,26 @@ from bevel_tui.sandbox.ledger_certificates import create_authority, issue_certif
 
 
 class CertificateAuthority:
-    """A certificate authority. `pem` is its certificate."""
+    """A certificate authority, whose own certificate is available as `pem`."""
 
     def __init__(self, common_name: str, *, days: int = 30) -> None:
-        short = common_name.encode()[:64].decode(errors="ignore")  # the most that a common name may have (RFC 5280)
+        short = common_name.encode()[:64].decode(errors="ignore")  # RFC 5280 limits the length of a common name
         self._days = days
         self.pem, self._key = create_authority(make_subject("", short), (), days)
 
     def issue(self, names: Sequence[str]) -> tuple[bytes, bytes]:
-        """Issue a serving certificate for host names and IP addresses. Returns (certificate, key), both as PEM."""
+        """Issue a serving certificate for the given hostnames and IP addresses, and return it and its key as PEM."""
         hosts = [_parse_host(name) for name in names]
         return issue_certificate(make_subject("", names[0]), hosts, self.pem, self._key, self._days)
 
     def server_context(self, names: Sequence[str]) -> ssl.SSLContext:
-        """A TLS context for a server with these names."""
+        """Create a TLS context for a server with the given names."""
         certificate, key = self.issue(names)
         return server_context(certificate, key)
 
 
 def server_context(certificate: bytes, key: bytes) -> ssl.SSLContext:
-    """A server's TLS context from a PEM chain and key."""
+    """Create a server TLS context from a PEM certificate chain and key."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
     handle, name = tempfile.mkstemp()  # mode 0600

@@ -1,5 +1,4 @@
-"""What the platforms and gateways of this version simulate: the programs of their containers, and their components'
-answers."""
+"""Loads the simulation code for each platform and gateway: what its containers do and how its components respond."""
 
 from __future__ import annotations
 
@@ -19,12 +18,12 @@ from bevel_tui.sandbox.workloads.shared_state import PlatformServices
 
 
 def load_catalogue() -> Catalogue:
-    """The behaviour of all charts."""
+    """Load the simulated behaviour of all charts."""
     return Catalogue(behaviours().values())
 
 
 def load_programs() -> Mapping[str, Callable[[PodContext], Awaitable[None]]]:
-    """The programs of all containers, by the names in the catalogue."""
+    """Load the functions that simulate containers, keyed by the names that the catalogue uses."""
     from bevel_tui.sandbox.gateway.programs import CONTAINERS
     from bevel_tui.sandbox.ledgers.common import jobs
 
@@ -35,27 +34,30 @@ def load_programs() -> Mapping[str, Callable[[PodContext], Awaitable[None]]]:
 
 
 def load_services() -> tuple[PlatformServices, ...]:
-    """The answers of each platform's components."""
+    """Load the request handlers for each platform's components."""
     return tuple(module.SERVICES for module in _load_modules("services"))
 
 
 def join_services(services: Iterable[PlatformServices]) -> PlatformServices:
-    """The answers of all platforms' components."""
+    """Merge the request handlers of several platforms into one set."""
     return PlatformServices(
-        http={protocol: answer for service in services for protocol, answer in service.http.items()},
-        raw={protocol: answer for service in services for protocol, answer in service.raw.items()},
-        grpc={path: answer for service in services for path, answer in service.grpc.items()},
-        pods={check_kind: answer for service in services for check_kind, answer in service.pods.items()},
+        http={protocol: handler for service in services for protocol, handler in service.http.items()},
+        raw={protocol: handler for service in services for protocol, handler in service.raw.items()},
+        grpc={path: handler for service in services for path, handler in service.grpc.items()},
+        pods={check_kind: handler for service in services for check_kind, handler in service.pods.items()},
     )
 
 
 def load_faults() -> tuple[Fault, ...]:
-    """The faults that only the releases of one platform can have."""
+    """Load the platform-specific faults."""
     return tuple(fault for module in _load_modules("faults") for fault in module.FAULTS)
 
 
 def _load_modules(name: str) -> Iterator[ModuleType]:
-    """The module `name` of each simulated ledger that has one. Shared folders come first, so a ledger can override them."""
+    """Import the module called `name` from each simulated ledger that has one.
+
+    Shared folders come first, so that a ledger can override them.
+    """
     folders = [package.name for package in iter_modules(ledgers.__path__) if package.ispkg]
     shared_folders = [folder for folder in folders if folder not in FOLDERS]
     for folder in (*shared_folders, *FOLDERS):

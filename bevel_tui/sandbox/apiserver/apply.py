@@ -1,8 +1,8 @@
-"""Field ownership: server-side apply, and metadata.managedFields for all other writes.
+"""Implements server-side apply, and tracks field ownership in metadata.managedFields for all other writes.
 
-The algorithm is that of structured-merge-diff. An applier owns exactly the fields in its configuration. Fields that
-it applied last time but not now are removed if they have no other owner. A change to a field of another manager is a
-conflict unless forced.
+The algorithm follows structured-merge-diff. An applier owns exactly the fields in its configuration. Fields that it
+applied last time but now omits are removed, unless another manager owns them. Changing another manager's field is a
+conflict unless the apply is forced.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from bevel_tui.sandbox.apiserver.fieldset import FieldSet, Path
 from bevel_tui.sandbox.apiserver.schema import Type
 from bevel_tui.sandbox.clock import timestamp
 
-#: fields without an owner: identity, and fields that the server itself writes
+#: fields that never have an owner: the object's identity, and fields that the server writes itself
 _IDENTITY = ("name", "namespace", "uid", "generateName", "selfLink", "resourceVersion", "generation")
 _LIFETIME = ("creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds")
 _UNOWNED: set[Path] = {("f:apiVersion",), ("f:kind",), ("f:metadata",)}
@@ -34,20 +34,20 @@ class Writer:
     api_version: str
     subresource: str = ""
 
-    def shown(self) -> str:
-        """The manager's name as in conflict messages."""
+    def format_manager(self) -> str:
+        """Return the manager's name as it appears in conflict messages."""
         sub = f' with subresource "{self.subresource}"' if self.subresource else ""
         version = f" using {self.api_version}" if self.operation == "Update" else ""
         return f'"{self.manager}"{sub}{version}'
 
-    def same_applier(self, other: Writer) -> bool:
-        """Whether both are the same applier. The API version may differ."""
+    def is_same_applier(self, other: Writer) -> bool:
+        """Return whether `other` is the same applier, ignoring the API version."""
         return (self.manager, self.operation, self.subresource) == (other.manager, other.operation, other.subresource)
 
 
 @dataclass(slots=True)
 class ManagedFields:
-    """The fields of one manager, and the time of its last change."""
+    """The fields that one manager owns, and when it last changed them."""
 
     fields: FieldSet
     time: str
@@ -57,7 +57,7 @@ Managers = dict[Writer, ManagedFields]
 
 
 def managers_of(obj: MutableObject | None) -> Managers:
-    """The managers in an object's metadata. Raises ValueError if managedFields is malformed."""
+    """Return the field managers in an object's metadata. Raise ValueError if managedFields is malformed."""
     managers: Managers = {}
     for item in JsonView(obj).value("metadata", "managedFields") or ():
         try:
@@ -69,7 +69,7 @@ def managers_of(obj: MutableObject | None) -> Managers:
 
 
 def with_managers(obj: MutableObject, managers: Managers) -> MutableObject:
-    """The object with these managers in its metadata."""
+    """Return a copy of the object with its managedFields set to `managers`."""
     entries = []
     for writer, entry in sorted(managers.items(), key=lambda m: (m[0].operation, m[1].time, m[0].manager)):
         item: MutableObject = {
@@ -90,8 +90,8 @@ def with_managers(obj: MutableObject, managers: Managers) -> MutableObject:
 
 
 def ownable_fields(obj: MutableObject, type_: Type, reset: tuple[str, ...] = ()) -> dict[Path, object]:
-    """The fields of an object that can have owners, without the top-level members in `reset`."""
-    body = _without_members(obj, reset)
+    """Return the fields of an object that a manager can own, excluding the top-level fields listed in `reset`."""
+    body = _without_keys(obj, reset)
     if "managedFields" in get_mutable(body, "metadata"):
         body["metadata"] = {k: v for k, v in body["metadata"].items() if k != "managedFields"}
     flat = fieldset.flatten(body, type_)
@@ -101,10 +101,10 @@ def ownable_fields(obj: MutableObject, type_: Type, reset: tuple[str, ...] = ())
 def update_ownership(
     live: MutableObject | None, new: MutableObject, type_: Type, writer: Writer, reset: tuple[str, ...] = ()
 ) -> MutableObject:
-    """`new` with updated ownership: the writer owns the fields that it changed, and other managers lose them.
+    """Return `new` with updated managedFields, in which the writer takes ownership of the fields that it changed.
 
-    managedFields in the request replace the stored ones, so that a client can transfer ownership. ``[{}]`` resets
-    them. If the request has none, the stored ones stay.
+    If the request includes managedFields, they replace the stored ones, which lets a client transfer ownership;
+    ``[{}]`` resets them. Otherwise the stored managedFields are the starting point.
     """
     sent = new["metadata"].get("managedFields")
     if sent == [{}]:
@@ -112,14 +112,14 @@ def update_ownership(
     else:
         try:
             managers = managers_of(new) if sent else managers_of(live)
-        except ValueError:  # a client that does not understand them must not destroy them
+        except ValueError:  # a client that does not understand managedFields must not wipe them
             managers = managers_of(live)
     old_fields = ownable_fields(live, type_, reset) if live else {}
     new_fields = ownable_fields(new, type_, reset)
     changed_fields = _find_changed_fields(old_fields, new_fields)
-    old_containers = fieldset.containers(_without_members(live, reset), type_) if live else {}
-    new_containers = fieldset.containers(_without_members(new, reset), type_)
-    # the writer also owns containers that it adds (``f:labels: {".": {}}``)
+    old_containers = fieldset.containers(_without_keys(live, reset), type_) if live else {}
+    new_containers = fieldset.containers(_without_keys(new, reset), type_)
+    # the writer also owns any map or list that it adds (``f:labels: {".": {}}``)
     changed_fields |= {path for path, implied in new_containers.items() if path not in old_containers and not implied}
     changed_fields -= _UNOWNED
     removed_fields = (old_fields.keys() - new_fields.keys()) | (old_containers.keys() - new_containers.keys())
@@ -144,15 +144,18 @@ def apply(
     force: bool,
     reset: tuple[str, ...] = (),
 ) -> MutableObject:
-    """The object after an apply of `config`, with its ownership. Raises Refusal: 409 on conflicts unless forced."""
+    """Apply `config` to `live` and return the resulting object, including its managedFields.
+
+    Raise ApiRefusal(409) on conflicts unless `force` is set.
+    """
     if JsonView(config).flag("metadata", "managedFields"):
         raise bad_request("metadata.managedFields must be nil")
-    config = _without_members(config, reset)
+    config = _without_keys(config, reset)
     managers = managers_of(live)
-    own_entry = next((e for w, e in managers.items() if w.same_applier(writer)), None)
+    own_entry = next((e for w, e in managers.items() if w.is_same_applier(writer)), None)
     last_fields = own_entry.fields if own_entry else set()
     if live is not None and not managers:
-        # an object without managers: its fields get the manager "before-first-apply"
+        # if the object has no managers yet, assign its fields to "before-first-apply"
         everything = set(ownable_fields(live, type_, reset))
         managers[Writer("before-first-apply", "Update", writer.api_version)] = ManagedFields(everything, timestamp())
     applied_fields = set(ownable_fields(config, type_))
@@ -160,32 +163,39 @@ def apply(
     merged = fieldset.merge(base, _without_nulls(config), type_)
     old_fields = ownable_fields(base, type_, reset)
     changed_fields = _find_changed_fields(old_fields, ownable_fields(merged, type_, reset))
-    other_managers = {w: e for w, e in managers.items() if not w.same_applier(writer)}
+    other_managers = {w: e for w, e in managers.items() if not w.is_same_applier(writer)}
     conflicts = [
-        (w.shown(), fieldset.format_path(path)) for w, e in other_managers.items() for path in e.fields & changed_fields
+        (w.format_manager(), fieldset.format_path(path))
+        for w, e in other_managers.items()
+        for path in e.fields & changed_fields
     ]
     if conflicts and not force:
         raise apply_conflict(sorted(conflicts))
     kept_fields = fieldset.prefixes(applied_fields).union(
         *(fieldset.prefixes(e.fields) for e in other_managers.values())
     )
-    doomed_fields = fieldset.prefixes(last_fields) - kept_fields - _UNOWNED
-    result = fieldset.remove(merged, doomed_fields, type_) if doomed_fields else merged
+    obsolete_fields = fieldset.prefixes(last_fields) - kept_fields - _UNOWNED
+    result = fieldset.remove(merged, obsolete_fields, type_) if obsolete_fields else merged
     removed_fields = old_fields.keys() - ownable_fields(result, type_, reset).keys()
     lost_fields = changed_fields | removed_fields
     final = {
         manager: ManagedFields(entry.fields - lost_fields, entry.time) for manager, entry in other_managers.items()
     }
-    # the time changes only if the object changes; a new owner of unchanged fields gets no time
-    final[writer] = ManagedFields(
-        applied_fields, timestamp() if changed_fields or removed_fields else own_entry.time if own_entry else ""
-    )
+    # update the time only if the object changes; a new owner of unchanged fields gets no timestamp
+    if changed_fields or removed_fields:
+        time = timestamp()
+    else:
+        time = own_entry.time if own_entry else ""
+    final[writer] = ManagedFields(applied_fields, time)
     return with_managers(result, {w: e for w, e in final.items() if e.fields})
 
 
 def check_typed(config: MutableObject, type_: Type, group: str, *, custom: bool) -> None:
-    """Raise Refusal(500, as the real server) if an apply configuration does not match its type: unknown fields,
-    values of a wrong type, duplicate list items. `config` is the configuration as sent."""
+    """Raise ApiRefusal(500), as the real server does, if an apply configuration does not match its schema.
+
+    This covers unknown fields, values of the wrong type and duplicate list items. `config` must be the configuration as
+    the client sent it.
+    """
     texts = [] if custom else structure.find_misfits(config, type_)
     for path, element in fieldset.duplicates(config, type_):
         texts.append(f"{fieldset.format_path(path)}: duplicate entries for key {fieldset.format_path((element,))}")
@@ -201,7 +211,7 @@ def check_typed(config: MutableObject, type_: Type, group: str, *, custom: bool)
 
 
 def same_but_for_times(left: MutableObject, right: MutableObject) -> bool:
-    """Whether two states of an object differ only in the times inside managedFields."""
+    """Return whether two versions of an object are equal apart from the timestamps in managedFields."""
     return _without_times(left) == _without_times(right)
 
 
@@ -213,12 +223,12 @@ def _without_times(obj: MutableObject) -> MutableObject:
     return {**obj, "metadata": meta}
 
 
-def _without_members(obj: MutableObject, names: tuple[str, ...]) -> MutableObject:
+def _without_keys(obj: MutableObject, names: tuple[str, ...]) -> MutableObject:
     return {name: value for name, value in obj.items() if name not in names}
 
 
 def _find_changed_fields(old: dict[Path, object], new: dict[Path, object]) -> FieldSet:
-    """The fields that are new or have another value. Unlike in Python, true does not equal 1."""
+    """Return the fields that were added or changed. Unlike Python's ``==``, this treats true and 1 as different."""
     return {
         path
         for path, value in new.items()

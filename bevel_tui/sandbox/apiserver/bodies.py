@@ -1,4 +1,4 @@
-"""Request bodies in JSON, YAML and protobuf, with Kubernetes' size limit."""
+"""Decodes JSON, YAML and protobuf request bodies, and enforces the Kubernetes size limit."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from aiohttp import web
 from bevel_tui.sandbox.apiserver import protobuf, structure
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request, unsupported_media_type
 
-#: bytes (the real server's limit)
+#: the real server's limit, in bytes
 LIMIT = 3 * 1024 * 1024
 _ACCEPTED = ("application/json", "application/yaml", protobuf.CONTENT_TYPE)
 _PATCHES = ("application/json-patch+json", "application/merge-patch+json", "application/strategic-merge-patch+json")
@@ -19,14 +19,14 @@ _PATCHES = ("application/json-patch+json", "application/merge-patch+json", "appl
 
 @dataclass(frozen=True, slots=True)
 class Body:
-    """A decoded body. `duplicates` lists names that occur more than once in one object."""
+    """A decoded request body. `duplicates` lists the keys that occur more than once in the same object."""
 
     value: Any
     duplicates: list[str]
 
     @classmethod
     async def read(cls, request: web.BaseRequest, *, optional: bool = False) -> Body:
-        """Decode a request's body. Raises Refusal: 400, 413, 415."""
+        """Read and decode a request's body. Raise ApiRefusal (400, 413 or 415) if the body is not acceptable."""
         data = b""
         async for chunk in request.content.iter_any():
             data += chunk
@@ -53,7 +53,7 @@ class Body:
 
 def _parse_yaml(data: bytes) -> object:
     try:
-        return structure.loads(data, [])  # nearly always JSON, which is YAML too
+        return structure.loads(data, [])  # try JSON first, since most YAML bodies are really JSON
     except (ValueError, RecursionError):
         pass
     import yaml
@@ -65,12 +65,12 @@ def _parse_yaml(data: bytes) -> object:
 
 
 def find_duplicate_names(data: bytes) -> list[str]:
-    """Names that occur more than once in one object of a YAML document, with the messages of Go's YAML library."""
+    """Find duplicate keys in a YAML document and return the error message that Go's YAML library gives for each."""
     duplicates: list[str] = []
     try:
         structure.loads(data, duplicates)
         if not duplicates:
-            return []  # JSON, as nearly always
+            return []  # the usual case: valid JSON without duplicates
     except (ValueError, RecursionError):
         pass
     import yaml

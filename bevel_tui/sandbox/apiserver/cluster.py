@@ -1,7 +1,8 @@
-"""A simulated cluster: its state, and its server on a loopback port.
+"""Serves a simulated cluster's API on a loopback port.
 
-One process can run several clusters. Each has its own port, certificate authority and tokens. The workload simulator in
-the same process uses a second port without TLS: its hundreds of connections would cost more than their requests.
+One process can run several clusters, each with its own port, certificate authority and tokens. The workload simulator
+runs in the same process and uses a second port without TLS, because setting up TLS for its hundreds of connections
+would cost more than the requests themselves.
 """
 
 from __future__ import annotations
@@ -16,17 +17,17 @@ from bevel_tui.sandbox.apiserver.state import ClusterState
 
 
 class SimulatedCluster(ClusterState):
-    """A cluster that answers requests. Start it with `start` or as an async context manager."""
+    """A simulated cluster with an API server. Call `start`, or use it as an async context manager."""
 
     _runner: web.ServerRunner | None = None
 
     async def start(self, host: str = "127.0.0.1", port: int = 0) -> Self:
-        """Listen on a loopback address (port 0: any free port). Raises OSError.
+        """Start listening on a loopback address; port 0 picks any free port. Raise OSError if binding fails.
 
-        A stopped cluster can be started again and keeps all its objects, like an API server with its etcd.
+        A stopped cluster can be restarted and keeps all its objects, like an API server whose etcd has survived.
         """
         if self._runner is not None:
-            raise RuntimeError(f"the simulated cluster {self.name} is running")
+            raise RuntimeError(f"the simulated cluster {self.name} is already running")
         handler = Handler(self)
         self._runner = web.ServerRunner(web.Server(handler, access_log=None), shutdown_timeout=1.0)
         await self._runner.setup()
@@ -41,11 +42,11 @@ class SimulatedCluster(ClusterState):
         (self.host, self.port), (_, self.plain_port) = (address[:2] for address in self._runner.addresses)
         self.names = frozenset({host, "localhost"})
         self.bootstrap.run()
-        await asyncio.sleep(0)  # the controllers furnish the namespaces
+        await asyncio.sleep(0)  # let the controllers populate the namespaces
         return self
 
     async def stop(self) -> None:
-        """End all watches and close the port. The objects are kept."""
+        """Close all watches and stop listening. The stored objects are retained."""
         self.store.close_watches()
         self.logs.close()
         if self._runner is not None:

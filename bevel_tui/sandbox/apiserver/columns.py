@@ -1,4 +1,4 @@
-"""The columns of `kubectl get` for each kind, and the format of their cells."""
+"""Defines the columns that `kubectl get` shows for each kind, and formats their cells."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ Cell = Callable[[MutableObject], object]
 
 
 class Column(NamedTuple):
-    """A column. `wide` columns appear only with -o wide."""
+    """A table column. If `wide` is set, the column appears only with ``-o wide``."""
 
     name: str
     cell: Cell
@@ -23,7 +23,7 @@ class Column(NamedTuple):
 
 
 def member_cell(*keys: str, default: object = None) -> Cell:
-    """A cell with the member at a path."""
+    """Return a cell function that reads the field at the given path."""
 
     def cell(obj: MutableObject) -> object:
         value = JsonView(obj).value(*keys)
@@ -33,7 +33,7 @@ def member_cell(*keys: str, default: object = None) -> Cell:
 
 
 def format_age(timestamp: object) -> str:
-    """The age of a timestamp in kubectl's format: ``5s``, ``3m10s``, ``4h``, ``2d``."""
+    """Format the age of a timestamp as kubectl does, such as ``5s``, ``3m10s``, ``4h`` or ``2d``."""
     if not timestamp:
         return "<unknown>"
     then = datetime.datetime.fromisoformat(str(timestamp))
@@ -41,7 +41,7 @@ def format_age(timestamp: object) -> str:
 
 
 def format_duration(seconds: int) -> str:
-    """A duration in seconds in kubectl's format."""
+    """Format a number of seconds as kubectl does."""
     seconds = max(seconds, 0)
     if seconds < 120:
         return f"{seconds}s"
@@ -79,25 +79,25 @@ def _labels_cell(*keys: str) -> Cell:
     return lambda obj: ",".join(f"{k}={v}" for k, v in sorted(JsonView(obj).mapping(*keys).items()))
 
 
-def _describe_end(state: JsonView) -> str:
+def _describe_termination(state: JsonView) -> str:
     return state.text("reason") or f"ExitCode:{state.get('exitCode')}"
 
 
 def _find_init_status(pod: Pod) -> str | None:
-    """The STATUS column of a pod whose init containers have not all succeeded."""
+    """Return the STATUS column of a pod that is still initializing, or None if all init containers succeeded."""
     for n, container in enumerate(pod.init_statuses):
         if container.value("state", "terminated") is not None:
             if container.terminated.exit_code == 0:
                 continue
-            return f"Init:{_describe_end(container.terminated)}"
+            return f"Init:{_describe_termination(container.terminated)}"
         if container.waiting.reason not in {"", "PodInitializing"}:
             return f"Init:{container.waiting.reason}"
         return f"Init:{n}/{len(pod.pod_spec.init_containers)}"
     return None
 
 
-def _pod_status(obj: MutableObject) -> str:
-    """The STATUS column: the phase, or a more precise reason."""
+def _format_pod_status(obj: MutableObject) -> str:
+    """Return a pod's STATUS column, which shows its phase unless there is a more specific reason."""
     pod = Pod(obj)
     if pod.is_being_deleted:
         return "Terminating"
@@ -110,13 +110,13 @@ def _pod_status(obj: MutableObject) -> str:
         if container.waiting.reason:
             reason = container.waiting.reason
         elif container.value("state", "terminated") is not None:
-            reason = _describe_end(container.terminated)
+            reason = _describe_termination(container.terminated)
         elif container.is_ready and container.value("state", "running") is not None:
             is_running = True
     return "Running" if reason == "Completed" and is_running else reason
 
 
-def _pod_ready(obj: MutableObject) -> str:
+def _format_pod_ready(obj: MutableObject) -> str:
     pod = Pod(obj)
     return f"{sum(container.is_ready for container in pod.statuses)}/{len(pod.pod_spec.containers)}"
 
@@ -143,18 +143,18 @@ def _format_ports(obj: MutableObject) -> str:
     return ",".join(port_texts)
 
 
-def _node_status(obj: MutableObject) -> str:
+def _format_node_status(obj: MutableObject) -> str:
     node = KubeObject(obj)
     text = "Ready" if node.is_ready else "NotReady" if node.condition("Ready") else "Unknown"
     return text + (",SchedulingDisabled" if node.spec.flag("unschedulable") else "")
 
 
-def _node_roles(obj: MutableObject) -> str:
-    mark = "node-role.kubernetes.io/"
-    return ",".join(sorted(k[len(mark) :] for k in KubeObject(obj).labels if k.startswith(mark)))
+def _format_node_roles(obj: MutableObject) -> str:
+    prefix = "node-role.kubernetes.io/"
+    return ",".join(sorted(k[len(prefix) :] for k in KubeObject(obj).labels if k.startswith(prefix)))
 
 
-def _node_address(kind: str) -> Cell:
+def _node_address_cell(kind: str) -> Cell:
     return lambda obj: next(
         (a["address"] for a in JsonView(obj).parts("status", "addresses") if a["type"] == kind), "<none>"
     )
@@ -168,7 +168,7 @@ def _format_addresses(obj: MutableObject) -> str:
     return ",".join(entry.text("ip") or entry.text("hostname") for entry in KubeService(obj).balancer_entries)
 
 
-def _job_status(obj: MutableObject) -> str:
+def _format_job_status(obj: MutableObject) -> str:
     job = KubeObject(obj)
     for kind in ("Complete", "Failed", "Suspended", "FailureTarget"):
         if job.condition(kind).is_true:
@@ -176,7 +176,7 @@ def _job_status(obj: MutableObject) -> str:
     return "Terminating" if job.is_being_deleted else "Running"
 
 
-def _job_duration(obj: MutableObject) -> str:
+def _format_job_duration(obj: MutableObject) -> str:
     status = KubeObject(obj).status
     start = status.time("startTime")
     if start is None:
@@ -185,7 +185,7 @@ def _job_duration(obj: MutableObject) -> str:
     return format_duration(int(end - start))
 
 
-def _event_last(obj: MutableObject) -> str:
+def _format_last_seen(obj: MutableObject) -> str:
     return format_age(obj.get("lastTimestamp") or obj.get("eventTime") or obj["metadata"].get("creationTimestamp"))
 
 
@@ -227,8 +227,8 @@ _REFERENCE = Column("Role", lambda obj: f"{obj['roleRef'].get('kind')}/{obj['rol
 
 COLUMNS: dict[str, list[Column]] = {
     "pods": [
-        Column("Ready", _pod_ready),
-        Column("Status", _pod_status),
+        Column("Ready", _format_pod_ready),
+        Column("Status", _format_pod_status),
         Column("Restarts", _format_restarts),
         AGE,
         Column("IP", member_cell("status", "podIP"), wide=True),
@@ -251,12 +251,12 @@ COLUMNS: dict[str, list[Column]] = {
         AGE,
     ],
     "nodes": [
-        Column("Status", _node_status),
-        Column("Roles", _node_roles),
+        Column("Status", _format_node_status),
+        Column("Roles", _format_node_roles),
         AGE,
         Column("Version", member_cell("status", "nodeInfo", "kubeletVersion")),
-        Column("Internal-IP", _node_address("InternalIP"), wide=True),
-        Column("External-IP", _node_address("ExternalIP"), wide=True),
+        Column("Internal-IP", _node_address_cell("InternalIP"), wide=True),
+        Column("External-IP", _node_address_cell("ExternalIP"), wide=True),
         Column("OS-Image", member_cell("status", "nodeInfo", "osImage"), wide=True),
         Column("Kernel-Version", member_cell("status", "nodeInfo", "kernelVersion"), wide=True),
         Column("Container-Runtime", member_cell("status", "nodeInfo", "containerRuntimeVersion"), wide=True),
@@ -288,7 +288,7 @@ COLUMNS: dict[str, list[Column]] = {
         AGE,
     ],
     "events": [
-        Column("Last Seen", _event_last),
+        Column("Last Seen", _format_last_seen),
         Column("Type", member_cell("type")),
         Column("Reason", member_cell("reason")),
         Column("Object", lambda o: f"{o['involvedObject']['kind'].lower()}/{o['involvedObject'].get('name')}"),
@@ -321,9 +321,9 @@ COLUMNS: dict[str, list[Column]] = {
         *_TEMPLATE,
     ],
     "jobs.batch": [
-        Column("Status", _job_status),
+        Column("Status", _format_job_status),
         Column("Completions", _format_completions),
-        Column("Duration", _job_duration),
+        Column("Duration", _format_job_duration),
         AGE,
         *_TEMPLATE,
     ],

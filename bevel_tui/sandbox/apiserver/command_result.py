@@ -1,4 +1,4 @@
-"""The answer to `exec`. The API server sends it, and the simulated containers make it."""
+"""The result of an `exec` request, which a simulated container produces and the API server sends to the client."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 
 class CommandResult(NamedTuple):
-    """The result of a command: its exit code and its output."""
+    """A command's exit code, stdout and stderr."""
 
     code: int
     output: str = ""

@@ -1,4 +1,4 @@
-"""CustomResourceDefinitions: the steps from a stored definition to a served resource."""
+"""Turns stored CustomResourceDefinitions into resources that the API server serves."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _VERBS = ["create", "delete", "deletecollection", "get", "list", "patch", "updat
 
 
 class Definitions:
-    """Watches the definitions in a store and updates the cluster's table of kinds."""
+    """Watches the CRDs in a store and keeps the cluster's table of kinds up to date."""
 
     def __init__(self, store: Store, kinds: KindTable) -> None:
         self._store = store
@@ -41,10 +41,10 @@ class Definitions:
         storage = next((k for k in served if storing and k.version == storing["name"]), None)
         if storage is None and storing is not None:
             storage = _build_kind(spec, storing)
-        self._kinds.replace(definition["metadata"]["name"], _by_preference(served), storage)
+        self._kinds.replace(definition["metadata"]["name"], _sort_by_preference(served), storage)
 
     def _accept_names(self, name: str) -> None:
-        """Accept the names and set the status. In a real cluster, controllers do so a moment later."""
+        """Mark a CRD's names as accepted in its status, as a real cluster's controllers do shortly after a write."""
         live = self._store.get(RESOURCE, None, name)
         if live is None:
             return
@@ -64,8 +64,7 @@ class Definitions:
             self._store.put(RESOURCE, {**live, "status": accepted_status})
 
     def _remove_definition(self, name: str) -> None:
-        """Stop serving a deleted definition and delete its resources (in a real cluster, by the definition's
-        finalizer)."""
+        """Stop serving a deleted CRD and delete its custom resources, as its finalizer would in a real cluster."""
         for obj in list(self._store.collection(name).all(None)):
             self._store.remove(name, obj["metadata"].get("namespace"), obj["metadata"]["name"])
         self._store.close_watches(name)
@@ -114,8 +113,8 @@ def _describe_subresource(name: str, kind: str) -> dict[str, object]:
     }
 
 
-def _by_preference(kinds: tuple[Kind, ...]) -> tuple[Kind, ...]:
-    """The versions in the order of discovery: newest stable version first, then beta, then alpha."""
+def _sort_by_preference(kinds: tuple[Kind, ...]) -> tuple[Kind, ...]:
+    """Sort versions in discovery order: stable, then beta, then alpha, with the newest first in each group."""
 
     def rank(kind: Kind) -> tuple[int, int, int]:
         version_match = re.fullmatch(r"v(\d+)(?:(alpha|beta)(\d+))?", kind.version)
@@ -128,5 +127,5 @@ def _by_preference(kinds: tuple[Kind, ...]) -> tuple[Kind, ...]:
 
 
 def build_condition(kind: str, reason: str, message: str) -> dict[str, object]:
-    """A condition that became true now."""
+    """Build a status condition that has just become true."""
     return {"type": kind, "status": "True", "reason": reason, "message": message, "lastTransitionTime": timestamp()}

@@ -1,7 +1,7 @@
-"""Deletion of objects: grace periods, finalizers, garbage collection by owner, and terminating namespaces.
+"""Deletes objects, handling grace periods, finalizers, garbage collection and terminating namespaces.
 
-In a real cluster the controller manager does the last two a moment later. Here they run in the next iteration of the
-event loop, so that clients see the same sequence of states.
+In a real cluster, the controller manager collects garbage and empties namespaces shortly after the request. Here that
+work runs in the next iteration of the event loop, so that clients see the same sequence of states.
 """
 
 from __future__ import annotations
@@ -23,13 +23,13 @@ from bevel_tui.sandbox.clock import moment
 FOREGROUND = "foregroundDeletion"
 ORPHAN = "orphan"
 PERMANENT_NAMESPACES = ("default", "kube-system", "kube-public", "kube-node-lease")
-#: seconds until an object is deleted whose owners never existed
+#: how long to wait before deleting an object whose owners never existed
 _ABSENT_OWNER_SECONDS = 1.0
 Key = tuple[str, str, str]
 
 
 class Lifecycle:
-    """Deletes the objects of one cluster."""
+    """Handles object deletion for one cluster."""
 
     def __init__(self, api: Api) -> None:
         self._api = api
@@ -42,10 +42,10 @@ class Lifecycle:
     def delete(
         self, kind: Kind, namespace: str | None, name: str, options: Object, *, dry_run: bool
     ) -> tuple[MutableObject, bool]:
-        """Delete an object. Returns its last state and whether it is already removed. Raises Refusal: 404, 409.
+        """Delete an object, and return its last state and whether it has already been removed.
 
-        `options` are metav1.DeleteOptions. A pod with a node is only marked until its kubelet deletes it with
-        gracePeriodSeconds 0.
+        `options` is a metav1.DeleteOptions. A scheduled pod is only marked for deletion until its kubelet deletes it
+        with gracePeriodSeconds 0. Raise ApiRefusal(404) if the object does not exist, or ApiRefusal(409) on a conflict.
         """
         live = self._api.get(kind, namespace, name)
         meta = live["metadata"]
@@ -58,7 +58,7 @@ class Lifecycle:
             if dry_run:
                 return live, True
             last = self._store.remove(kind.resource, namespace, name) or live
-            if last["metadata"].get("deletionGracePeriodSeconds"):  # it was given time, which is over now
+            if last["metadata"].get("deletionGracePeriodSeconds"):  # the grace period is over now
                 last = {**last, "metadata": {**last["metadata"], "deletionGracePeriodSeconds": 0}}
             return last, True
         marked = _with_deletion_mark(live, finalizers, grace)
@@ -67,7 +67,10 @@ class Lifecycle:
         return self._store.put(kind.resource, marked), False
 
     def bind_pod(self, kind: Kind, namespace: str | None, name: str, binding: JsonView) -> None:
-        """Assign a pod to a node, for a scheduler. Raises Refusal: 404, 409."""
+        """Bind a pod to a node on behalf of a scheduler.
+
+        Raise ApiRefusal if it is missing (404) or already bound (409).
+        """
         live = self._api.get(kind, namespace, name)
         node = Pod(live).pod_spec.node_name
         if node:
@@ -91,7 +94,7 @@ class Lifecycle:
         return stored
 
     def _remove_finalized(self, kind: Kind, obj: MutableObject) -> None:
-        """Remove an object that is being deleted, after a write removed its last finalizer."""
+        """Remove a terminating object after a write has removed its last finalizer."""
         meta = obj["metadata"]
         if kind.resource == "namespaces":
             if not JsonView(obj).flag("spec", "finalizers"):
@@ -102,30 +105,30 @@ class Lifecycle:
     # ------------------------------------------------------------ controllers
 
     def _handle_change(self, resource: str, event: StoreEvent) -> None:
-        """Schedule the controllers' work for a change in the store."""
+        """Schedule the controller work that a change in the store triggers."""
         meta = event.obj["metadata"]
         uid = meta["uid"]
         if resource in FINALIZERS and meta.get("deletionTimestamp"):
-            asyncio.get_running_loop().call_soon(self._let_volumes_go, resource)
+            asyncio.get_running_loop().call_soon(self._release_protection, resource)
         if event.change == "DELETED":
             if resource == "pods" and event.obj["spec"].get("volumes"):
-                asyncio.get_running_loop().call_soon(self._let_volumes_go, "persistentvolumeclaims")
+                asyncio.get_running_loop().call_soon(self._release_protection, "persistentvolumeclaims")
             if self._store.dependents(uid):
                 asyncio.get_running_loop().call_soon(self._delete_dependents, uid)
             for owner in meta.get("ownerReferences") or ():
-                asyncio.get_running_loop().call_soon(self._review_owner, owner.get("uid", ""))
+                asyncio.get_running_loop().call_soon(self._process_terminating_owner, owner.get("uid", ""))
             namespace = meta.get("namespace")
             if namespace and self._is_terminating(namespace):
                 asyncio.get_running_loop().call_soon(self._empty_namespace, namespace)
             return
         if meta.get("deletionTimestamp") and {FOREGROUND, ORPHAN} & set(meta.get("finalizers") or ()):
-            asyncio.get_running_loop().call_soon(self._review_owner, uid)
+            asyncio.get_running_loop().call_soon(self._process_terminating_owner, uid)
         elif meta.get("ownerReferences") and event.change == "ADDED":
             key = (resource, meta.get("namespace") or "", meta["name"])
             if all(self._store.by_uid(ref.get("uid", "")) is None for ref in meta["ownerReferences"]):
-                asyncio.get_running_loop().call_later(_ABSENT_OWNER_SECONDS, self._collect_absent, key, uid)
+                asyncio.get_running_loop().call_later(_ABSENT_OWNER_SECONDS, self._collect_ownerless, key, uid)
 
-    def _let_volumes_go(self, resource: str) -> None:
+    def _release_protection(self, resource: str) -> None:
         """Remove the protection finalizer from unused claims or volumes that are being deleted."""
         for obj in list(self._store.collection(resource).all(None)):
             meta = obj["metadata"]
@@ -136,13 +139,13 @@ class Lifecycle:
                 and not in_use(self._store, resource, obj)
             ):
                 finalizers.remove(FINALIZERS[resource])
-                self._rewrite((resource, meta.get("namespace") or "", meta["name"]), obj, finalizers=finalizers)
+                self._update_metadata((resource, meta.get("namespace") or "", meta["name"]), obj, finalizers=finalizers)
 
     def _is_terminating(self, namespace: str) -> bool:
-        space = self._store.get("namespaces", None, namespace)
-        return space is not None and bool(space["metadata"].get("deletionTimestamp"))
+        namespace_object = self._store.get("namespaces", None, namespace)
+        return namespace_object is not None and bool(namespace_object["metadata"].get("deletionTimestamp"))
 
-    def _collect_absent(self, key: Key, uid: str) -> None:
+    def _collect_ownerless(self, key: Key, uid: str) -> None:
         """Delete an object whose owners never existed."""
         obj = self._store.get(*key)
         if obj is None or obj["metadata"]["uid"] != uid:
@@ -152,22 +155,22 @@ class Lifecycle:
             self._delete_by_key(key, "Background")
 
     def _delete_dependents(self, uid: str) -> None:
-        """Delete the dependents of the deleted owner `uid`, except those with another owner."""
+        """Delete the dependents of the deleted owner `uid`, unless they still have another owner."""
         for key, obj, refs in self._list_dependents(uid):
             if any(self._store.by_uid(r.get("uid", "")) for r in refs):
-                self._rewrite(key, obj, ownerReferences=refs)
+                self._update_metadata(key, obj, ownerReferences=refs)
             else:
                 self._delete_by_key(key, "Background")
 
     def _list_dependents(self, uid: str) -> Iterator[tuple[Key, MutableObject, list[Object]]]:
-        """The dependents of an owner that still exist at their turn, each with the references to its other owners."""
+        """Yield each of an owner's dependents with its remaining owner references, skipping any deleted meanwhile."""
         for key in self._store.dependents(uid):
             obj = self._store.get(*key)
             if obj:
                 yield key, obj, [ref for ref in obj["metadata"]["ownerReferences"] if ref.get("uid") != uid]
 
-    def _review_owner(self, uid: str) -> None:
-        """Process an owner that is being deleted: delete its dependents first (foreground), or release them (orphan)."""
+    def _process_terminating_owner(self, uid: str) -> None:
+        """Process a terminating owner by deleting (foreground) or orphaning its dependents, as its finalizer requires."""
         key = self._store.by_uid(uid)
         owner = self._store.get(*key) if key else None
         if key is None or owner is None or not owner["metadata"].get("deletionTimestamp"):
@@ -175,7 +178,7 @@ class Lifecycle:
         finalizers = list(owner["metadata"].get("finalizers") or ())
         if ORPHAN in finalizers:
             for dependent, obj, refs in self._list_dependents(uid):
-                self._rewrite(dependent, obj, ownerReferences=refs)
+                self._update_metadata(dependent, obj, ownerReferences=refs)
             finalizers.remove(ORPHAN)
         elif FOREGROUND in finalizers:
             for dependent, obj, _ in self._list_dependents(uid):
@@ -188,7 +191,7 @@ class Lifecycle:
             return
         owner = self._store.get(*key)
         if owner is not None:
-            self._rewrite(key, owner, finalizers=finalizers)
+            self._update_metadata(key, owner, finalizers=finalizers)
 
     def _has_blocking_dependents(self, uid: str) -> bool:
         refs = (ref for _, obj, _ in self._list_dependents(uid) for ref in KubeObject(obj).owners)
@@ -199,7 +202,7 @@ class Lifecycle:
         if kind is not None and self._store.get(*key):
             self.delete(kind, key[1] or None, key[2], {"propagationPolicy": policy}, dry_run=False)
 
-    def _rewrite(self, key: Key, obj: MutableObject, **members: Sequence[object]) -> None:
+    def _update_metadata(self, key: Key, obj: MutableObject, **members: Sequence[object]) -> None:
         meta = {k: v for k, v in {**obj["metadata"], **members}.items() if v != []}
         stored = self._store.put(key[0], {**obj, "metadata": meta})
         kind = self._api.kinds.storage(key[0])
@@ -207,7 +210,7 @@ class Lifecycle:
             self._remove_finalized(kind, stored)
 
     def _empty_namespace(self, namespace: str) -> None:
-        """Delete the remaining objects of a terminating namespace. Remove the namespace when it is empty."""
+        """Delete the remaining objects in a terminating namespace, and remove the namespace once it is empty."""
         if not self._is_terminating(namespace):
             return
         remaining_objects = []
@@ -217,51 +220,55 @@ class Lifecycle:
                     self._delete_by_key((resource, namespace, obj["metadata"]["name"]), "Background")
                 if self._store.get(resource, namespace, obj["metadata"]["name"]):
                     remaining_objects.append((resource, obj))
-        space = self._store.get("namespaces", None, namespace)
-        if space is None:
+        namespace_object = self._store.get("namespaces", None, namespace)
+        if namespace_object is None:
             return
         if remaining_objects:
-            self._report_remaining_objects(space, remaining_objects)
+            self._report_remaining_objects(namespace_object, remaining_objects)
             return
-        space = {**space, "spec": {**KubeObject(space).spec, "finalizers": []}}
-        stored = self._store.put("namespaces", space)
+        namespace_object = {**namespace_object, "spec": {**KubeObject(namespace_object).spec, "finalizers": []}}
+        stored = self._store.put("namespaces", namespace_object)
         if not stored["metadata"].get("finalizers"):
             self._store.remove("namespaces", None, namespace)
 
     def _report_remaining_objects(
-        self, space: MutableObject, remaining_objects: list[tuple[str, MutableObject]]
+        self, namespace_object: MutableObject, remaining_objects: list[tuple[str, MutableObject]]
     ) -> None:
         """Report the remaining objects in the namespace's conditions."""
         counts = Counter(f"{resource}." for resource, _ in remaining_objects)
-        holders = Counter(name for _, obj in remaining_objects for name in KubeObject(obj).meta.texts("finalizers"))
+        finalizer_counts = Counter(
+            name for _, obj in remaining_objects for name in KubeObject(obj).meta.texts("finalizers")
+        )
         remaining = ", ".join(f"{name} has {number} resource instances" for name, number in sorted(counts.items()))
-        finalizers = ", ".join(f"{name} in {number} resource instances" for name, number in sorted(holders.items()))
+        finalizers = ", ".join(
+            f"{name} in {number} resource instances" for name, number in sorted(finalizer_counts.items())
+        )
         text = f"Some resources are remaining: {remaining}"
         conditions = [build_condition("NamespaceContentRemaining", "SomeResourcesRemain", text)]
         if finalizers:
             text = f"Some content in the namespace has finalizers remaining: {finalizers}"
             conditions.append(build_condition("NamespaceFinalizersRemaining", "SomeFinalizersRemain", text))
-        status = KubeObject(space).status
+        status = KubeObject(namespace_object).status
         old = status.parts("conditions")
         if [(c["type"], c["message"]) for c in old] != [(c["type"], c["message"]) for c in conditions]:
-            self._store.put("namespaces", {**space, "status": {**status, "conditions": conditions}})
+            self._store.put("namespaces", {**namespace_object, "status": {**status, "conditions": conditions}})
 
 
 def _check_preconditions(kind: Kind, meta: Object, preconditions: Mapping[str, str]) -> None:
-    for key, label, perhaps in (
+    for key, label, likely_cause in (
         ("uid", "UID", "deleted and then recreated"),
         ("resourceVersion", "ResourceVersion", "modified"),
     ):
         if preconditions.get(key) and preconditions[key] != meta[key]:
             reason = (
                 f"the {label} in the precondition ({preconditions[key]}) does not match the {label} in record "
-                f"({meta[key]}). The object might have been {perhaps}"
+                f"({meta[key]}). The object might have been {likely_cause}"
             )
             raise conflict(kind.kind, kind.group, meta["name"], reason)
 
 
 def _choose_finalizers(finalizers: list[str], options: Object) -> list[str]:
-    """A propagation policy replaces the garbage collector's finalizers with its own."""
+    """Return `finalizers` with the garbage collector's entries adjusted to the requested propagation policy."""
     policy = "Orphan" if options.get("orphanDependents") is True else options.get("propagationPolicy")
     if policy is None:
         return finalizers
@@ -272,7 +279,7 @@ def _choose_finalizers(finalizers: list[str], options: Object) -> list[str]:
 
 
 def _grace_seconds(kind: Kind, live: MutableObject, options: Object) -> int:
-    """The seconds between the mark and the removal of an object. Only pods have a grace period."""
+    """Return the seconds between marking an object for deletion and removing it. Only pods have a grace period."""
     if kind.resource != "pods":
         return 0
     pod = Pod(live)

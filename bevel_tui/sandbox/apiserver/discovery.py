@@ -1,4 +1,4 @@
-"""Discovery of groups, versions and resources, in the aggregated and the plain format."""
+"""Builds the discovery documents for groups, versions and resources, in both aggregated and unaggregated form."""
 
 from __future__ import annotations
 
@@ -6,12 +6,12 @@ from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.apiserver.kinds import Kind, KindTable
 
 AGGREGATED = "application/json;g=apidiscovery.k8s.io;v={version};as=APIGroupDiscoveryList"
-#: semver build metadata, so that every `kubectl version` shows that the cluster is simulated
+#: the semver build metadata makes `kubectl version` show that the cluster is simulated
 GIT_VERSION = "v1.34.2+simulated"
 
 
 def version_info() -> dict[str, object]:
-    """The answer of /version."""
+    """Return the response for /version."""
     return {
         "major": "1",
         "minor": "34",
@@ -30,7 +30,7 @@ def version_info() -> dict[str, object]:
 
 
 def aggregated_discovery(kinds: KindTable, api_version: str, *, core: bool) -> dict[str, object]:
-    """The APIGroupDiscoveryList in version v2 or v2beta1, for /api (`core`) or /apis."""
+    """Return the APIGroupDiscoveryList (v2 or v2beta1) for /api if `core` is set, otherwise for /apis."""
     items = []
     for group, versions in kinds.group_versions().items():
         if (group == "") != core:
@@ -65,7 +65,7 @@ def _describe_resource(kind: Kind) -> dict[str, object]:
 
 
 def legacy_versions(address: str) -> dict[str, object]:
-    """The plain answer of /api."""
+    """Return the unaggregated response for /api."""
     return {
         "kind": "APIVersions",
         "versions": ["v1"],
@@ -74,13 +74,13 @@ def legacy_versions(address: str) -> dict[str, object]:
 
 
 def list_groups(kinds: KindTable) -> dict[str, object]:
-    """The plain answer of /apis."""
+    """Return the unaggregated response for /apis."""
     group_entries = [_build_group(name, versions) for name, versions in kinds.group_versions().items() if name]
     return {"kind": "APIGroupList", "apiVersion": "v1", "groups": group_entries}
 
 
 def describe_group(kinds: KindTable, name: str) -> dict[str, object] | None:
-    """The answer of /apis/<group>. None if the group does not exist."""
+    """Return the response for /apis/<group>, or None if the group does not exist."""
     versions = kinds.group_versions().get(name)
     return {"kind": "APIGroup", "apiVersion": "v1", **_build_group(name, versions)} if versions and name else None
 
@@ -91,7 +91,7 @@ def _build_group(name: str, versions: list[str]) -> dict[str, object]:
 
 
 def list_resources(kinds: KindTable, group_name: str, version_name: str) -> dict[str, object] | None:
-    """The answer of /apis/<group>/<version>. None if the version is not served."""
+    """Return the response for /apis/<group>/<version>, or None if that version is not served."""
     resource_entries: list[dict[str, object]] = []
     for kind in kinds.in_version(group_name, version_name):
         entry: dict[str, object] = {
@@ -106,7 +106,7 @@ def list_resources(kinds: KindTable, group_name: str, version_name: str) -> dict
                 entry[key] = kind.discovery[key]
         resource_entries.append(entry)
         for sub in kind.discovery.get("subresources", ()):
-            more = {
+            sub_entry = {
                 "name": f"{kind.plural}/{sub['subresource']}",
                 "singularName": "",
                 "namespaced": kind.namespaced,
@@ -115,8 +115,8 @@ def list_resources(kinds: KindTable, group_name: str, version_name: str) -> dict
             }
             for key in ("group", "version"):
                 if sub["responseKind"].get(key):
-                    more[key] = sub["responseKind"][key]
-            resource_entries.append(more)
+                    sub_entry[key] = sub["responseKind"][key]
+            resource_entries.append(sub_entry)
     if not resource_entries:
         return None
     group_version = f"{group_name}/{version_name}" if group_name else version_name

@@ -1,4 +1,7 @@
-"""Refusals with the wording of a real API server. People read the messages, and tools check code, reason and causes."""
+"""Builds error responses that match those of a real API server.
+
+The match has to be exact, because people read the messages and tools check the code, reason and causes.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +28,7 @@ _REASONS = {
 
 
 class Cause(NamedTuple):
-    """A problem with a field. `reason` is one of Kubernetes' values: FieldValueInvalid, FieldValueRequired..."""
+    """A validation error in one field. `reason` is a Kubernetes cause type, such as FieldValueInvalid."""
 
     reason: str
     message: str
@@ -53,8 +56,8 @@ def too_long(field: str, limit: str) -> Cause:
     return Cause("FieldValueTooLong", f"Too long: may not be more than {limit}", field)
 
 
-class ApiRefusal(Exception):  # noqa: N818 - it is an answer, not a defect
-    """An answer other than success. `details` are metav1.StatusDetails."""
+class ApiRefusal(Exception):  # noqa: N818 - it is an API response, not a bug
+    """An error response from the API server. `details` is a metav1.StatusDetails."""
 
     def __init__(
         self,
@@ -75,7 +78,7 @@ class ApiRefusal(Exception):  # noqa: N818 - it is an answer, not a defect
         self.meta = meta or {}
 
     def status(self) -> dict[str, object]:
-        """The metav1.Status document."""
+        """Return this error as a metav1.Status document."""
         document = build_status("Failure", metadata=self.meta, message=self.message)
         if self.reason:
             document["reason"] = self.reason
@@ -86,12 +89,12 @@ class ApiRefusal(Exception):  # noqa: N818 - it is an answer, not a defect
 
 
 def build_status(outcome: str, **fields: object) -> dict[str, object]:
-    """A metav1.Status with the outcome Success or Failure."""
+    """Build a metav1.Status document. `outcome` is either Success or Failure."""
     return {"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": outcome, **fields}
 
 
 def resource_name(plural: str, group: str) -> str:
-    """The resource's name in messages: ``deployments.apps``, or ``pods`` for the core group."""
+    """Return a resource's name as it appears in messages: ``deployments.apps``, or just ``pods`` in the core group."""
     return f"{plural}.{group}" if group else plural
 
 
@@ -110,7 +113,7 @@ def not_found(plural: str, group: str, name: str) -> ApiRefusal:
 
 
 class NoSuchPath(ApiRefusal):
-    """No handler exists for the path. The answer is Go's plain text instead of a Status."""
+    """A 404 for a path that has no handler. It is sent as Go's plain-text response rather than as a Status."""
 
     def __init__(self) -> None:
         super().__init__(404, "404 page not found")
@@ -120,11 +123,14 @@ def no_such_path() -> ApiRefusal:
     return ApiRefusal(404, "the server could not find the requested resource", details={})
 
 
-def already_exists(plural: str, group: str, name: str, *, going: bool = False) -> ApiRefusal:
-    """The refusal of a create request. `going`: the existing object is being deleted."""
+def already_exists(plural: str, group: str, name: str, *, is_terminating: bool = False) -> ApiRefusal:
+    """Build the error for creating an object that already exists.
+
+    Set `is_terminating` if that object is being deleted.
+    """
     return ApiRefusal(
         409,
-        f'{"object is being deleted: " if going else ""}{resource_name(plural, group)} "{name}" already exists',
+        f'{"object is being deleted: " if is_terminating else ""}{resource_name(plural, group)} "{name}" already exists',
         reason="AlreadyExists",
         details=build_details(plural, group, name),
     )
@@ -159,9 +165,12 @@ def bad_request(message: str) -> ApiRefusal:
     return ApiRefusal(400, message)
 
 
-def expired(message: str, goes_on: str = "") -> ApiRefusal:
-    """The refusal of an expired continue token. `goes_on` is a token for the rest of the list in its current state."""
-    return ApiRefusal(410, message, meta={"continue": goes_on} if goes_on else None)
+def expired(message: str, continue_token: str = "") -> ApiRefusal:
+    """Build the error for an expired continue token.
+
+    `continue_token` is a new token with which the client can fetch the rest of the list in its current state.
+    """
+    return ApiRefusal(410, message, meta={"continue": continue_token} if continue_token else None)
 
 
 def method_not_allowed() -> ApiRefusal:
@@ -176,8 +185,11 @@ def unsupported_media_type(accepted: Sequence[str]) -> ApiRefusal:
 
 
 def apply_conflict(conflicts: Sequence[tuple[str, str]]) -> ApiRefusal:
-    """The refusal of an apply. `conflicts`: ``(manager as shown, field path)`` pairs, e.g. ``('"kubectl" using
-    apps/v1', '.spec.replicas')``."""
+    """Build the error for a server-side apply that conflicts with other managers.
+
+    `conflicts` contains ``(formatted manager, field path)`` pairs, such as ``('"kubectl" using apps/v1',
+    '.spec.replicas')``.
+    """
     number = len(conflicts)
     if number == 1:
         manager, path = conflicts[0]

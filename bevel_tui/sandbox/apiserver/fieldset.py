@@ -1,8 +1,8 @@
-"""Sets of fields that a manager owns, and their serialization (FieldsV1).
+"""Represents the set of fields that a manager owns, and converts it to and from FieldsV1.
 
-A field is a tuple of path elements in the syntax of FieldsV1: ``f:name`` is a member, ``k:{"name":"x"}`` an item of a
-list of type map, ``v:"x"`` an item of a set. A set of fields is a Python set of such tuples, so that Python's set
-operators apply.
+A field is a tuple of path elements in FieldsV1 syntax: ``f:name`` is a named field, ``k:{"name":"x"}`` is an item in a
+list of type map, and ``v:"x"`` is an item in a set. A field set is a plain Python set of these tuples, so the usual set
+operators work on it.
 """
 
 from __future__ import annotations
@@ -15,23 +15,23 @@ from bevel_tui.sandbox.apiserver.schema import Type
 
 Path = tuple[str, ...]
 FieldSet = set[Path]
-#: marks an existing container, independent of its content
+#: marks a map or list item as present, regardless of its content
 _PRESENT = object()
 
 
 def key_element(keys: tuple[str, ...], values: tuple[object, ...]) -> str:
-    """The path element of an item of a list of type map."""
+    """Return the path element for an item in a list of type map."""
     key_members = {k: v for k, v in sorted(zip(keys, values, strict=True)) if v is not None}
     return "k:" + json.dumps(key_members, separators=(",", ":"), ensure_ascii=False)
 
 
 def value_element(value: object) -> str:
-    """The path element of an item of a list of type set."""
+    """Return the path element for an item in a list of type set."""
     return "v:" + json.dumps(value, separators=(",", ":"), ensure_ascii=False)
 
 
 def flatten(value: object, type_: Type) -> dict[Path, object]:
-    """All fields of a value with their content: leaves have their values, and items of lists a mark of presence."""
+    """Return every field in `value` by path. Leaves map to their values, and list items to a presence marker."""
     out: dict[Path, object] = {}
     _collect_values(value, type_, (), out)
     return out
@@ -42,10 +42,10 @@ def _collect_values(value: object, type_: Type, path: Path, out: dict[Path, obje
         if not value and path:
             out[path] = value
         for key, item in value.items():
-            place = (*path, f"f:{key}")
-            _collect_values(item, type_.child(key), place, out)
+            child_path = (*path, f"f:{key}")
+            _collect_values(item, type_.child(key), child_path, out)
             if type_.shape != "struct" or key not in type_.names:
-                out.setdefault(place, _PRESENT)
+                out.setdefault(child_path, _PRESENT)
     elif isinstance(value, list) and type_.shape == "list" and type_.list_type == "map":
         if not value:
             out[path] = value
@@ -54,11 +54,11 @@ def _collect_values(value: object, type_: Type, path: Path, out: dict[Path, obje
             if key is None:
                 out[path] = value
                 continue
-            place = (*path, key_element(type_.keys, key))
-            out[place] = _PRESENT
-            _collect_values(item, type_.element, place, out)
+            child_path = (*path, key_element(type_.keys, key))
+            out[child_path] = _PRESENT
+            _collect_values(item, type_.element, child_path, out)
             if isinstance(item, dict) and not item:
-                out[place] = _PRESENT
+                out[child_path] = _PRESENT
     elif isinstance(value, list) and type_.shape == "list" and type_.list_type == "set":
         if not value:
             out[path] = value
@@ -69,17 +69,20 @@ def _collect_values(value: object, type_: Type, path: Path, out: dict[Path, obje
 
 
 def containers(value: object, type_: Type, path: Path = (), *, implied: bool = True) -> dict[Path, bool]:
-    """The structs, maps and keyed lists inside a value, each with whether Go's zero value also contains it."""
+    """Return the paths of the structs, maps and keyed lists in `value`.
+
+    Each path maps to whether it is implied, meaning that it is also present in the zero value of the Go type.
+    """
     out: dict[Path, bool] = {}
     if isinstance(value, dict) and not type_.atomic and type_.shape in {"struct", "map", "any"}:
         for key, item in value.items():
             if isinstance(item, dict | list) and item:
-                place = (*path, f"f:{key}")
+                child_path = (*path, f"f:{key}")
                 child = type_.child(key)
-                is_implied = implied and (key in type_.always or (len(place) == 1 and child.shape == "struct"))
-                inner = containers(item, child, place, implied=is_implied)
+                is_implied = implied and (key in type_.always or (len(child_path) == 1 and child.shape == "struct"))
+                inner = containers(item, child, child_path, implied=is_implied)
                 if not child.atomic and (isinstance(item, dict) or child.shape == "list"):
-                    out[place] = is_implied
+                    out[child_path] = is_implied
                     out |= inner
     elif isinstance(value, list) and type_.shape == "list" and type_.list_type == "map":
         for item in value:
@@ -90,7 +93,7 @@ def containers(value: object, type_: Type, path: Path = (), *, implied: bool = T
 
 
 def duplicates(value: object, type_: Type, path: Path = ()) -> list[tuple[Path, str]]:
-    """Duplicate items in keyed lists and sets, as pairs of list and item."""
+    """Return a (list path, path element) pair for each duplicate item in a keyed list or set."""
     duplicate_items: list[tuple[Path, str]] = []
     if isinstance(value, dict) and type_.shape in {"struct", "map"} and not type_.atomic:
         for key, item in value.items():
@@ -110,12 +113,12 @@ def duplicates(value: object, type_: Type, path: Path = ()) -> list[tuple[Path, 
     return duplicate_items
 
 
-#: a set of fields in the format fieldsV1
+#: a field set in FieldsV1 format
 FieldTree = dict[str, "FieldTree"]
 
 
 def encode(fields: Iterable[Path]) -> FieldTree:
-    """The FieldsV1 document of a set. ``.`` marks a field that also has members in the set."""
+    """Encode a field set as FieldsV1. ``.`` marks a field that is in the set along with some of its children."""
     tree: FieldTree = {}
     for path in sorted(fields):
         node = tree
@@ -136,7 +139,7 @@ def _prune_dots(node: FieldTree) -> None:
 
 
 def decode(tree: object) -> FieldSet:
-    """The set in a FieldsV1 document. Raises ValueError if the document is malformed."""
+    """Decode a FieldsV1 document into a field set. Raise ValueError if the document is malformed."""
     out: FieldSet = set()
     _collect_paths(tree, (), out)
     return out
@@ -144,7 +147,7 @@ def decode(tree: object) -> FieldSet:
 
 def _collect_paths(node: object, path: Path, out: FieldSet) -> None:
     if not isinstance(node, dict):
-        raise ValueError("FieldsV1 holds only objects")
+        raise ValueError("FieldsV1 may contain only objects")
     if not node and path:
         out.add(path)
     for key, child in node.items():
@@ -157,7 +160,7 @@ def _collect_paths(node: object, path: Path, out: FieldSet) -> None:
 
 
 def format_path(path: Path) -> str:
-    """A field in the format of messages: ``.spec.containers[name="a"].image``."""
+    """Format a field path as it appears in messages, such as ``.spec.containers[name="a"].image``."""
     text = ""
     for element in path:
         kind = element[:2]
@@ -172,35 +175,38 @@ def format_path(path: Path) -> str:
 
 
 def prefixes(fields: Iterable[Path]) -> FieldSet:
-    """The fields and all fields that contain them."""
+    """Return the given fields together with all their ancestors."""
     return {path[:n] for path in fields for n in range(1, len(path) + 1)}
 
 
-def remove(value: object, doomed: FieldSet, type_: Type, path: Path = ()) -> Any:
-    """A copy of a value without the fields in `doomed`. The content of a removed container is removed, too."""
+def remove(value: object, unwanted: FieldSet, type_: Type, path: Path = ()) -> Any:
+    """Return a copy of `value` without the given fields and everything nested in them."""
     if isinstance(value, dict):
         out = {}
         for key, item in value.items():
-            place = (*path, f"f:{key}")
-            if place not in doomed:
-                out[key] = remove(item, doomed, type_.child(key), place)
+            child_path = (*path, f"f:{key}")
+            if child_path not in unwanted:
+                out[key] = remove(item, unwanted, type_.child(key), child_path)
         return out
     if isinstance(value, list) and type_.shape == "list" and type_.list_type in {"map", "set"}:
         kept_items = []
         for item in value:
             if type_.list_type == "set":
-                place = (*path, value_element(item))
+                child_path = (*path, value_element(item))
             else:
                 key_values = type_.key_of(item)
-                place = (*path, key_element(type_.keys, key_values)) if key_values else path
-            if place not in doomed or place == path:
-                kept_items.append(remove(item, doomed, type_.element, place))
+                child_path = (*path, key_element(type_.keys, key_values)) if key_values else path
+            if child_path not in unwanted or child_path == path:
+                kept_items.append(remove(item, unwanted, type_.element, child_path))
         return kept_items
     return value
 
 
 def merge(live: object, config: object, type_: Type) -> Any:
-    """The result of applying `config` to `live`: granular maps and keyed lists merge, other values are replaced."""
+    """Merge `config` into `live` and return the result.
+
+    Granular maps and keyed lists are merged, and all other values are replaced.
+    """
     if isinstance(config, dict) and isinstance(live, dict) and not type_.atomic and type_.shape != "list":
         out = dict(live)
         for key, value in config.items():
@@ -214,14 +220,13 @@ def merge(live: object, config: object, type_: Type) -> Any:
 
 
 def _merge_list(live: list[object], config: list[object], type_: Type) -> list[object]:
-    """Merge two keyed lists so that the order of both is kept, with the steps of structured-merge-diff's
-    mergeListItems."""
+    """Merge two keyed lists while preserving the order of both, following mergeListItems in structured-merge-diff."""
     live_items = {type_.key_of(item): item for item in live}
     config_items = {type_.key_of(item): item for item in config}
     live_keys = list(live_items)
     config_keys = list(config_items)
     shared = iter([key for key in config_keys if key in live_items])
-    following = next(shared, None)
+    next_shared_key = next(shared, None)
     merged: list[object] = []
     taken_keys: set[object] = set()
 
@@ -238,9 +243,13 @@ def _merge_list(live: list[object], config: list[object], type_: Type) -> list[o
                 take(live_keys[live_index])
                 live_index = live_index + 1
                 config_index = config_index + 1
-                following = next(shared, None)
+                next_shared_key = next(shared, None)
                 continue
-            if live_keys[live_index] in config_items and following is not None and following != live_keys[live_index]:
+            if (
+                live_keys[live_index] in config_items
+                and next_shared_key is not None
+                and next_shared_key != live_keys[live_index]
+            ):
                 live_index += 1
                 continue
         if live_index < len(live_keys):
@@ -254,6 +263,6 @@ def _merge_list(live: list[object], config: list[object], type_: Type) -> list[o
             key = config_keys[config_index]
             take(key)
             config_index += 1
-            if following == key:
-                following = next(shared, None)
+            if next_shared_key == key:
+                next_shared_key = next(shared, None)
     return merged

@@ -1,7 +1,7 @@
-"""The HTTP side of a simulated cluster: authentication, authorization, routing and the format of refusals.
+"""The HTTP layer of a simulated cluster: authentication, authorization, routing and error responses.
 
-Requests come only from this machine. The server refuses a foreign Host header and any Origin header (a browser)
-before it checks the token.
+The server is meant for local clients only. Before it checks the token, it rejects any request with an unknown Host
+header or with an Origin header, which indicates a browser.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ log = logging.getLogger(__name__)
 
 
 class Handler:
-    """Answers every request of one cluster."""
+    """Handles all HTTP requests to one cluster."""
 
     def __init__(self, cluster: ClusterState) -> None:
         self._cluster = cluster
@@ -32,22 +32,22 @@ class Handler:
 
     async def __call__(self, request: web.BaseRequest) -> web.StreamResponse:
         try:
-            return await self._answer(request)
+            return await self._handle(request)
         except ApiRefusal as refusal:
-            return _refusal_response(refusal)
+            return _error_response(refusal)
         except (ConnectionError, TimeoutError):
             if request.transport is None or request.transport.is_closing():
-                return web.Response(status=499)  # the client has left, and aiohttp would print a traceback
+                return web.Response(status=499)  # the client disconnected; raising would make aiohttp print a traceback
             raise
         except Exception as error:
             log.exception("%s %s", request.method, request.path)
-            return _refusal_response(
-                ApiRefusal(500, f"an error in the simulated API server: {type(error).__name__}: {error}")
+            return _error_response(
+                ApiRefusal(500, f"internal error in the simulated API server: {type(error).__name__}: {error}")
             )
 
-    async def _answer(self, request: web.BaseRequest) -> web.StreamResponse:
+    async def _handle(self, request: web.BaseRequest) -> web.StreamResponse:
         if "Origin" in request.headers or (request.url.host or "") not in self._cluster.names:
-            raise ApiRefusal(403, "this server answers local Kubernetes clients only")
+            raise ApiRefusal(403, "this server only accepts local Kubernetes clients")
         for fault in self._cluster.faults:
             answer = fault(request)
             if inspect.isawaitable(answer):
@@ -61,7 +61,7 @@ class Handler:
         path = request.path
         target = parse_path(path)
         if target is None:
-            return await self._answer_other_path(request, path, user)
+            return await self._handle_non_resource_path(request, path, user)
         verb = verb_of(request.method, target, request.query)
         dry = bool(request.query.get("dryRun"))
         resource = f"{target.plural}/{target.subresource}" if target.subresource else target.plural
@@ -71,7 +71,7 @@ class Handler:
             group=target.group,
             resource=target.plural,
             subresource=target.subresource,
-            # a Role can permit access to its own namespace [apiserver: endpoints/request/requestinfo.go]
+            # a Role can grant access to its own namespace [apiserver: endpoints/request/requestinfo.go]
             namespace=target.namespace or (target.name if resource == "namespaces" else None) or "",
             name=target.name or "",
         )
@@ -81,11 +81,11 @@ class Handler:
             return _json_response(self._cluster.kubelets.summarize(target.name or "", path))
         return await ResourceRequest(self._cluster, request, target, verb, user).answer()
 
-    async def _answer_other_path(self, request: web.BaseRequest, path: str, user: User) -> web.StreamResponse:
-        """Answer requests for paths without a resource."""
+    async def _handle_non_resource_path(self, request: web.BaseRequest, path: str, user: User) -> web.StreamResponse:
+        """Handle a request for a non-resource URL."""
         parts = [part for part in path.split("/") if part]
         if parts[:1] == ["bevel-tui"]:
-            return await self._answer_sandbox_path(request, parts[1:])
+            return await self._handle_sandbox_path(request, parts[1:])
         if request.method not in {"GET", "HEAD"}:
             raise method_not_allowed() if parts else no_such_path()
         self._cluster.access.check(user, Attributes(verb="get", path=path))
@@ -125,7 +125,9 @@ class Handler:
         raise no_such_path()
 
     def _discover(self, version: str, root: str) -> bytes:
-        """The aggregated discovery of /api or /apis, which each start of Helm and kubectl requests."""
+        """Return the aggregated discovery document for /api or /apis, cached because every Helm and kubectl run needs
+        it.
+        """
         key = (self._cluster.kinds.generation, version, root)
         if key not in self._discovery:
             document = discovery.aggregated_discovery(self._cluster.kinds, version, core=root == "api")
@@ -133,8 +135,8 @@ class Handler:
             self._discovery[key] = dumps(document)
         return self._discovery[key]
 
-    async def _answer_sandbox_path(self, request: web.BaseRequest, parts: list[str]) -> web.StreamResponse:
-        """Answer the sandbox's own endpoints, which a real API server does not have."""
+    async def _handle_sandbox_path(self, request: web.BaseRequest, parts: list[str]) -> web.StreamResponse:
+        """Handle a request to one of the sandbox's own endpoints, which a real API server does not have."""
         match parts:
             case ["metrics"]:
                 return _json_response(self._cluster.counts.document())
@@ -144,13 +146,13 @@ class Handler:
 
 
 def _json_response(document: object) -> web.Response:
-    """Raises Refusal(404) for None."""
+    """Return `document` as a JSON response, or raise ApiRefusal(404) if it is None."""
     if document is None:
         raise no_such_path()
     return web.Response(body=dumps(document), headers={"Content-Type": "application/json"})
 
 
-def _refusal_response(refusal: ApiRefusal) -> web.Response:
+def _error_response(refusal: ApiRefusal) -> web.Response:
     if isinstance(refusal, NoSuchPath):
         return web.Response(text=refusal.message + "\n", status=refusal.code)
     headers = {"Content-Type": "application/json", "Cache-Control": "no-cache, private", **refusal.headers}

@@ -1,4 +1,4 @@
-"""The objects of a new cluster, and the objects that its controllers create in every namespace."""
+"""Creates the objects that a new cluster starts with, and those that its controllers add to every namespace."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _ALL: list[MutableObject] = [
 ]
 _READ = ["get", "list", "watch"]
 _WRITE = ["create", "delete", "deletecollection", "patch", "update"]
-#: group -> resources in the roles view, edit and admin
+#: API group -> the resources that the view, edit and admin roles cover
 _NAMESPACED = {
     "": "configmaps endpoints events limitranges persistentvolumeclaims pods pods/log pods/status replicationcontrollers "
     "resourcequotas serviceaccounts services services/status namespaces",
@@ -54,7 +54,7 @@ class Bootstrap:
         api.store.listeners.append(self._handle_change)
 
     def run(self) -> None:
-        """Create the missing objects."""
+        """Create any initial objects that do not exist yet."""
         for name in PERMANENT_NAMESPACES:
             self._create("namespaces", None, name, {})
         spec = {"clusterIP": "10.96.0.1", "ports": [{"name": "https", "port": 443, "targetPort": 6443}]}
@@ -97,7 +97,7 @@ class Bootstrap:
         try:
             created_object = self._api.create(kind, namespace, obj, self._write)
         except ApiRefusal:
-            return  # the namespace is going
+            return  # the namespace is terminating
         if local:
             conditions = [build_condition("Available", "Local", "Local APIServices are always available")]
             self._api.store.put(resource, {**created_object, "status": {"conditions": conditions}})
@@ -110,8 +110,8 @@ class Bootstrap:
             asyncio.get_running_loop().call_soon(self._fill_namespace, meta["namespace"])
 
     def _fill_namespace(self, namespace: str) -> None:
-        space = self._api.store.get("namespaces", None, namespace)
-        if space is None or space["metadata"].get("deletionTimestamp"):
+        namespace_object = self._api.store.get("namespaces", None, namespace)
+        if namespace_object is None or namespace_object["metadata"].get("deletionTimestamp"):
             return
         self._create("serviceaccounts", namespace, "default", {})
         self._create("configmaps", namespace, _ROOT_CA, {"data": {"ca.crt": self._authority}})

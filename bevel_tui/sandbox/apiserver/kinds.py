@@ -1,4 +1,4 @@
-"""The kinds that a simulated cluster serves: Kubernetes' own, and custom ones after their CRD is Established."""
+"""The kinds that a simulated cluster serves: the built-in kinds, and custom kinds once their CRD is established."""
 
 from __future__ import annotations
 
@@ -9,8 +9,7 @@ from typing import Any
 
 from bevel_tui.sandbox.apiserver import schema
 
-#: kinds whose metadata.generation counts changes of the specification (PrepareForUpdate of each strategy in
-#: Kubernetes)
+#: kinds whose metadata.generation increases when the spec changes (see each strategy's PrepareForUpdate in Kubernetes)
 _GENERATIONS = {
     "pods",
     "replicationcontrollers",
@@ -36,10 +35,10 @@ _GENERATIONS = {
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Kind:
-    """One kind in one version. `resource` (``deployments.apps``) names its collection in every version.
+    """One API version of a kind.
 
-    `discovery` is its entry in the aggregated discovery document. `columns` are the additionalPrinterColumns of a
-    CRD.
+    `resource` (such as ``deployments.apps``) identifies the kind's collection across all versions. `discovery` is its
+    entry in the aggregated discovery document, and `columns` holds a CRD's additionalPrinterColumns.
     """
 
     group: str
@@ -69,7 +68,7 @@ class Kind:
 
     @property
     def has_status(self) -> bool:
-        """Whether only the status subresource can write the status."""
+        """Whether the status can be written only through the status subresource."""
         return "status" in self.subresources
 
     @property
@@ -78,7 +77,7 @@ class Kind:
 
 
 def from_discovery(group: str, version: str, entry: Mapping[str, Any], type_: schema.Type, **more: Any) -> Kind:
-    """A Kind from its aggregated discovery entry."""
+    """Build a Kind from its aggregated discovery entry."""
     return Kind(
         group=group,
         version=version,
@@ -95,7 +94,7 @@ def from_discovery(group: str, version: str, entry: Mapping[str, Any], type_: sc
 
 @cache
 def builtin_kinds() -> tuple[Kind, ...]:
-    """Kubernetes' own kinds in the order of discovery, shared by all clusters."""
+    """Return the built-in Kubernetes kinds in discovery order. All clusters share the result."""
     kinds = []
     for group in schema.document()["groups"]:
         for entry in group["resources"]:
@@ -105,19 +104,19 @@ def builtin_kinds() -> tuple[Kind, ...]:
 
 
 class KindTable:
-    """The kinds of one cluster."""
+    """The kinds that one cluster serves."""
 
     def __init__(self) -> None:
         self._by_path = {(k.group, k.version, k.plural): k for k in builtin_kinds()}
         self._storage = {k.resource: k for k in builtin_kinds()}
-        #: counts changes, for caches of documents that depend on the table
+        #: incremented on every change, to invalidate cached documents that depend on this table
         self.generation = 0
 
     def __iter__(self) -> Iterator[Kind]:
         return iter(self._by_path.values())
 
     def at(self, group: str, version: str, plural: str) -> Kind | None:
-        """The kind served at ``/apis/<group>/<version>/<plural>``."""
+        """Return the kind served at ``/apis/<group>/<version>/<plural>``, if any."""
         return self._by_path.get((group, version, plural))
 
     def in_version(self, group: str, version: str) -> list[Kind]:
@@ -127,11 +126,11 @@ class KindTable:
         return next((served for served in self.in_version(group, version) if served.kind == kind), None)
 
     def storage(self, resource: str) -> Kind | None:
-        """The version in which a resource is stored."""
+        """Return the Kind for a resource's storage version."""
         return self._storage.get(resource)
 
     def group_versions(self) -> dict[str, list[str]]:
-        """Served groups with their versions, in order of preference."""
+        """Return each served group with its versions in order of preference."""
         versions_by_group: dict[str, list[str]] = {}
         for kind in self:
             versions = versions_by_group.setdefault(kind.group, [])
@@ -140,7 +139,7 @@ class KindTable:
         return versions_by_group
 
     def replace(self, resource: str, kinds: tuple[Kind, ...], storage: Kind | None) -> None:
-        """Serve a custom resource in these versions. Without any, stop serving it."""
+        """Serve a custom resource in the given versions, or stop serving it if `kinds` is empty."""
         for kind in [k for k in self if k.custom and k.resource == resource]:
             del self._by_path[kind.group, kind.version, kind.plural]
         self._storage.pop(resource, None)

@@ -1,6 +1,6 @@
-"""What the kubelets of a simulated cluster report: their Leases, and their summaries of CPU, memory and volumes.
+"""Simulates what kubelets report: their Leases, and their summaries of CPU, memory and volume usage.
 
-Both are computed when a client reads them, so an idle sandbox does no work.
+Both are computed only when a client reads them, so an idle sandbox does no work.
 """
 
 from __future__ import annotations
@@ -17,29 +17,32 @@ from bevel_tui.sandbox.apiserver.targets import RequestTarget
 from bevel_tui.sandbox.apiserver.verbs import Api, Write
 
 _LEASES = "kube-node-lease"
-#: seconds for which an API server tries to connect to a kubelet
+#: how many seconds the API server waits for a connection to a kubelet
 _DIAL_TIMEOUT = 30.0
-#: the usage of an idle container
+#: the resource usage of an idle container
 _IDLE_CORES = 0.02
 _IDLE_BYTES = 16 << 20
 _INODES = 65536
 
 
 class Kubelets:
-    """The kubelets of one cluster. Faults fill `lost`, `starved` and `full`."""
+    """The kubelets of one cluster. Faults are injected by adding to `lost`, `starved` and `full`."""
 
     def __init__(self, api: Api) -> None:
         self._api = api
-        #: the time of the last heartbeat, by the name of each machine that has lost power
+        #: the time of the last heartbeat of each machine that has lost power, by machine name
         self.lost: dict[str, float] = {}
-        #: tests for the pods whose containers run at their CPU limits
+        #: predicates that select the pods whose containers run at their CPU limits
         self.starved: list[Callable[[Pod], bool]] = []
-        #: tests for the pods whose volumes are full, and the bytes in each such volume by the uid of its claim
+        #: predicates that select the pods whose volumes are full, and the bytes used in each such volume, by claim UID
         self.full: list[Callable[[Pod], bool]] = []
         self._used_bytes: dict[str, int] = {}
 
     async def prepare(self, target: RequestTarget) -> None:
-        """Do what the kubelets would have done before a request. Raises ApiRefusal if it needs one that is lost."""
+        """Catch up on the kubelets' work before a request.
+
+        Raise ApiRefusal if the request needs an unreachable kubelet.
+        """
         if (target.plural, target.namespace) == ("leases", _LEASES):
             self._renew_leases()
         elif self.lost and (machine := self._find_machine(target)) in self.lost:
@@ -47,7 +50,10 @@ class Kubelets:
             raise ApiRefusal(500, f"error dialing backend: dial tcp {machine}:10250: i/o timeout")
 
     def summarize(self, machine: str, path: str) -> MutableObject:
-        """The response to ``nodes/NAME/proxy/stats/summary``. Raises ApiRefusal(404) for other paths and machines."""
+        """Return the response for ``nodes/NAME/proxy/stats/summary``.
+
+        Raise ApiRefusal(404) for any other path or for an unknown machine.
+        """
         if self._api.store.get("nodes", None, machine) is None:
             raise not_found("nodes", "", machine)
         if not path.endswith("/proxy/stats/summary"):
@@ -85,7 +91,7 @@ class Kubelets:
         claims = filter(None, (volume.text("persistentVolumeClaim", "claimName") for volume in pod.pod_spec.volumes))
         return {
             "podRef": {"name": pod.name, "namespace": pod.namespace, "uid": pod.uid},
-            "containers": [_describe_container(one, is_starved=is_starved) for one in pod.pod_spec.containers],
+            "containers": [_describe_container(spec, is_starved=is_starved) for spec in pod.pod_spec.containers],
             "volume": [self._describe_volume(pod, claim) for claim in claims],
         }
 

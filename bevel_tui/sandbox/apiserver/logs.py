@@ -1,4 +1,7 @@
-"""Container logs, which kubelets keep in a real cluster. The workload simulator writes them, and pods/log reads them."""
+"""Stores container logs, as kubelets do in a real cluster.
+
+The workload simulator writes them and pods/log reads them.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +23,7 @@ class Line(NamedTuple):
 
 
 class Log:
-    """The log of one run of one container."""
+    """The log of a single container run."""
 
     def __init__(self) -> None:
         self.lines: deque[Line] = deque(maxlen=LIMIT)
@@ -36,7 +39,7 @@ class Log:
         self._wake()
 
     def close(self) -> None:
-        """End the log, so that followers end."""
+        """Close the log, which ends any streams that are following it."""
         self.closed = True
         self._wake()
 
@@ -45,7 +48,7 @@ class Log:
         self._changed = asyncio.Event()
 
     async def follow(self, seen: int) -> AsyncIterator[Line]:
-        """Lines after the first `seen`, until the log is closed."""
+        """Yield new lines until the log is closed, skipping the first `seen` lines."""
         while True:
             change_event = self._changed
             missing = min(self.total - seen, len(self.lines))
@@ -58,14 +61,14 @@ class Log:
 
 
 class LogStore:
-    """All logs of a cluster by ``(namespace, pod, container)``, including those of the previous run."""
+    """The current and previous logs of all containers in a cluster, keyed by ``(namespace, pod, container)``."""
 
     def __init__(self) -> None:
         self._now: dict[tuple[str, str, str], Log] = {}
         self._before: dict[tuple[str, str, str], Log] = {}
 
     def append(self, namespace: str, pod: str, container: str, text: str, *, previous: bool = False) -> None:
-        """Add lines to a log."""
+        """Append lines to a container's current log, or to its previous log if `previous` is set."""
         logs = self._before if previous else self._now
         logs.setdefault((namespace, pod, container), Log()).append(text)
 
@@ -81,17 +84,17 @@ class LogStore:
         return (self._before if previous else self._now).get((namespace, pod, container))
 
     def present(self, namespace: str, pod: str, container: str) -> Log:
-        """The current log. It is created if it does not exist, for followers."""
+        """Return a container's current log, creating it if necessary so that a client can follow it."""
         return self._now.setdefault((namespace, pod, container), Log())
 
     def finish(self, namespace: str, pod: str, container: str | None = None) -> None:
-        """Close the log of a container, or all logs of a pod, so that followers end."""
+        """Close one container's log, or all logs of a pod, which ends any streams that are following them."""
         for key, log in self._now.items():
             if key[:2] == (namespace, pod) and container in {None, key[2]}:
                 log.close()
 
     def close(self) -> None:
-        """Close all logs when the server stops, so that followers end."""
+        """Close all logs when the server stops, so that no client keeps following them."""
         for log in self._now.values():
             log.close()
 
@@ -104,7 +107,7 @@ class LogStore:
 
 
 def select_lines(lines: list[Line], query: Mapping[str, str]) -> list[Line]:
-    """The lines that match a request's `tailLines`, `sinceSeconds`, `sinceTime` and `limitBytes`."""
+    """Return the lines selected by a request's `tailLines`, `sinceSeconds` and `sinceTime` parameters."""
     if query.get("sinceSeconds"):
         start = datetime.datetime.now(datetime.UTC) - datetime.timedelta(seconds=int(query["sinceSeconds"]))
         lines = [line for line in lines if line.moment >= start]
@@ -118,8 +121,11 @@ def select_lines(lines: list[Line], query: Mapping[str, str]) -> list[Line]:
 
 
 async def send_log(request: web.BaseRequest, log: Log) -> web.StreamResponse:
-    """Answer a request for a log, with its parameters `timestamps`, `limitBytes`, `previous`, `follow` and those of
-    `select_lines`."""
+    """Send a log in response to a request.
+
+    This supports the `timestamps`, `limitBytes`, `previous` and `follow` parameters, as well as those of
+    `select_lines`.
+    """
     query = request.query
     timestamps = query.get("timestamps") in {"true", "1"}
     body = b"".join(_render_line(line, timestamps=timestamps) for line in select_lines(list(log.lines), query))
@@ -138,7 +144,7 @@ async def send_log(request: web.BaseRequest, log: Log) -> web.StreamResponse:
             await response.write(_render_line(line, timestamps=timestamps))
         await response.write_eof()
     except ConnectionError:
-        pass  # the reader went
+        pass  # the client disconnected
     return response
 
 

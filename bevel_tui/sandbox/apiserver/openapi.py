@@ -1,7 +1,8 @@
-"""The documents of /openapi/v3, and the part of /openapi/v2 that clients need.
+"""Serves the /openapi/v3 documents, and as much of /openapi/v2 as clients need.
 
-kubectl and Helm read them for two purposes: to check whether a kind supports `fieldValidation` (then the server
-validates), and for `kubectl explain`. The schemas are the reduced ones in data/ (without descriptions).
+kubectl and Helm use these documents to check whether a kind supports `fieldValidation`, in which case they leave
+validation to the server. `kubectl explain` also reads them. The schemas are the reduced ones in data/, which have no
+descriptions.
 """
 
 from __future__ import annotations
@@ -15,17 +16,17 @@ from bevel_tui.sandbox.apiserver import schema
 from bevel_tui.sandbox.apiserver.kinds import Kind, KindTable
 from bevel_tui.sandbox.apiserver.store import dumps
 
-#: `swagger: "2.0"` as gnostic protobuf, which is enough for clients to find that a kind is unknown
+#: `swagger: "2.0"` as a gnostic protobuf, which is enough for clients to conclude that a kind is unknown
 V2_PROTOBUF = b"\x0a\x032.0"
-#: with dots instead of @, because Go refuses the media type otherwise
+#: uses a dot instead of @, because Go would otherwise reject the media type
 V2_CONTENT_TYPE = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
-#: additional keys in the reduced schemas
-_OURS = {"x-omit-zero", "x-always"}
+#: keys that bevel-tui adds to the reduced schemas
+_INTERNAL_KEYS = {"x-omit-zero", "x-always"}
 _PREFIX = "#/components/schemas/"
 
 
 class OpenApi:
-    """The documents of one cluster, built on request and cached until the kinds change."""
+    """The OpenAPI documents of one cluster, built on demand and cached until its kinds change."""
 
     def __init__(self, kinds: KindTable) -> None:
         self._kinds = kinds
@@ -33,7 +34,7 @@ class OpenApi:
         self._generation = -1
 
     def index(self) -> dict[str, object]:
-        """The answer of /openapi/v3."""
+        """Return the response for /openapi/v3."""
         self._drop_outdated()
         paths = {}
         for group, versions in self._kinds.group_versions().items():
@@ -44,7 +45,7 @@ class OpenApi:
         return {"paths": paths}
 
     def document(self, path: str) -> bytes | None:
-        """The document of ``api/v1`` or ``apis/<group>/<version>``. None if the version is not served."""
+        """Return the document for ``api/v1`` or ``apis/<group>/<version>``, or None if that version is not served."""
         self._drop_outdated()
         if path not in self._documents:
             version = path.rpartition("/")[2]
@@ -64,7 +65,7 @@ class OpenApi:
 
 @cache
 def _builtin_document(group: str, version: str) -> bytes:
-    """The document of a version that only has Kubernetes' own kinds, shared by all clusters."""
+    """Return the document for a version that has only built-in kinds. All clusters share the result."""
     return dumps(_build_document(KindTable().in_version(group, version)))
 
 
@@ -100,7 +101,7 @@ def _build_document(kinds: list[Kind]) -> dict[str, object]:
         }
         schemas[name] = {**schemas[name], "x-kubernetes-group-version-kind": [gvk]}
     complete_schemas = schema.document()["schemas"]
-    tops = {
+    gvks_by_schema = {
         n: s["x-kubernetes-group-version-kind"] for n, s in schemas.items() if "x-kubernetes-group-version-kind" in s
     }
     finished_schemas: set[str] = set()
@@ -110,7 +111,9 @@ def _build_document(kinds: list[Kind]) -> dict[str, object]:
             continue
         finished_schemas.add(name)
         reduced = _restore_references(complete_schemas[name], pending_schemas)
-        schemas[name] = {**reduced, "x-kubernetes-group-version-kind": tops[name]} if name in tops else reduced
+        schemas[name] = (
+            {**reduced, "x-kubernetes-group-version-kind": gvks_by_schema[name]} if name in gvks_by_schema else reduced
+        )
     return {
         "openapi": "3.0.0",
         "info": {"title": "Kubernetes", "version": "v1.34.2"},
@@ -133,7 +136,7 @@ def _build_operation(action: str, gvk: dict[str, str], body: Mapping[str, object
 
 
 def _restore_references(node: object, pending_schemas: list[str]) -> Any:
-    """A reduced schema with the references of a complete document."""
+    """Expand a reduced schema's references to their full OpenAPI form, and add their targets to `pending_schemas`."""
     if isinstance(node, list):
         return [_restore_references(item, pending_schemas) for item in node]
     if not isinstance(node, dict):
@@ -143,4 +146,6 @@ def _restore_references(node: object, pending_schemas: list[str]) -> Any:
         other_members = {k: v for k, v in node.items() if k != "$ref"}
         reference = {"$ref": _PREFIX + node["$ref"]}
         return {"allOf": [reference], **other_members} if other_members else reference
-    return {key: _restore_references(value, pending_schemas) for key, value in node.items() if key not in _OURS}
+    return {
+        key: _restore_references(value, pending_schemas) for key, value in node.items() if key not in _INTERNAL_KEYS
+    }

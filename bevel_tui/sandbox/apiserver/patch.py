@@ -1,6 +1,6 @@
-"""Kubernetes' patch formats besides apply: JSON patch, merge patch, strategic merge patch.
+"""Implements JSON patch, merge patch and strategic merge patch. Server-side apply has its own module.
 
-All functions are pure: they return a new document and do not change their arguments.
+All functions are pure: they return a new document and do not modify their arguments.
 """
 
 from __future__ import annotations
@@ -30,8 +30,11 @@ def merge_patch(target: object, patch: object) -> object:
 
 
 def json_patch(target: object, operations: object) -> object:
-    """Apply a JSON patch (RFC 6902). Raises Refusal: 400 for a malformed patch, 422 if it cannot be applied or a test
-    in it fails."""
+    """Apply a JSON patch (RFC 6902).
+
+    Raise ApiRefusal(400) if the patch is malformed, or ApiRefusal(422) if it cannot be applied or one of its tests
+    fails.
+    """
     if not isinstance(operations, list):
         raise bad_request("error decoding patch: json: cannot unmarshal object into Go value of type jsonpatch.Patch")
     document = copy_tree(target)
@@ -41,7 +44,7 @@ def json_patch(target: object, operations: object) -> object:
         try:
             document = _apply_operation(document, operation)
         except (KeyError, IndexError, ValueError, TypeError):
-            # the real server names neither the operation nor the reason
+            # the real server reports neither the failed operation nor the reason
             raise ApiRefusal(
                 422, "the server rejected our request due to an error in our request", details={}
             ) from None
@@ -78,7 +81,7 @@ def _apply_operation(document: object, operation: dict[str, Any]) -> object:
 
 
 def _is_same(first: object, second: object) -> bool:
-    """Whether two JSON values are equal. Unlike in Python, true does not equal 1."""
+    """Return whether two JSON values are equal. Unlike Python's ``==``, this treats true and 1 as different."""
     if isinstance(first, bool) or isinstance(second, bool):
         return first is second
     if isinstance(first, dict) and isinstance(second, dict):
@@ -90,7 +93,7 @@ def _is_same(first: object, second: object) -> bool:
 
 def _parse_pointer(path: str) -> list[str]:
     if path and not path.startswith("/"):
-        raise ValueError(f"path {path!r} does not begin with a slash")
+        raise ValueError(f"path {path!r} does not start with a slash")
     return [part.replace("~1", "/").replace("~0", "~") for part in path.split("/")[1:]]
 
 
@@ -144,11 +147,13 @@ def _remove_value(document: object, path: list[str]) -> tuple[object, object]:
 
 
 def strategic_merge_patch(target: object, patch: object, type_: Type) -> object:
-    """Apply Kubernetes' own patch format. Lists merge by the key that their type names. The directives are
-    ``$patch``, ``$retainKeys``, ``$deleteFromPrimitiveList`` and ``$setElementOrder``. Raises Refusal(400) for a
-    malformed patch."""
+    """Apply a strategic merge patch, or raise ApiRefusal(400) if it is malformed.
+
+    Lists are merged by the merge key in their schema. The supported directives are ``$patch``, ``$retainKeys``,
+    ``$deleteFromPrimitiveList`` and ``$setElementOrder``.
+    """
     if not isinstance(patch, dict):
-        raise bad_request("cannot apply a strategic merge patch that is no object")
+        raise bad_request("cannot apply a strategic merge patch that is not an object")
     return _merge_map(target if isinstance(target, dict) else {}, patch, type_)
 
 
@@ -203,24 +208,24 @@ def _merge_list(
     result = list(old)
     for item in patch:
         if not isinstance(item, dict):
-            raise bad_request(f"map: {name}: an item of a list that merges by {key} is no object")
+            raise bad_request(f"map: {name}: items of a list with merge key {key} must be objects")
         if key not in item:
             raise bad_request(f"map: {item} does not contain declared merge key: {key}")
-        places = [i for i, o in enumerate(result) if isinstance(o, dict) and o.get(key) == item[key]]
+        positions = [i for i, o in enumerate(result) if isinstance(o, dict) and o.get(key) == item[key]]
         if item.get("$patch") == "delete":
-            result = [o for i, o in enumerate(result) if i not in places]
-        elif places:
-            result[places[0]] = _merge_map(result[places[0]], item, type_.element)
+            result = [o for i, o in enumerate(result) if i not in positions]
+        elif positions:
+            result[positions[0]] = _merge_map(result[positions[0]], item, type_.element)
         else:
             result.append(_merge_map({}, item, type_.element))
     return _order_items(result, patch if order is None else order, key, old)
 
 
 def _order_items(items: list[object], order: list[object], key: str | None, old: list[object]) -> list[object]:
-    """`items` with those that `order` names in that order, and the others in the order of `old`.
+    """Sort `items` so that those listed in `order` follow that order, and the rest keep their order from `old`.
 
-    Both parts are merged as in Kubernetes' mergeSortedSlice: another item comes first only if it preceded the next
-    named item in `old`. New items therefore come before those that the patch does not mention.
+    The two groups are interleaved as in Kubernetes' mergeSortedSlice: an unlisted item goes first only if it came
+    before the next listed item in `old`. As a result, new items come before items that the patch does not mention.
     """
 
     def identity(item: object) -> object:
@@ -245,7 +250,7 @@ def _order_items(items: list[object], order: list[object], key: str | None, old:
 
 
 def _without_directives(value: object) -> object:
-    """A copy of a value without directives."""
+    """Return a copy of `value` with all patch directives removed."""
     if isinstance(value, dict):
         return {k: _without_directives(v) for k, v in value.items() if not k.startswith("$")}
     return [_without_directives(v) for v in value] if isinstance(value, list) else value

@@ -1,9 +1,9 @@
-"""The subresources exec and portforward: pods of bevel-tui read and write volumes as archives, others run simulated commands.
+"""Implements the exec and portforward subresources of pods.
+
+bevel-tui's own pods use exec to read and write volumes as archives; other pods run simulated commands. Each simulated
+volume contains one file with unique content, so tests can check whether a volume was restored.
 
 [kubernetes: apimachinery/pkg/util/remotecommand/constants.go; client-go/tools/remotecommand/websocket.go]
-
-A simulated volume contains one file, whose content differs from that of every other volume. Tests can therefore check
-whether a volume was restored.
 """
 
 from __future__ import annotations
@@ -22,23 +22,23 @@ from bevel_tui.sandbox.apiserver.errors import ApiRefusal, bad_request
 from bevel_tui.sandbox.apiserver.pod_logs import container_of
 from bevel_tui.sandbox.apiserver.state import ClusterState
 
-#: the versions of the protocol with exit codes
+#: the protocol versions that report exit codes
 _PROTOCOLS = ("v5.channel.k8s.io", "v4.channel.k8s.io")
 #: the first byte of a message, which identifies its channel
 _STDIN, _STDOUT, _STDERR, _ERROR = range(4)
-_PIECE = 32 * 1024
+_CHUNK_SIZE = 32 * 1024
 
 
 async def pod_exec(cluster: ClusterState, request: web.BaseRequest, pod: MutableObject) -> web.StreamResponse:
-    """Answer pods/exec: ``tar`` writes a volume to its output or fills one from its input; other commands run in the
+    """Handle pods/exec. ``tar`` streams a volume to stdout or restores it from stdin; other commands run in the
     container.
 
-    Raises Refusal: 400 if the container does not run, 501 if no simulator runs containers.
+    Raise ApiRefusal(400) if the container is not running, or ApiRefusal(501) if no simulator is running containers.
     """
     command = request.query.getall("command", [])
-    archived = any("tar " in f"{argument} " for argument in command)
-    if not archived and cluster.commands is None:
-        raise _no_containers()
+    is_archive_command = any("tar " in f"{argument} " for argument in command)
+    if not is_archive_command and cluster.commands is None:
+        raise _build_no_containers_error()
     if not command:
         raise bad_request("you must specify at least 1 command for the container")
     if request.headers.get("Upgrade", "").lower() != "websocket":
@@ -48,12 +48,12 @@ async def pod_exec(cluster: ClusterState, request: web.BaseRequest, pod: Mutable
         raise bad_request(f"container {container} is not running in pod {pod['metadata']['name']}")
     volume = _find_mounted_volume(cluster, pod, container, command[-2:][0] if command[0] == "tar" else command[-1])
     socket = web.WebSocketResponse(protocols=_PROTOCOLS, max_msg_size=0)
-    if volume is None or not archived:
+    if volume is None or not is_archive_command:
         if cluster.commands is None:
-            raise _no_containers()
-        ended = await cluster.commands(pod["metadata"]["namespace"], pod["metadata"]["name"], container, command)
+            raise _build_no_containers_error()
+        result = await cluster.commands(pod["metadata"]["namespace"], pod["metadata"]["name"], container, command)
         await socket.prepare(request)
-        await _send_result(socket, ended)
+        await _send_result(socket, result)
     elif request.query.get("stdin") == "true":
         await socket.prepare(request)
         size = int(next(argument for argument in command if re.fullmatch(r"\d+", argument)))
@@ -61,7 +61,7 @@ async def pod_exec(cluster: ClusterState, request: web.BaseRequest, pod: Mutable
         while len(received_data) < size:
             message = await socket.receive()
             if message.type is not web.WSMsgType.BINARY:
-                return socket  # the writer went; the volume stays as it was
+                return socket  # the client disconnected, so leave the volume unchanged
             received_data += message.data[1:] if message.data[0] == _STDIN else b""
         try:
             cluster.volumes.write(volume, bytes(received_data))
@@ -71,17 +71,20 @@ async def pod_exec(cluster: ClusterState, request: web.BaseRequest, pod: Mutable
             await _send_result(socket, CommandResult(0))
     else:
         await socket.prepare(request)
-        # as from a real API server, the status can arrive before the last output
+        # as with a real API server, the status can arrive before the last of the output
         await _send_result(socket, CommandResult(0))
         archive = cluster.volumes.read(volume)
-        for start in range(0, len(archive), _PIECE):
-            await _send(socket, _STDOUT, archive[start : start + _PIECE])
+        for start in range(0, len(archive), _CHUNK_SIZE):
+            await _send(socket, _STDOUT, archive[start : start + _CHUNK_SIZE])
     await socket.close()
     return socket
 
 
 async def forward_pod_port(cluster: ClusterState, request: web.BaseRequest, pod: MutableObject) -> web.StreamResponse:
-    """Answer pods/portforward for one port, in the WebSocket protocol of the kubelet. Raises Refusal: 501 for kubectl's protocol."""
+    """Handle pods/portforward for one port, using the kubelet's WebSocket protocol.
+
+    Raise ApiRefusal(501) for kubectl's protocol, which is not supported.
+    """
     port = request.query.get("ports", "")
     if cluster.connect_pod is None or not re.fullmatch(r"[0-9]{1,4}", port):
         message = "portforward is not possible: this cluster is simulated and runs no containers"
@@ -106,7 +109,7 @@ async def _send(socket: web.WebSocketResponse, channel: int, data: bytes) -> Non
         await socket.send_bytes(bytes((channel,)) + data)
 
 
-def _no_containers() -> ApiRefusal:
+def _build_no_containers_error() -> ApiRefusal:
     message = "exec is not possible: this cluster is simulated and runs no containers"
     return ApiRefusal(501, message, reason="NotImplemented")
 
@@ -127,7 +130,7 @@ async def _send_result(socket: web.WebSocketResponse, result: CommandResult) -> 
 
 
 def _find_mounted_volume(cluster: ClusterState, pod: MutableObject, container: str, folder: str) -> str | None:
-    """The volume that is mounted at a folder of a container."""
+    """Return the name of the PersistentVolume that a container mounts at `folder`, if any."""
     spec = pod["spec"]
     mounts = next((c.get("volumeMounts") or () for c in spec["containers"] if c["name"] == container), ())
     names = [mount["name"] for mount in mounts if mount["mountPath"] == folder]

@@ -1,4 +1,4 @@
-"""GET pods/{name}/log, and the sandbox-only endpoint through which simulated kubelets write logs."""
+"""Serves GET pods/{name}/log, and the sandbox-only endpoint through which simulated kubelets write logs."""
 
 from __future__ import annotations
 
@@ -10,24 +10,32 @@ from bevel_tui.sandbox.apiserver.logs import Log, send_log
 from bevel_tui.sandbox.apiserver.state import ClusterState
 
 
-def container_of(pod: MutableObject, asked: str | None) -> str:
-    """The container that a request refers to. Raises Refusal(400) with Kubernetes' wording."""
+def container_of(pod: MutableObject, requested: str | None) -> str:
+    """Return the name of the container that a request refers to.
+
+    Raise ApiRefusal(400) if it is unknown or ambiguous.
+    """
     name = pod["metadata"]["name"]
     spec = Pod(pod).pod_spec
-    mains = [container.name for container in spec.containers]
-    inits = [container.name for container in spec.init_containers]
-    if asked:
-        if asked not in mains + inits:
-            raise bad_request(f"container {asked} is not valid for pod {name}")
-        return asked
-    if len(mains) == 1:
-        return mains[0]
-    extra = f" or one of the init containers: [{' '.join(inits)}]" if inits else ""
-    raise bad_request(f"a container name must be specified for pod {name}, choose one of: [{' '.join(mains)}]{extra}")
+    main_names = [container.name for container in spec.containers]
+    init_names = [container.name for container in spec.init_containers]
+    if requested:
+        if requested not in main_names + init_names:
+            raise bad_request(f"container {requested} is not valid for pod {name}")
+        return requested
+    if len(main_names) == 1:
+        return main_names[0]
+    extra = f" or one of the init containers: [{' '.join(init_names)}]" if init_names else ""
+    raise bad_request(
+        f"a container name must be specified for pod {name}, choose one of: [{' '.join(main_names)}]{extra}"
+    )
 
 
 async def pod_log(cluster: ClusterState, request: web.BaseRequest, pod: MutableObject) -> web.StreamResponse:
-    """Answer pods/log with tailLines, since*, timestamps, previous and follow. Raises Refusal(400)."""
+    """Handle pods/log, with support for tailLines, since*, timestamps, previous and follow.
+
+    Raise ApiRefusal(400) if the requested log is not available.
+    """
     query = request.query
     namespace = pod["metadata"]["namespace"]
     name = pod["metadata"]["name"]
@@ -43,15 +51,18 @@ async def pod_log(cluster: ClusterState, request: web.BaseRequest, pod: MutableO
         if status.waiting or not status:
             waiting_reason = status.waiting.reason or "ContainerCreating"
             raise bad_request(f'container "{container}" in pod "{name}" is waiting to start: {waiting_reason}')
-        # a follower gets the lines of a running container that has logged nothing yet
+        # the container is running but has not logged yet, so create a log for the client to follow
         log = cluster.logs.present(namespace, name, container) if query.get("follow") else Log()
     return await send_log(request, log)
 
 
 async def write_log(cluster: ClusterState, request: web.BaseRequest, parts: list[str]) -> web.Response:
-    """Write a container's log. ``POST /bevel-tui/logs/{namespace}/{pod}/{container}`` appends lines of text. ``PUT``
-    starts a new log, and the old one becomes the previous log. ``?end=true`` ends the log with its container. Raises
-    Refusal(404, 405)."""
+    """Handle a write to a container's log at ``/bevel-tui/logs/{namespace}/{pod}/{container}``.
+
+    ``POST`` appends lines of text. ``PUT`` starts a new log and keeps the old one as the previous log. ``?end=true``
+    closes the log because the container has exited. Raise ApiRefusal for an unknown path or pod (404) or any other
+    method (405).
+    """
     if len(parts) != 3:
         raise no_such_path()
     if request.method not in {"POST", "PUT"}:

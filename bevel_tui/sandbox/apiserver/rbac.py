@@ -1,4 +1,4 @@
-"""Authentication by bearer token, and authorization with Kubernetes' RBAC objects in the store."""
+"""Authenticates requests by bearer token, and authorizes them against the RBAC objects in the store."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Objec
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, forbidden, invalid, wrong
 from bevel_tui.sandbox.apiserver.store import Store
 
-#: its members may do everything, independent of roles
+#: members of this group can do anything, regardless of their roles
 MASTERS = "system:masters"
 AUTHENTICATED = "system:authenticated"
 _ROLES = "roles.rbac.authorization.k8s.io"
@@ -22,7 +22,7 @@ _CLUSTER_ROLE_BINDINGS = "clusterrolebindings.rbac.authorization.k8s.io"
 
 @dataclass(frozen=True, slots=True)
 class User:
-    """A user with a token. Members of ``system:masters`` may do everything, other users only what RBAC allows."""
+    """A user with a bearer token. Members of ``system:masters`` can do anything; other users are subject to RBAC."""
 
     name: str
     groups: tuple[str, ...] = (AUTHENTICATED,)
@@ -31,7 +31,7 @@ class User:
 
 @dataclass(frozen=True, slots=True)
 class Attributes:
-    """The attributes of a request for authorization. `path` is set for requests without a resource."""
+    """The attributes of a request that authorization is based on. `path` is set for non-resource requests."""
 
     verb: str
     group: str = ""
@@ -54,11 +54,11 @@ class AccessControl:
         return user
 
     def remove(self, user: User) -> None:
-        """Remove a user, whose token is refused from then on."""
+        """Remove a user, so that their token is no longer accepted."""
         self._by_token.pop(user.token, None)
 
     def authenticate(self, header: str | None) -> User:
-        """The user of an Authorization header. Raises Refusal(401)."""
+        """Return the user that an Authorization header identifies, or raise ApiRefusal(401)."""
         scheme, _, token = (header or "").partition(" ")
         user = self._by_token.get(token.strip()) if scheme.lower() == "bearer" else None
         if user is None:
@@ -66,14 +66,17 @@ class AccessControl:
         return user
 
     def impersonate(self, user: User, name: str, groups: list[str]) -> User:
-        """The user that a request impersonates (``kubectl --as``). Raises Refusal(403)."""
+        """Return the user that a request impersonates (``kubectl --as``).
+
+        Raise ApiRefusal(403) if that is not allowed.
+        """
         self.check(user, Attributes(verb="impersonate", resource="users", name=name))
         for group in groups:
             self.check(user, Attributes(verb="impersonate", resource="groups", name=group))
         return User(name, (*groups, AUTHENTICATED))
 
     def check(self, user: User, wanted: Attributes) -> None:
-        """Raise Refusal(403) with Kubernetes' wording if the user lacks the permission."""
+        """Raise ApiRefusal(403), with the same message as Kubernetes, if the user does not have the permission."""
         if self.allowed(user, wanted):
             return
         if wanted.path:
@@ -88,7 +91,7 @@ class AccessControl:
         raise forbidden(wanted.resource, wanted.group, wanted.name, refusal_reason)
 
     def allowed(self, user: User, wanted: Attributes) -> bool:
-        """Whether the user has the permission."""
+        """Return whether the user has the requested permission."""
         if MASTERS in user.groups:
             return True
         if wanted.path and wanted.verb == "get" and _is_public(wanted.path):
@@ -98,22 +101,25 @@ class AccessControl:
         return any(_rule_covers(rule, wanted) for rule in self.rules(user, wanted.namespace))
 
     def check_grant(self, user: User, resource: str, obj: MutableObject) -> None:
-        """Prevent privilege escalation: raise Refusal(403) for a role or binding (of collection `resource`) with
-        permissions that its writer lacks, unless the writer may ``escalate`` (roles) or ``bind``."""
+        """Prevent privilege escalation when a user writes a role or binding to the `resource` collection.
+
+        Raise ApiRefusal(403) if the object grants permissions that the user does not have, unless the user is allowed
+        to ``escalate`` (for roles) or ``bind`` (for bindings).
+        """
         if MASTERS in user.groups or resource not in {_ROLES, _CLUSTER_ROLES, _ROLE_BINDINGS, _CLUSTER_ROLE_BINDINGS}:
             return
         plural, _, group = resource.partition(".")
         namespace = obj["metadata"].get("namespace") or ""
         name = obj["metadata"]["name"]
         if resource in {_ROLES, _CLUSTER_ROLES}:
-            free = Attributes("escalate", group, plural, "", namespace, name)
+            bypass_permission = Attributes("escalate", group, plural, "", namespace, name)
             rules = obj.get("rules") or ()
         else:
             ref = JsonView(obj).part("roleRef")
             role = "roles" if ref.get("kind") == "Role" else "clusterroles"
-            free = Attributes("bind", group, role, "", namespace, ref.get("name", ""))
+            bypass_permission = Attributes("bind", group, role, "", namespace, ref.get("name", ""))
             rules = tuple(self._role_rules(obj, namespace or None))
-        if self.allowed(user, free):
+        if self.allowed(user, bypass_permission):
             return
         writer_rules = list(self.rules(user, namespace))
         missing = [
@@ -130,7 +136,7 @@ class AccessControl:
             raise forbidden(plural, group, name, f"{refusal_reason}\n{missing_list}")
 
     def rules(self, user: User, namespace: str) -> Iterator[Object]:
-        """The RBAC rules that apply to a user in a namespace, including cluster-wide ones."""
+        """Yield the RBAC rules that apply to a user in a namespace, including cluster-wide rules."""
         if MASTERS in user.groups:
             yield {"verbs": ["*"], "apiGroups": ["*"], "resources": ["*"]}
             yield {"verbs": ["*"], "nonResourceURLs": ["*"]}
@@ -151,7 +157,7 @@ class AccessControl:
 
 
 def _is_public(path: str) -> bool:
-    """Whether a path is readable for every authenticated user (ClusterRole system:discovery)."""
+    """Return whether every authenticated user can read a path (ClusterRole system:discovery)."""
     return path.startswith(("/api", "/openapi", "/version", "/healthz", "/livez", "/readyz"))
 
 
@@ -169,7 +175,7 @@ def _binds_user(binding: MutableObject, user: User) -> bool:
 
 
 def _list_actions(rule: Object) -> Iterator[Attributes]:
-    """The single actions that a rule allows."""
+    """Expand a rule into the individual actions that it allows."""
     for verb in rule.get("verbs") or ():
         for path in rule.get("nonResourceURLs") or ():
             yield Attributes(verb, path=path)
@@ -181,7 +187,7 @@ def _list_actions(rule: Object) -> Iterator[Attributes]:
 
 
 def _format_rule(rule: Object) -> str:
-    """A rule in the format of messages."""
+    """Format a rule as it appears in Kubernetes error messages."""
     names = {"apiGroups": "APIGroups", "resources": "Resources", "resourceNames": "ResourceNames",
              "nonResourceURLs": "NonResourceURLs", "verbs": "Verbs"}  # fmt: skip
     parts = (f"{label}:[{' '.join(json.dumps(v) for v in rule[key])}]" for key, label in names.items() if rule.get(key))
@@ -212,7 +218,10 @@ def _rule_covers(rule: Object, attributes: Attributes) -> bool:
 
 
 def answer_review(access: AccessControl, user: User, kind: str, body: object, namespace: str | None) -> MutableObject:
-    """The answer to a POST of an access review or a SelfSubjectReview. Raises Refusal(422)."""
+    """Return the response to an access review or a SelfSubjectReview.
+
+    Raise ApiRefusal(422) if the review is invalid.
+    """
     obj: MutableObject = dict(body) if isinstance(body, dict) else {}
     spec = KubeObject(obj).spec
     obj.setdefault("metadata", {})

@@ -1,4 +1,4 @@
-"""The endpoints of resources: all verbs and subresources, and the format of the answers."""
+"""Handles requests for resources, covering all verbs and subresources, and formats the responses."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ _REVIEWS = {
     "SelfSubjectReview",
 }
 #: kinds whose DELETE returns the object instead of a Status (ReturnDeletedObject in Kubernetes)
-_RETURNED = {
+_RETURNS_DELETED_OBJECT = {
     "pods",
     "services",
     "serviceaccounts",
@@ -63,7 +63,7 @@ _HEADERS = {"Content-Type": "application/json", "Cache-Control": "no-cache, priv
 
 
 class ResourceRequest:
-    """One request for a resource. Its creation and `answer` raise Refusal."""
+    """A single request for a resource. Both the constructor and `answer` can raise ApiRefusal."""
 
     def __init__(
         self, cluster: ClusterState, request: web.BaseRequest, target: RequestTarget, verb: str, user: rbac.User
@@ -78,25 +78,25 @@ class ResourceRequest:
         self._verb = verb
         self._user = user
         self._kind = _find_kind(cluster.kinds, target, verb)
-        #: the first arguments of the verbs for one object
-        self._place = (self._kind, target.namespace, target.name or "")
+        #: the leading arguments of every verb that acts on a single object
+        self._object_key = (self._kind, target.namespace, target.name or "")
 
     async def answer(self) -> web.StreamResponse:
         if self._target.subresource:
-            return await self._answer_subresource()
+            return await self._handle_subresource()
         if self._verb not in self._kind.verbs:
             raise method_not_allowed()
-        return await self._answer_verb()
+        return await self._handle_verb()
 
-    async def _answer_verb(self) -> web.StreamResponse:
-        kind, namespace, _ = self._place
+    async def _handle_verb(self) -> web.StreamResponse:
+        kind, namespace, _ = self._object_key
         match self._verb:
             case "get":
-                return self._object_response(self._api.get(*self._place))
+                return self._object_response(self._api.get(*self._object_key))
             case "list":
-                return self._answer_list()
+                return self._handle_list()
             case "watch":
-                return await self._answer_watch()
+                return await self._handle_watch()
             case "create" if kind.kind in _REVIEWS:
                 review = (await Body.read(self._request)).value
                 return _json_response(
@@ -106,14 +106,14 @@ class ResourceRequest:
                 body, write = await self._read_write()
                 return self._object_response(self._api.create(kind, namespace, body, write), 201, write)
             case "update":
-                return await self._answer_update()
+                return await self._handle_update()
             case "patch":
-                return await self._answer_patch()
+                return await self._handle_patch()
             case "delete":
                 options = await self._read_delete_options()
                 dry = _is_dry_run(self._query) or bool(options.get("dryRun"))
-                last, is_removed = self._cluster.lifecycle.delete(*self._place, options, dry_run=dry)
-                if is_removed and kind.resource not in _RETURNED:
+                last, is_removed = self._cluster.lifecycle.delete(*self._object_key, options, dry_run=dry)
+                if is_removed and kind.resource not in _RETURNS_DELETED_OBJECT:
                     details = build_details(kind.plural, kind.group, last["metadata"]["name"])
                     return _json_response(build_status("Success", details={**details, "uid": last["metadata"]["uid"]}))
                 return self._object_response(last)
@@ -131,7 +131,10 @@ class ResourceRequest:
         return list(filter(matches, self._store.collection(self._kind.resource).all(self._target.namespace)))
 
     def _find_list_start(self) -> tuple[int, tuple[str, str] | None]:
-        """The version of a list, and the last key of its previous page. Raises Refusal: 400, 410, 504."""
+        """Return the resource version to list at, and the last key of the previous page, if any.
+
+        Raise ApiRefusal if the request is malformed (400), or if its version is too old (410) or too new (504).
+        """
         store = self._store
         query = self._query
         selectors.check_parameters(query)
@@ -151,7 +154,7 @@ class ResourceRequest:
             raise expired(message, selectors.make_token(store.version, *start))
         return version, start
 
-    def _answer_list(self) -> web.Response:
+    def _handle_list(self) -> web.Response:
         matches = self._build_predicate()
         version, start = self._find_list_start()
         limit = int(self._query.get("limit") or 0)
@@ -171,11 +174,11 @@ class ResourceRequest:
             return _list_response("PartialObjectMetadataList", "meta.k8s.io/v1", meta, items)
         if self._kind.custom:
             items = [_convert_version(obj, self._kind) for obj in objects]
-        else:  # items of a typed list carry neither apiVersion nor kind
+        else:  # items in a typed list have neither apiVersion nor kind
             items = [{k: v for k, v in obj.items() if k not in {"apiVersion", "kind"}} for obj in objects]
         return _list_response(self._kind.list_kind, self._kind.api_version, meta, items)
 
-    async def _answer_watch(self) -> web.StreamResponse:
+    async def _handle_watch(self) -> web.StreamResponse:
         def render(obj: MutableObject, first: bool) -> MutableObject:
             if "as=Table" in self._accept:
                 return self._build_table([obj], {"resourceVersion": obj["metadata"]["resourceVersion"]}, headers=first)
@@ -193,7 +196,7 @@ class ResourceRequest:
     # ------------------------------------------------------------ writing
 
     async def _read_write(self) -> tuple[object, Write]:
-        """The body and the parameters of a write."""
+        """Read the body and the options of a write request."""
         body = await Body.read(self._request)
         agent = self._request.headers.get("User-Agent", "")
         return body.value, Write(
@@ -205,11 +208,11 @@ class ResourceRequest:
             guard=lambda kind, obj: self._cluster.access.check_grant(self._user, kind.resource, obj),
         )
 
-    async def _answer_update(self) -> web.Response:
+    async def _handle_update(self) -> web.Response:
         body, write = await self._read_write()
-        return self._object_response(self._api.update(*self._place, body, write), 200, write)
+        return self._object_response(self._api.update(*self._object_key, body, write), 200, write)
 
-    async def _answer_patch(self) -> web.Response:
+    async def _handle_patch(self) -> web.Response:
         media = self._request.content_type
         accepted = _PATCHES[:3] if self._kind.custom else (*_PATCHES[:2], _STRATEGIC, *_PATCHES[2:])
         if media not in accepted or media.endswith("cbor"):
@@ -220,7 +223,9 @@ class ResourceRequest:
                 raise invalid(
                     "PatchOptions", "meta.k8s.io", "", [required("fieldManager", "is required for apply patch")]
                 )
-            obj, created = self._api.apply(*self._place, body, write, force=self._query.get("force") in {"true", "1"})
+            obj, created = self._api.apply(
+                *self._object_key, body, write, force=self._query.get("force") in {"true", "1"}
+            )
             return self._object_response(obj, 201 if created else 200, write)
         if self._query.get("force"):
             raise ApiRefusal(422, 'PatchOptions.meta.k8s.io "" is invalid: force: Forbidden: may not be specified for non-apply patch')  # fmt: skip
@@ -229,15 +234,15 @@ class ResourceRequest:
             if media == "application/json-patch+json":
                 return patch.json_patch(live, body)
             if not isinstance(body, dict):
-                raise bad_request("the patch is no object")
+                raise bad_request("the patch must be an object")
             if media == "application/merge-patch+json":
                 return patch.merge_patch(live, body)
             return patch.strategic_merge_patch(live, body, self._kind.type)
 
-        return self._object_response(self._api.modify(*self._place, change, write), 200, write)
+        return self._object_response(self._api.modify(*self._object_key, change, write), 200, write)
 
     async def _read_delete_options(self) -> MutableObject:
-        """The DeleteOptions from a request's body, or else from its parameters."""
+        """Read the DeleteOptions from the request body, falling back to the query parameters."""
         options: MutableObject = {}
         if self._request.can_read_body:
             body = await Body.read(self._request, optional=True)
@@ -263,7 +268,7 @@ class ResourceRequest:
 
     # ------------------------------------------------------------ subresources
 
-    async def _answer_subresource(self) -> web.StreamResponse:
+    async def _handle_subresource(self) -> web.StreamResponse:
         sub = self._target.subresource
         verb = self._verb
         is_pod = self._kind.resource == "pods"
@@ -271,23 +276,23 @@ class ResourceRequest:
             body = JsonView((await Body.read(self._request)).value)
             lifecycle = self._cluster.lifecycle
             if sub == "binding":
-                lifecycle.bind_pod(*self._place, body)
-            else:  # without disruption budgets
-                lifecycle.delete(*self._place, body.part("deleteOptions"), dry_run=_is_dry_run(self._query))
+                lifecycle.bind_pod(*self._object_key, body)
+            else:  # evict the pod, ignoring disruption budgets
+                lifecycle.delete(*self._object_key, body.part("deleteOptions"), dry_run=_is_dry_run(self._query))
             return _json_response(build_status("Success", code=201), 201)
         if sub not in self._kind.subresources:
             raise no_such_path()
         if is_pod and (sub in {"exec", "portforward"} or (sub, verb) == ("log", "get")):
             stream = {"log": pod_log, "exec": pod_exec, "portforward": forward_pod_port}[sub]
-            return await stream(self._cluster, self._request, self._api.get(*self._place))
+            return await stream(self._cluster, self._request, self._api.get(*self._object_key))
         if verb not in self._kind.subresources[sub]:
             raise method_not_allowed()
         if sub == "scale":
-            return await self._answer_scale()
-        return await (self._answer_verb() if verb in {"get", "patch"} else self._answer_update())
+            return await self._handle_scale()
+        return await (self._handle_verb() if verb in {"get", "patch"} else self._handle_update())
 
-    async def _answer_scale(self) -> web.Response:
-        current = scale.scale_of(self._kind, self._api.get(*self._place))
+    async def _handle_scale(self) -> web.Response:
+        current = scale.scale_of(self._kind, self._api.get(*self._object_key))
         if self._verb == "get":
             return _json_response(current)
         document, write = await self._read_write()
@@ -301,9 +306,9 @@ class ResourceRequest:
                 obj["metadata"]["resourceVersion"] = version
             return scale.set_replicas(self._kind, obj, replicas)
 
-        return _json_response(scale.scale_of(self._kind, self._api.modify(*self._place, change, write)))
+        return _json_response(scale.scale_of(self._kind, self._api.modify(*self._object_key, change, write)))
 
-    # ------------------------------------------------------------ answers
+    # ------------------------------------------------------------ responses
 
     def _build_table(self, objects: list[MutableObject], meta: MutableObject, *, headers: bool = True) -> MutableObject:
         rows = [_convert_version(obj, self._kind) for obj in objects]
@@ -341,7 +346,7 @@ def _sort_key(obj: MutableObject) -> tuple[str, str]:
 
 
 def _convert_version(obj: MutableObject, kind: Kind) -> MutableObject:
-    """A stored object in the requested version."""
+    """Convert a stored object to the requested API version."""
     return obj if obj["apiVersion"] == kind.api_version else {**obj, "apiVersion": kind.api_version}
 
 

@@ -1,4 +1,4 @@
-"""The scale subresource: an autoscaling/v1 Scale for each workload."""
+"""Implements the scale subresource, which presents each workload as an autoscaling/v1 Scale."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ _PATHS = {"specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.r
 
 
 def scale_of(kind: Kind, obj: MutableObject) -> MutableObject:
-    """The Scale of a workload."""
+    """Return the Scale object for a workload."""
     paths = {**_PATHS, **(kind.scale_paths or {})}
     meta = obj["metadata"]
     keys = ("name", "namespace", "uid", "resourceVersion", "creationTimestamp")
-    status: MutableObject = {"replicas": _member_at(obj, paths["statusReplicasPath"]) or 0}
-    replica_count = _member_at(obj, paths["specReplicasPath"])
+    status: MutableObject = {"replicas": _get_field(obj, paths["statusReplicasPath"]) or 0}
+    replica_count = _get_field(obj, paths["specReplicasPath"])
     labels = Workload(obj).match_labels if not kind.custom else None
     if labels:
         status["selector"] = ",".join(f"{k}={v}" for k, v in sorted(labels.items()))
@@ -29,16 +29,19 @@ def scale_of(kind: Kind, obj: MutableObject) -> MutableObject:
 
 
 def parse_scale(document: object) -> tuple[int, str]:
-    """The number of replicas in a Scale, and the resourceVersion that it requires. Raises Refusal(400)."""
+    """Return a Scale's replica count and the resourceVersion that it requires.
+
+    Raise ApiRefusal(400) if it is invalid.
+    """
     scale = KubeObject(document) if isinstance(document, dict) else None
     number = None if scale is None else scale.spec.get("replicas", 0)
     if scale is None or not isinstance(number, int) or isinstance(number, bool) or number < 0:
-        raise bad_request("spec.replicas must be a number that is not negative")
+        raise bad_request("spec.replicas must be a non-negative integer")
     return number, scale.resource_version
 
 
 def set_replicas(kind: Kind, obj: MutableObject, number: int) -> MutableObject:
-    """Set a workload's number of replicas in place."""
+    """Set a workload's replica count in place."""
     node = obj
     path = {**_PATHS, **(kind.scale_paths or {})}["specReplicasPath"].strip(".").split(".")
     for key in path[:-1]:
@@ -47,5 +50,5 @@ def set_replicas(kind: Kind, obj: MutableObject, number: int) -> MutableObject:
     return obj
 
 
-def _member_at(obj: MutableObject, path: str) -> object:
+def _get_field(obj: MutableObject, path: str) -> object:
     return JsonView(obj).value(*path.strip(".").split("."))

@@ -1,7 +1,8 @@
-"""The schemas of objects: their fields and types, and how lists and maps merge.
+"""Object schemas, which describe fields, their types, and how lists and maps are merged.
 
-Types are compiled on first use from Kubernetes' OpenAPI (data/kubernetes-1.34.json, see tools/kubernetes_api.py) and
-from the schemas in CustomResourceDefinitions. Patches, field ownership, strict validation and `/openapi/v3` use them.
+Types are compiled on first use from the Kubernetes OpenAPI document (data/kubernetes-1.34.json; see
+tools/kubernetes_api.py) and from the schemas in CustomResourceDefinitions. They are used for patches, field ownership,
+strict validation and `/openapi/v3`.
 """
 
 from __future__ import annotations
@@ -15,14 +16,15 @@ Shape = Literal["struct", "map", "list", "string", "integer", "number", "boolean
 
 
 class Type:
-    """One type. `shape` determines which other attributes are valid:
-    - struct: `field(name)`, `names`, `required`, `open` (unknown fields are kept), `omits` (members that are omitted
-      if they have the zero value) and `always` (members that Go always writes)
-    - map: `element`
-    - list: `element`, `list_type` (atomic, set, map) and `keys`
+    """A compiled schema type. `shape` determines which of the other attributes apply:
 
-    An `atomic` value changes as a whole in server-side apply. `merge_key` and `merges` belong to the strategic merge
-    patch. `default` is None if there is no default.
+    - struct: `field(name)`, `names`, `required`, `open` (unknown fields are preserved), `omits` (fields that are
+      omitted when they have the zero value) and `always` (fields that Go always writes)
+    - map: `element`
+    - list: `element`, `list_type` (atomic, set or map) and `keys`
+
+    Server-side apply replaces an `atomic` value as a whole. `merge_key` and `merges` are used by strategic merge
+    patches. `default` is None if there is no default.
     """
 
     __slots__ = (
@@ -73,7 +75,7 @@ class Type:
         self._element: Type | None = None
 
     def field(self, name: str) -> Type | None:
-        """The type of a struct's field. None if the field does not exist."""
+        """Return the type of a struct field, or None if there is no such field."""
         field_type = self._fields.get(name)
         if field_type is None and name in self.names:
             field_type = self._fields[name] = Type(self.names[name], self._resolve, self.title)
@@ -93,13 +95,13 @@ class Type:
         return self._element
 
     def child(self, name: str) -> Type:
-        """The type of a member of a struct or map. ANY if the schema does not describe it."""
+        """Return the type of a struct field or map entry, or ANY if the schema does not describe it."""
         if self.shape == "struct":
             return self.field(name) or ANY
         return self.element if self.shape == "map" else ANY
 
     def key_of(self, item: object) -> tuple[object, ...] | None:
-        """The key values of an item in a list of type map. None if the item lacks all keys."""
+        """Return the key values of an item in a list of type map, or None if the item has none of the keys."""
         if not isinstance(item, dict):
             return None
         defaults = self.element
@@ -130,13 +132,13 @@ def _find_shape(raw: dict[str, Any], title: str) -> Shape:
     return "any"
 
 
-#: for undescribed values: maps merge and lists are atomic, as server-side apply deduces it
+#: the type of values without a schema: as in server-side apply, maps are merged and lists are atomic
 ANY = Type({}, {})
 
 
 @cache
 def document() -> dict[str, Any]:
-    """The reduced API description of Kubernetes: keys ``groups``, ``kinds`` and ``schemas``."""
+    """Load the reduced Kubernetes API description, which has the keys ``groups``, ``kinds`` and ``schemas``."""
     text = files("bevel_tui.sandbox.apiserver").joinpath("data/kubernetes-1.34.json").read_bytes()
     loaded: dict[str, Any] = json.loads(text)
     return loaded
@@ -144,7 +146,7 @@ def document() -> dict[str, Any]:
 
 @cache
 def builtin_type(group: str, version: str, kind: str) -> Type:
-    """The type of one of Kubernetes' own kinds. Raises KeyError."""
+    """Return the type of a built-in Kubernetes kind. Raise KeyError if there is no such kind."""
     for g, v, k, name in document()["kinds"]:
         if (g, v, k) == (group, version, kind):
             return named_type(name)
@@ -153,12 +155,12 @@ def builtin_type(group: str, version: str, kind: str) -> Type:
 
 @cache
 def named_type(name: str) -> Type:
-    """The type with a name in the reduced document, e.g. ``core.v1.PodSpec``."""
+    """Look up a type by its name in the reduced API description, such as ``core.v1.PodSpec``."""
     return Type({"$ref": name}, document()["schemas"], name)
 
 
 def custom_type(raw: dict[str, Any] | None) -> Type:
-    """The type of a custom resource, from the ``openAPIV3Schema`` of its version (None: no schema)."""
+    """Build a custom resource's type from its version's ``openAPIV3Schema``. Pass None if it has no schema."""
     schemas = document()["schemas"]
     body = dict(raw or {})
     properties = dict(body.get("properties") or {})

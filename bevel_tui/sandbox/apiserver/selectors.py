@@ -1,4 +1,4 @@
-"""Which objects a list has: label and field selectors, and pages."""
+"""Implements label selectors, field selectors and pagination for list requests."""
 
 from __future__ import annotations
 
@@ -19,14 +19,14 @@ _EXISTS = re.compile(r"^\s*(!?)\s*([^\s=!(),]+)\s*$")
 
 
 def parse_labels(selector: str) -> Predicate:
-    """The selector as a predicate on objects. Raises Refusal(400) if it cannot be parsed."""
+    """Parse a label selector into a predicate on objects. Raise ApiRefusal(400) if it is malformed."""
     tests = [_parse_requirement(part) for part in _split_selector(selector)]
-    # without a view, because every list and watch tests each object
+    # read the labels directly rather than through a view, because every list and watch tests each object
     return lambda obj: all(test(obj["metadata"].get("labels") or {}) for test in tests)
 
 
 def _split_selector(selector: str) -> list[str]:
-    """The parts between commas outside of parentheses."""
+    """Split a selector at the commas that are not inside parentheses."""
     parts = []
     depth = 0
     start = 0
@@ -43,14 +43,14 @@ def _parse_requirement(part: str) -> Predicate:
     part_match = _SET.match(part)
     if part_match:
         values = {value.strip() for value in part_match[3].split(",")}
-        among = _label_among(part_match[1], values)
-        return among if part_match[2] == "in" else _negate(among)
+        is_in = _label_in(part_match[1], values)
+        return is_in if part_match[2] == "in" else _negate(is_in)
     part_match = _EQUAL.match(part)
     if part_match:
         key, operator, value = part_match.groups()
         if operator in "<>":
             return _compare_label(key, operator, value)
-        return _label_among(key, {value}) if operator != "!=" else _negate(_label_among(key, {value}))
+        return _label_in(key, {value}) if operator != "!=" else _negate(_label_in(key, {value}))
     part_match = _EXISTS.match(part)
     if part_match:
         return _negate(_has_label(part_match[2])) if part_match[1] else _has_label(part_match[2])
@@ -62,7 +62,7 @@ def _parse_requirement(part: str) -> Predicate:
     raise bad_request(f"unable to parse requirement: {part.strip()!r} is not a label requirement")
 
 
-def _label_among(key: str, values: set[str]) -> Predicate:
+def _label_in(key: str, values: set[str]) -> Predicate:
     return lambda object_labels: key in object_labels and object_labels[key] in values
 
 
@@ -75,9 +75,9 @@ def _negate(test: Predicate) -> Predicate:
 
 
 def _compare_label(key: str, operator: str, value: str) -> Predicate:
-    def test(found: Object) -> bool:
+    def test(labels: Object) -> bool:
         try:
-            number = int(found[key])
+            number = int(labels[key])
             return number > int(value) if operator == ">" else number < int(value)
         except (KeyError, ValueError):
             return False
@@ -87,7 +87,7 @@ def _compare_label(key: str, operator: str, value: str) -> Predicate:
 
 # ---------------------------------------------------------------- fields
 
-_EVERYWHERE = {"metadata.name", "metadata.namespace"}
+_COMMON_FIELDS = {"metadata.name", "metadata.namespace"}
 #: the fields that selectors support besides name and namespace (ToSelectableFields of each resource in Kubernetes)
 _FIELDS: dict[str, set[str]] = {
     "pods": {
@@ -133,9 +133,8 @@ _FIELDS: dict[str, set[str]] = {
 
 
 def parse_fields(selector: str, kind: Kind) -> Predicate:
-    """The selector as a predicate on objects of `kind`. Raises Refusal(400) for a field that the kind does not
-    support."""
-    allowed = _EVERYWHERE | _FIELDS.get(kind.resource, set())
+    """Parse a field selector into a predicate on objects of `kind`. Raise ApiRefusal(400) for an unsupported field."""
+    allowed = _COMMON_FIELDS | _FIELDS.get(kind.resource, set())
     tests: list[Predicate] = []
     for part in _split_selector(selector):
         part_match = re.match(r"^\s*([^=!\s]+)\s*(==|=|!=)\s*(.*?)\s*$", part)
@@ -143,7 +142,7 @@ def parse_fields(selector: str, kind: Kind) -> Predicate:
             raise bad_request(f"invalid field selector: {part!r}")
         path, operator, value = part_match.groups()
         if path not in allowed:
-            if kind.resource in _FIELDS:  # those with a conversion of their own
+            if kind.resource in _FIELDS:  # these kinds have their own conversion function, with a different message
                 raise bad_request(f"field label not supported: {path}")
             raise bad_request(f'"{path}" is not a known field selector: only "metadata.name", "metadata.namespace"')
         test = _field_equals(path, value)
@@ -168,14 +167,14 @@ def _field_equals(path: str, value: str) -> Predicate:
 
 
 def combine(first: Predicate | None, second: Predicate | None) -> Predicate | None:
-    """The conjunction of two predicates. None matches everything."""
+    """Return a predicate that matches only if both do. None matches everything."""
     if first is None or second is None:
         return first or second
     return lambda obj: first(obj) and second(obj)
 
 
 def check_parameters(query: Mapping[str, str]) -> None:
-    """Raise Refusal(422) if the parameters cannot be combined."""
+    """Raise ApiRefusal(422) if a list request has an invalid combination of parameters."""
     causes = []
     if query.get("resourceVersionMatch") and not query.get("resourceVersion"):
         causes.append(
@@ -188,13 +187,16 @@ def check_parameters(query: Mapping[str, str]) -> None:
 
 
 def make_token(version: int, namespace: str, name: str) -> str:
-    """The continue token for the next page."""
+    """Build the continue token for the next page."""
     token_json = json.dumps({"v": "meta.k8s.io/v1", "rv": version, "start": f"{namespace}/{name}"})
     return base64.urlsafe_b64encode(token_json.encode()).decode().rstrip("=")
 
 
 def parse_token(token: str) -> tuple[int, tuple[str, str]]:
-    """The version of the list and the object after which the page begins. Raises Refusal(400)."""
+    """Return the resource version in a continue token, and the key after which the next page starts.
+
+    Raise ApiRefusal(400) if the token is invalid.
+    """
     try:
         decoded = json.loads(base64.urlsafe_b64decode(token + "=" * (-len(token) % 4)))
         namespace, _, name = decoded["start"].partition("/")

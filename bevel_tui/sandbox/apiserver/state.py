@@ -1,4 +1,4 @@
-"""The state of a simulated cluster: its objects, its users, its logs and volumes."""
+"""The state of a simulated cluster: its objects, users, logs and volumes."""
 
 from __future__ import annotations
 
@@ -27,12 +27,14 @@ from bevel_tui.sandbox.server_certificates import CertificateAuthority
 
 
 class ClusterState:
-    """The state of a cluster with the name of its kubeconfig context.
+    """The state of one simulated cluster. `name` is also the name of its kubeconfig context.
 
-    `history` is the number of changes kept for each resource (older watches get 410). `bookmark_interval` is in
-    seconds. Two users exist: ``kubernetes-admin`` for the kubeconfig and ``bevel-tui-simulator`` for the workload
-    simulator, so that their requests can be distinguished. Add others with `add_user`. The functions in `faults`
-    receive each request first and may answer it.
+    `history` is the number of changes retained for each resource; watches that start from an older version get a 410.
+    `bookmark_interval` is in seconds.
+
+    The cluster starts with two users, so that their requests can be told apart: ``kubernetes-admin`` for the kubeconfig
+    and ``bevel-tui-simulator`` for the workload simulator. Use `add_user` to add more. The functions in `faults` see
+    each request first and can respond in place of the server.
     """
 
     def __init__(self, name: str, *, history: int = 1000, bookmark_interval: float = 60.0) -> None:
@@ -48,27 +50,27 @@ class ClusterState:
         self.kubelets = Kubelets(self.api)
         self.counts = Counts()
         self.faults: list[Fault] = []
-        #: runs a command in a container (namespace, pod, container, command); None if no simulator runs containers
+        #: runs a command, given (namespace, pod, container, command); None if no simulator is running containers
         self.commands: Callable[[str, str, str, Sequence[str]], Awaitable[CommandResult]] | None = None
-        #: connects to a pod's port (namespace, pod, port); None if no simulator runs containers
+        #: connects to a pod's port, given (namespace, pod, port); None if no simulator is running containers
         self.connect_pod: Callable[[str, str, int], socket.socket | None] | None = None
         self.authority = CertificateAuthority(f"bevel-tui simulated cluster {name}")
         self.admin = self.access.add(User("kubernetes-admin", (MASTERS, AUTHENTICATED)))
         self.simulator = self.access.add(User("bevel-tui-simulator", (MASTERS, AUTHENTICATED)))
         self.host = ""
         self.port = 0
-        #: the port without TLS for the workload simulator
+        #: the plain HTTP port for the workload simulator
         self.plain_port = 0
-        #: host names that clients may use with any port, because a tunnel has its own port
+        #: the hostnames that clients may use; any port is accepted, because a tunnel has its own
         self.names: frozenset[str] = frozenset()
         self._definitions = Definitions(self.store, self.kinds)
         self.bootstrap = Bootstrap(self.api, self.authority.pem.decode())
         self._quotas = QuotaController(self.store, self.kinds)
-        self.store.listeners.append(self._pod_gone)
+        self.store.listeners.append(self._update_pod_logs)
 
     @property
     def address(self) -> str:
-        """``host:port`` on which the server listens."""
+        """The ``host:port`` that the server listens on."""
         return f"{self.host}:{self.port}"
 
     @property
@@ -82,19 +84,19 @@ class ClusterState:
 
     @property
     def simulator_entry(self) -> KubeconfigEntry:
-        """The kubeconfig entry for the workload simulator. It is for this process only."""
+        """The kubeconfig entry for the workload simulator, meant for use within this process only."""
         url = f"http://{self.host}:{self.plain_port}"
         return KubeconfigEntry(self.name, url, self.authority.pem, self.simulator.token)
 
     def entry_for(self, user: User, *, context: str | None = None, namespace: str | None = None) -> KubeconfigEntry:
-        """The kubeconfig entry for a user. `context` defaults to the cluster's name."""
+        """Return the kubeconfig entry for a user. `context` defaults to the cluster's name."""
         return KubeconfigEntry(context or self.name, self.url, self.authority.pem, user.token, namespace)
 
     def add_user(self, name: str, *groups: str) -> User:
-        """Add a user, whose permissions come from the cluster's RBAC objects."""
+        """Add a user whose permissions are determined by the cluster's RBAC objects."""
         return self.access.add(User(name, (*groups, AUTHENTICATED)))
 
-    def _pod_gone(self, resource: str, event: StoreEvent) -> None:
+    def _update_pod_logs(self, resource: str, event: StoreEvent) -> None:
         if resource != "pods":
             return
         meta = event.obj["metadata"]
@@ -104,13 +106,13 @@ class ClusterState:
             self.logs.finish(meta["namespace"], meta["name"])
 
 
-#: may answer instead of the server (also by raising Refusal), or return None
+#: intercepts a request by returning a response or raising ApiRefusal; returns None to let it through
 Fault = Callable[["web.BaseRequest"], "web.StreamResponse | Awaitable[web.StreamResponse | None] | None"]
 _WRITES = {"create", "update", "patch", "delete", "deletecollection"}
 
 
 class Counts:
-    """Requests by user, verb and resource. `writes` excludes reviews and dry runs, which change nothing."""
+    """Request counts by user, verb and resource. `writes` excludes reviews and dry runs, which change nothing."""
 
     def __init__(self) -> None:
         self.requests: Counter[tuple[str, str, str]] = Counter()
@@ -122,7 +124,7 @@ class Counts:
             self.by_user[user] += 1
 
     def writes(self, user: str | None = None) -> int:
-        """The number of mutating requests, by one user or by all."""
+        """Return the number of mutating requests from `user`, or from all users by default."""
         return self.by_user[user] if user is not None else self.by_user.total()
 
     def document(self) -> dict[str, object]:
@@ -136,17 +138,17 @@ class Counts:
 
 
 class VolumeFiles:
-    """The content of volumes, as archives by the volume's name."""
+    """The contents of volumes, stored as archives and keyed by volume name."""
 
     def __init__(self) -> None:
         self._archives: dict[str, bytes] = {}
 
     def read(self, volume: str) -> bytes:
-        """A volume's content. A new volume contains a file with the volume's name."""
+        """Return a volume's contents as an archive. A new volume has one file, which contains the volume's name."""
         return self._archives.setdefault(volume, _pack_ledger(f"written in volume {volume}\n".encode()))
 
     def write(self, volume: str, archive: bytes) -> None:
-        """Replace a volume's content. Raises ValueError if `archive` is not an archive."""
+        """Replace a volume's contents. Raise ValueError if `archive` is not a valid gzipped tar archive."""
         try:
             with tarfile.open(fileobj=io.BytesIO(archive), mode="r:gz") as read:
                 read.getmembers()

@@ -1,8 +1,8 @@
-"""The objects of a simulated cluster and the watches on them.
+"""Stores the objects of a simulated cluster and notifies watchers of changes.
 
-As in etcd, one counter numbers the versions of the whole cluster. Stored objects are never modified in place: a
-change stores a new object, so that watches and answers can share objects without copying. Each resource keeps a
-bounded history, and requests for older versions get 410 Expired.
+As in etcd, a single counter provides the resource versions for the whole cluster. Stored objects are never modified in
+place; each change stores a new object, so watches and responses can share objects without copying them. Each resource
+has a bounded history, and requests for older versions get 410 Expired.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ Change = Literal["ADDED", "MODIFIED", "DELETED"]
 
 
 class StoreEvent(NamedTuple):
-    """A change. `old` is the object before it (None for ADDED). For DELETED, `obj` is the last state."""
+    """A change to an object. `old` is its previous state (None for ADDED). For DELETED, `obj` is its last state."""
 
     version: int
     change: Change
@@ -29,9 +29,9 @@ class StoreEvent(NamedTuple):
 
 
 class StoreWatcher:
-    """Receives the events of one resource. `events` grows until `take` empties it. `ready` waits for events."""
+    """Buffers the events of one resource for a watch. Wait for events with `ready`, and collect them with `take`."""
 
-    #: maximum number of pending events; the watch of a slower reader ends, as in the real watch cache
+    #: maximum number of pending events; as in the real watch cache, a watch that falls further behind is closed
     LIMIT = 20_000
 
     def __init__(self, namespace: str | None) -> None:
@@ -48,7 +48,7 @@ class StoreWatcher:
             self._ready.set()
 
     def close(self) -> None:
-        """End this watch."""
+        """Close this watch."""
         self.closed = True
         self._ready.set()
 
@@ -78,26 +78,26 @@ class ObjectCollection:
         return self.objects.get(namespace or "", {}).get(name)
 
     def all(self, namespace: str | None) -> Iterator[MutableObject]:
-        """All objects, sorted by namespace and name."""
-        spaces = sorted(self.objects) if namespace is None else [namespace]
-        for space in spaces:
-            members = self.objects.get(space)
+        """Yield the objects in a namespace, or in all namespaces if it is None, sorted by namespace and name."""
+        namespaces = sorted(self.objects) if namespace is None else [namespace]
+        for namespace_name in namespaces:
+            members = self.objects.get(namespace_name)
             if members:
                 for name in sorted(members):
                     yield members[name]
 
 
 class Store:
-    """All collections of one cluster. `history` is the number of changes kept for each resource."""
+    """All object collections of one cluster. `history` is the number of changes retained for each resource."""
 
     def __init__(self, history: int = 1000) -> None:
         self.version = 1
         self.history = history
         self._collections: dict[str, ObjectCollection] = {}
-        #: owner uid -> keys of the objects that name it as owner
+        #: owner UID -> keys of its dependents
         self._dependents: dict[str, set[tuple[str, str, str]]] = {}
         self._by_uid: dict[str, tuple[str, str, str]] = {}
-        #: called after every change; must not change the store itself, but may schedule a change
+        #: called after every change; a listener must not modify the store directly, but may schedule a change
         self.listeners: list[Callable[[str, StoreEvent], None]] = []
 
     def collection(self, resource: str) -> ObjectCollection:
@@ -107,7 +107,7 @@ class Store:
         return collection
 
     def resources(self) -> list[str]:
-        """Resources with at least one object."""
+        """Return the resources that have at least one object."""
         return [name for name, c in self._collections.items() if any(c.objects.values())]
 
     def get(self, resource: str, namespace: str | None, name: str) -> MutableObject | None:
@@ -115,15 +115,15 @@ class Store:
         return collection.get(namespace, name) if collection else None
 
     def by_uid(self, uid: str) -> tuple[str, str, str] | None:
-        """The key ``(resource, namespace, name)`` of the object with this uid."""
+        """Return the ``(resource, namespace, name)`` key of the object with the given UID, if any."""
         return self._by_uid.get(uid)
 
     def dependents(self, uid: str) -> list[tuple[str, str, str]]:
-        """The keys of the objects that `uid` owns, in a stable order."""
+        """Return the keys of the objects owned by `uid`, in a stable order."""
         return sorted(self._dependents.get(uid, ()))
 
     def put(self, resource: str, obj: MutableObject) -> MutableObject:
-        """Store a new or changed object with the next version. Returns the stored object."""
+        """Store a new or changed object under the next resource version, and return the stored object."""
         meta = obj["metadata"]
         namespace = meta.get("namespace") or ""
         name = meta["name"]
@@ -142,7 +142,7 @@ class Store:
         return obj
 
     def remove(self, resource: str, namespace: str | None, name: str) -> MutableObject | None:
-        """Remove an object. Returns its last state, with the version of the removal."""
+        """Remove an object and return its last state, stamped with the resource version of the deletion."""
         collection = self.collection(resource)
         members = collection.objects.get(namespace or "", {})
         old = members.pop(name, None)
@@ -158,7 +158,7 @@ class Store:
         return last
 
     def watch(self, resource: str, namespace: str | None) -> StoreWatcher:
-        """Start to receive events from now on. End with `unwatch`."""
+        """Return a watcher that receives all future events for a resource. Call `unwatch` to stop it."""
         watcher = StoreWatcher(namespace)
         self.collection(resource).watchers.add(watcher)
         return watcher
@@ -167,14 +167,14 @@ class Store:
         self.collection(resource).watchers.discard(watcher)
 
     def since(self, resource: str, version: int) -> list[StoreEvent] | None:
-        """The events after `version`. None if the history no longer has all of them."""
+        """Return the events after `version`, or None if some of them are no longer in the history."""
         collection = self.collection(resource)
         if version < collection.horizon:
             return None
         return [event for event in collection.events if event.version > version]
 
     def close_watches(self, resource: str | None = None) -> int:
-        """End all watches, or those of one resource. Returns their number."""
+        """Close all watches, or only those on `resource`, and return how many were closed."""
         closed = 0
         for name, collection in self._collections.items():
             if resource in {None, name}:
@@ -184,7 +184,7 @@ class Store:
         return closed
 
     def compact(self) -> None:
-        """Remove the history, as etcd's compaction does."""
+        """Discard the event history, like a compaction in etcd."""
         for collection in self._collections.values():
             collection.events.clear()
             collection.horizon = self.version
@@ -214,7 +214,7 @@ def _owner_uids(obj: MutableObject | None) -> set[str]:
 
 
 def copy_tree(value: object) -> Any:
-    """Copy a JSON value: four times as fast as `copy.deepcopy`, which also copies what JSON cannot hold."""
+    """Deep-copy a JSON value. This is four times as fast as `copy.deepcopy`, which has to handle arbitrary objects."""
     if isinstance(value, dict):
         return {key: copy_tree(item) if isinstance(item, dict | list) else item for key, item in value.items()}
     if isinstance(value, list):
@@ -223,5 +223,8 @@ def copy_tree(value: object) -> Any:
 
 
 def dumps(value: object) -> bytes:
-    """Serialize as compact JSON in UTF-8. The module `json` would take a tenth of the sandbox's processor time."""
+    """Serialize a value as compact UTF-8 JSON.
+
+    The standard `json` module is avoided because it would take a tenth of the sandbox's CPU time.
+    """
     return to_json(value)

@@ -1,7 +1,7 @@
-"""Decoding of documents into the structure of their kind, with checks for unknown fields and wrong types.
+"""Decodes documents according to the schema of their kind, checking for unknown fields and wrong types.
 
-Kubernetes decodes documents into Go structs. A wrong type always leads to a 400. `fieldValidation` decides whether an
-unknown field is dropped (Ignore), causes a warning (Warn) or is refused (Strict).
+Kubernetes decodes documents into Go structs, so a wrong type always results in a 400. `fieldValidation` determines
+whether an unknown field is dropped (Ignore), causes a warning (Warn) or is rejected (Strict).
 """
 
 from __future__ import annotations
@@ -30,30 +30,29 @@ _JSON = {str: "string", bool: "bool", int: "number", float: "number", dict: "obj
 
 
 def loads(text: bytes | str, duplicates: list[str]) -> object:
-    """Parse JSON. The paths of names that occur more than once in one object are added to `duplicates`, and the last
-    value counts."""
-    twice: dict[int, list[str]] = {}
-    kept_objects: list[object] = []  # an object that is dropped must not lend its identity to another one
+    """Parse JSON, and append the path of every duplicate key to `duplicates`. The last value for a key wins."""
+    duplicates_by_id: dict[int, list[str]] = {}
+    kept_objects: list[object] = []  # keep these objects alive, so that their id() is not reused
 
-    def pairs(found: list[tuple[str, object]]) -> dict[str, object]:
-        result = dict(found)
-        if len(result) != len(found):
-            names = [key for key, _ in found]
-            twice[id(result)] = [key for n, key in enumerate(names) if key in names[:n]]
+    def build_object(key_value_pairs: list[tuple[str, object]]) -> dict[str, object]:
+        result = dict(key_value_pairs)
+        if len(result) != len(key_value_pairs):
+            names = [key for key, _ in key_value_pairs]
+            duplicates_by_id[id(result)] = [key for n, key in enumerate(names) if key in names[:n]]
             kept_objects.append(result)
         return result
 
     def walk(value: object, path: str) -> None:
         if isinstance(value, dict):
-            duplicates.extend(f"{path}{key}" for key in twice.get(id(value), ()))
+            duplicates.extend(f"{path}{key}" for key in duplicates_by_id.get(id(value), ()))
             for key, item in value.items():
                 walk(item, f"{path}{key}.")
         elif isinstance(value, list):
             for n, item in enumerate(value):
                 walk(item, f"{path[:-1]}[{n}].")
 
-    document = json.loads(text, object_pairs_hook=pairs)
-    if twice:
+    document = json.loads(text, object_pairs_hook=build_object)
+    if duplicates_by_id:
         walk(document, "")
     return document
 
@@ -61,10 +60,10 @@ def loads(text: bytes | str, duplicates: list[str]) -> object:
 def conform_object(
     obj: MutableObject, type_: Type, kind: str, version: str, *, custom: bool = False
 ) -> tuple[MutableObject, list[str]]:
-    """The object reduced to the fields of its kind, and the unknown fields (``spec.foo``). Raises Refusal(400).
+    """Return the object without its unknown fields, and the paths of those fields (such as ``spec.foo``).
 
-    Wrong types in `custom` objects are kept: Kubernetes decodes these objects as trees, and their validation refuses
-    wrong types.
+    Raise ApiRefusal(400) if a value has the wrong type. `custom` objects are exempt, because Kubernetes decodes them as
+    unstructured data and rejects wrong types later, during validation.
     """
     unknown: list[str] = []
     try:
@@ -77,7 +76,7 @@ def conform_object(
 
 
 def check_fields(mode: str, unknown: list[str], duplicates: list[str], kind: str, version: str) -> list[str]:
-    """The warnings for the answer. Raises Refusal(400) in Strict mode."""
+    """Return warnings about unknown and duplicate fields, or raise ApiRefusal(400) for them in Strict mode."""
     errors = [f'unknown field "{name}"' for name in unknown] + [f'duplicate field "{name}"' for name in duplicates]
     if not errors or mode == "Ignore":
         return []
@@ -89,7 +88,7 @@ def check_fields(mode: str, unknown: list[str], duplicates: list[str], kind: str
 
 
 def strict_mode(query: str | None) -> str:
-    """The value of the parameter fieldValidation. Raises Refusal(422) for an unknown value."""
+    """Parse the fieldValidation parameter, which defaults to Warn. Raise ApiRefusal(422) for an unknown value."""
     mode = query or "Warn"
     if mode not in {"Ignore", "Warn", "Strict"}:
         raise ApiRefusal(
@@ -99,18 +98,18 @@ def strict_mode(query: str | None) -> str:
 
 
 class DecoderPosition(NamedTuple):
-    """The position of Go's decoder, as in its messages: the struct, and the members from the top."""
+    """The location that Go's decoder reports in errors: the current struct and the field path from the root."""
 
     struct: str
     members: tuple[str, ...] = ()
 
     def member(self, type_: Type, name: str) -> DecoderPosition:
-        """The position of a struct's member."""
+        """Return the position of a field in the given struct."""
         return DecoderPosition(type_.title.rpartition(".")[2] or self.struct, (*self.members, name))
 
 
 def find_misfits(value: object, type_: Type, path: str = "") -> list[str]:
-    """The reasons why a value does not match its type in an apply, with the messages of structured-merge-diff."""
+    """Return the schema errors in an applied value, worded as in structured-merge-diff."""
     if value is None:
         return []
     reasons: list[str] = []
@@ -128,10 +127,12 @@ def find_misfits(value: object, type_: Type, path: str = "") -> list[str]:
                 return [f"{path}: expected list, got {_format_value(value)}"]
             for n, item in enumerate(value):
                 key = type_.key_of(item) if type_.list_type == "map" else None
-                place = f"[{n}]"
+                field_path = f"[{n}]"
                 if key is not None:
-                    place = "[" + ",".join(f"{k}={json.dumps(v)}" for k, v in zip(type_.keys, key, strict=True)) + "]"
-                reasons += find_misfits(item, type_.element, path + place)
+                    field_path = (
+                        "[" + ",".join(f"{k}={json.dumps(v)}" for k, v in zip(type_.keys, key, strict=True)) + "]"
+                    )
+                reasons += find_misfits(item, type_.element, path + field_path)
         case "string" if not isinstance(value, str):
             reasons.append(f"{path}: expected string, got {_format_value(value)}")
         case "integer" | "number" if isinstance(value, bool) or not isinstance(value, int | float):
@@ -147,7 +148,7 @@ def _format_value(value: object) -> str:
 
 
 def _normalize_base64(text: str) -> str:
-    """Base64 without line breaks, which Go's decoder also drops. Raises TypeError for invalid base64."""
+    """Strip line breaks from base64 text, as Go's decoder does. Raise TypeError if it is not valid base64."""
     joined = text.replace("\r", "").replace("\n", "")
     try:
         base64.b64decode(joined, validate=True)
@@ -159,58 +160,62 @@ def _normalize_base64(text: str) -> str:
         raise TypeError(f"illegal base64 data at input byte {error_offset}") from None
 
 
-def _conform_value(value: object, type_: Type, path: str, unknown: list[str], go: DecoderPosition) -> Any:
+def _conform_value(value: object, type_: Type, path: str, unknown: list[str], position: DecoderPosition) -> Any:
     match type_.shape:
         case "struct":
             if not isinstance(value, dict):
-                raise _build_mismatch(value, go, type_.title.rpartition(".")[2] or "object")
-            return _conform_struct(value, type_, path, unknown, go)
+                raise _build_mismatch(value, position, type_.title.rpartition(".")[2] or "object")
+            return _conform_struct(value, type_, path, unknown, position)
         case "map":
             if not isinstance(value, dict):
-                raise _build_mismatch(value, go, "map")
+                raise _build_mismatch(value, position, "map")
             element = type_.element
-            # a null member has the zero value, and is kept only if that is a string (labels: "")
+            # a null entry gets the zero value, and is kept only in a map of strings (a null label becomes "")
             zero = "" if element.shape == "string" else None
             items = {k: (zero if v is None else v) for k, v in value.items()}
             return {
-                k: _conform_value(v, element, f"{path}.{k}", unknown, go) for k, v in items.items() if v is not None
+                k: _conform_value(v, element, f"{path}.{k}", unknown, position)
+                for k, v in items.items()
+                if v is not None
             }
         case "list":
             if not isinstance(value, list):
-                raise _build_mismatch(value, go, "[]" + type_.element.title.rpartition(".")[2])
+                raise _build_mismatch(value, position, "[]" + type_.element.title.rpartition(".")[2])
             element = type_.element
             return [
-                _conform_value(v, element, f"{path}[{n}]", unknown, go) for n, v in enumerate(value) if v is not None
+                _conform_value(v, element, f"{path}[{n}]", unknown, position)
+                for n, v in enumerate(value)
+                if v is not None
             ]
         case "any":
             return value
-    return _conform_scalar(value, type_, go)
+    return _conform_scalar(value, type_, position)
 
 
 def _conform_struct(
-    value: dict[str, object], type_: Type, path: str, unknown: list[str], go: DecoderPosition
+    value: dict[str, object], type_: Type, path: str, unknown: list[str], position: DecoderPosition
 ) -> dict[str, object]:
     out = {}
     for key, item in value.items():
-        place = f"{path}.{key}" if path else key
+        field_path = f"{path}.{key}" if path else key
         field = type_.field(key)
         if field is None:
             if type_.open:
                 out[key] = item
             else:
-                unknown.append(place)
+                unknown.append(field_path)
         elif item is not None:
-            conformed_item = _conform_value(item, field, place, unknown, go.member(type_, key))
+            conformed_item = _conform_value(item, field, field_path, unknown, position.member(type_, key))
             if conformed_item or key not in type_.omits:
                 out[key] = conformed_item
     return out
 
 
-def _conform_scalar(value: object, type_: Type, go: DecoderPosition) -> object:
+def _conform_scalar(value: object, type_: Type, position: DecoderPosition) -> object:
     shape = type_.shape
     # in Python, a bool is an int
     if not isinstance(value, _SCALARS[shape]) or (isinstance(value, bool) and shape != "boolean"):
-        raise _build_mismatch(value, go, _GO.get(shape, "intstr.IntOrString"))
+        raise _build_mismatch(value, position, _GO.get(shape, "intstr.IntOrString"))
     if shape == "string" and type_.raw.get("format") == "byte":
         return _normalize_base64(str(value))
     if shape == "quantity":
@@ -221,20 +226,25 @@ def _conform_scalar(value: object, type_: Type, go: DecoderPosition) -> object:
 
 
 def _prune_value(value: object, type_: Type, path: str, unknown: list[str]) -> Any:
-    """A custom object without the fields that its schema does not describe. metadata is decoded as for other kinds."""
+    """Prune the fields that a custom resource's schema does not describe.
+
+    Its metadata is decoded as for any other kind.
+    """
     if type_.shape == "struct" and isinstance(value, dict):
         out = {}
         for key, item in value.items():
-            place = f"{path}.{key}" if path else key
+            field_path = f"{path}.{key}" if path else key
             field = type_.field(key)
-            if place == "metadata" and field is not None:
-                out[key] = _conform_value(item, field, place, unknown, DecoderPosition("ObjectMeta", ("metadata",)))
+            if field_path == "metadata" and field is not None:
+                out[key] = _conform_value(
+                    item, field, field_path, unknown, DecoderPosition("ObjectMeta", ("metadata",))
+                )
             elif field is not None:
-                out[key] = _prune_value(item, field, place, unknown)
+                out[key] = _prune_value(item, field, field_path, unknown)
             elif type_.open:
                 out[key] = item
             else:
-                unknown.append(place)
+                unknown.append(field_path)
         return out
     if type_.shape == "map" and isinstance(value, dict):
         return {k: _prune_value(v, type_.element, f"{path}.{k}", unknown) for k, v in value.items()}
@@ -243,17 +253,17 @@ def _prune_value(value: object, type_: Type, path: str, unknown: list[str]) -> A
     return value
 
 
-def _build_mismatch(value: object, go: DecoderPosition, expected_type: str) -> TypeError:
+def _build_mismatch(value: object, position: DecoderPosition, expected_type: str) -> TypeError:
     json_type = _JSON.get(type(value), type(value).__name__)
-    place = ".".join((go.struct, *go.members))
-    return TypeError(f"json: cannot unmarshal {json_type} into Go struct field {place} of type {expected_type}")
+    field_path = ".".join((position.struct, *position.members))
+    return TypeError(f"json: cannot unmarshal {json_type} into Go struct field {field_path} of type {expected_type}")
 
 
 def canonical(text: object) -> str:
-    """A quantity in its canonical form, with the largest suffix of its family that gives a whole number: ``0.5`` CPU
-    becomes ``500m``, and ``1024Mi`` becomes ``1Gi``.
+    """Return a quantity in canonical form, using the largest suffix (binary or decimal) that gives a whole number.
 
-    Decimal exponents (``1e3``) stay unchanged.
+    For example, ``0.5`` becomes ``500m`` and ``1024Mi`` becomes ``1Gi``. Decimal exponents (``1e3``) are left
+    unchanged.
     """
     quantity_match = QUANTITY.fullmatch(str(text))
     if not quantity_match or quantity_match[2]:

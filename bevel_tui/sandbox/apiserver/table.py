@@ -1,4 +1,4 @@
-"""The server's answers for `kubectl get`: metav1.Table with the columns of each kind, and PartialObjectMetadata."""
+"""Builds the responses for `kubectl get`: a metav1.Table with each kind's columns, or PartialObjectMetadata."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from bevel_tui.sandbox.apiserver.kinds import Kind
 def build_table(
     kind: Kind, objects: Iterable[MutableObject], meta: dict[str, object], include: str, *, headers: bool = True
 ) -> MutableObject:
-    """A Table of objects. `include` is the value of the parameter includeObject (Metadata, Object, None)."""
+    """Build a Table of objects. `include` is the value of the includeObject parameter (Metadata, Object or None)."""
     columns = columns_of(kind)
     rows = []
     for obj in objects:
@@ -41,12 +41,12 @@ def build_table(
 
 
 def partial_metadata(obj: MutableObject) -> MutableObject:
-    """An object's metadata as PartialObjectMetadata."""
+    """Return an object's metadata as a PartialObjectMetadata."""
     return {"kind": "PartialObjectMetadata", "apiVersion": "meta.k8s.io/v1", "metadata": obj["metadata"]}
 
 
 def columns_of(kind: Kind) -> list[Column]:
-    """The columns of a kind: Kubernetes' own, the printer columns of a CRD, or name and age."""
+    """Return a kind's built-in columns or its CRD's printer columns, falling back to name and age."""
     if kind.custom:
         own_columns = [
             Column(c["name"], _json_path_cell(c.get("jsonPath", "")), c.get("type", "string"), bool(c.get("priority")))
@@ -55,7 +55,7 @@ def columns_of(kind: Kind) -> list[Column]:
         other_columns = [c for c in own_columns if c.name.lower() != "name"] if own_columns else [AGE]
         dates = [c._replace(cell=age_cell(c.cell)) if c.type == "date" else c for c in other_columns]
         return [NAME, *dates]
-    if kind.resource == "events":  # whose names say nothing
+    if kind.resource == "events":  # omit the Name column, because event names are not informative
         return COLUMNS["events"]
     name = NAME._replace(cell=storage_class) if kind.plural == "storageclasses" else NAME
     return [name, *COLUMNS.get(kind.resource, [AGE])]
@@ -70,21 +70,24 @@ def _read_cell(cell: Cell, obj: MutableObject) -> object:
 
 
 def _json_path_cell(json_path: str) -> Cell:
-    """Evaluate the subset of JSONPath that printer columns commonly use: ``.a.b[0].c`` and ``[?(@.type=="Ready")]``."""
+    """Return a cell function that evaluates a JSONPath expression.
+
+    Only the subset that printer columns commonly use is supported: ``.a.b[0].c`` and ``[?(@.type=="Ready")]``.
+    """
     parts = re.findall(r"\.([\w-]+|\*)|\[(\d+|\*)\]|\[\?\(@\.(\w+)\s*==\s*[\"']([^\"']*)[\"']\)\]", json_path)
 
     def cell(obj: MutableObject) -> object:
         nodes: list[object] = [obj]
         for member, index, key, value in parts:
-            following: list[object] = []
+            next_nodes: list[object] = []
             for node in nodes:
                 if key and isinstance(node, list):
-                    following += [i for i in node if isinstance(i, dict) and i.get(key) == value]
+                    next_nodes += [i for i in node if isinstance(i, dict) and i.get(key) == value]
                 elif index and isinstance(node, list):
-                    following += node if index == "*" else node[int(index) : int(index) + 1]
+                    next_nodes += node if index == "*" else node[int(index) : int(index) + 1]
                 elif member and isinstance(node, dict) and member in node:
-                    following.append(node[member])
-            nodes = following
+                    next_nodes.append(node[member])
+            nodes = next_nodes
         return nodes[0] if nodes else None
 
     return cell

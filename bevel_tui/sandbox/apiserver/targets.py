@@ -1,4 +1,4 @@
-"""Parsing of request paths into resource, namespace, name and subresource, and of methods into verbs."""
+"""Parses a request's path into resource, namespace, name and subresource, and maps its HTTP method to a verb."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from bevel_tui.sandbox.apiserver.errors import method_not_allowed, no_such_path
 
 @dataclass(frozen=True, slots=True)
 class RequestTarget:
-    """The parts of a request's path."""
+    """The resource or object that a request's path refers to."""
 
     group: str
     version: str
@@ -21,7 +21,7 @@ class RequestTarget:
 
 
 def parse_path(path: str) -> RequestTarget | None:
-    """The resource in a path. None for a path without a resource (``/api/v1``, ``/version``)."""
+    """Parse a resource path. Return None for a non-resource path such as ``/api/v1`` or ``/version``."""
     parts = [part for part in path.split("/") if part]
     if len(parts) >= 3 and parts[0] == "api":
         group = ""
@@ -44,7 +44,7 @@ def parse_path(path: str) -> RequestTarget | None:
 
 
 def verb_of(method: str, target: RequestTarget, query: Mapping[str, str]) -> str:
-    """The request's verb as in RBAC. Raises Refusal(405)."""
+    """Return a request's RBAC verb. Raise ApiRefusal(405) if the method is not allowed for the target."""
     wants_name = {"POST": bool(target.subresource), "PUT": True, "PATCH": True}.get(method, target.name is not None)
     if wants_name != (target.name is not None):
         raise method_not_allowed()

@@ -1,7 +1,7 @@
-"""The verbs create, update, patch and apply, with their steps in the real server's order.
+"""Implements create, update, patch and apply, running their steps in the same order as the real server.
 
-All functions are synchronous, so that requests cannot interleave and no lock is needed. The functions may modify
-objects that they get from clients, but never modify stored objects.
+Everything here is synchronous, so requests cannot interleave and no locking is needed. Objects received from clients
+may be modified in place, but stored objects never are.
 """
 
 from __future__ import annotations
@@ -38,16 +38,23 @@ from bevel_tui.sandbox.apiserver.kinds import Kind, KindTable
 from bevel_tui.sandbox.apiserver.store import Store, copy_tree
 from bevel_tui.sandbox.clock import timestamp
 
-_SUFFIX = "bcdfghjklmnpqrstvwxz2456789"
-#: members that only a write to /status can change, and that a write to the main resource cannot
+_NAME_SUFFIX_ALPHABET = "bcdfghjklmnpqrstvwxz2456789"
+#: fields that can be changed only through /status, not through the main resource
 _STATUS = ("status",)
-#: the members of the metadata that an update cannot change
-_FIXED = ("uid", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds", "generation", "generateName")
+#: metadata fields that an update cannot change
+_IMMUTABLE_METADATA = (
+    "uid",
+    "creationTimestamp",
+    "deletionTimestamp",
+    "deletionGracePeriodSeconds",
+    "generation",
+    "generateName",
+)
 
 
 @dataclass(slots=True)
 class Write:
-    """The parameters of a write. `warnings` collects the warnings for the answer."""
+    """The options of a write request. `warnings` collects the warnings to send with the response."""
 
     manager: str
     dry_run: bool = False
@@ -55,25 +62,28 @@ class Write:
     subresource: str = ""
     duplicates: list[str] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
-    #: may refuse the object before it is stored (Refusal)
+    #: can reject the object before it is stored by raising ApiRefusal
     guard: Callable[[Kind, MutableObject], None] | None = None
 
 
 class Api:
-    """Reads and writes the objects of one cluster. `finish_deletion` is called with the kind and the object after a
-    write removes the last finalizer of an object that is being deleted."""
+    """Reads and writes the objects of one cluster.
+
+    When a write removes the last finalizer from a terminating object, `finish_deletion` is called with the kind and the
+    object.
+    """
 
     def __init__(self, store: Store, kinds: KindTable) -> None:
         self.store = store
         self.kinds = kinds
         self.finish_deletion: Callable[[Kind, MutableObject], None] = lambda kind, obj: None
-        #: additional admission of new objects, for distributions of Kubernetes; may raise Refusal
+        #: extra admission plugins for new objects, as some Kubernetes distributions have; they may raise ApiRefusal
         self.plugins: list[Callable[[Kind, MutableObject], None]] = []
 
     # ------------------------------------------------------------ reading
 
     def get(self, kind: Kind, namespace: str | None, name: str) -> MutableObject:
-        """Get an object. Raises Refusal(404)."""
+        """Return a stored object, or raise ApiRefusal(404) if it does not exist."""
         stored_object = self.store.get(kind.resource, namespace, name)
         if stored_object is None:
             raise not_found(kind.plural, kind.group, name)
@@ -82,7 +92,7 @@ class Api:
     # ------------------------------------------------------------ writing
 
     def create(self, kind: Kind, namespace: str | None, obj: object, write: Write) -> MutableObject:
-        """Create an object. Raises Refusal: 400, 403, 404 (namespace), 409, 422."""
+        """Create an object. Raise ApiRefusal (400, 403, 409, 422, or 404 for a missing namespace) if it is rejected."""
         obj = self._decode_object(kind, namespace, obj, write)
         meta = obj["metadata"]
         if meta.get("resourceVersion"):
@@ -90,19 +100,19 @@ class Api:
         if not meta.get("name") and meta.get("generateName"):
             meta["name"] = self._generate_name(kind, namespace, meta["generateName"])
         elif meta.get("name") and (existing_object := self.store.get(kind.resource, namespace, meta["name"])):
-            going = bool(existing_object["metadata"].get("deletionTimestamp"))
-            raise already_exists(kind.plural, kind.group, meta["name"], going=going)
+            is_terminating = bool(existing_object["metadata"].get("deletionTimestamp"))
+            raise already_exists(kind.plural, kind.group, meta["name"], is_terminating=is_terminating)
         obj = self._prepare_new(kind, namespace, obj)
         writer = apply.Writer(write.manager, "Update", kind.api_version)
         obj = apply.update_ownership(None, obj, kind.type, writer, reset=_STATUS if kind.has_status else ())
         return self._commit(kind, obj, write)
 
     def update(self, kind: Kind, namespace: str | None, name: str, obj: object, write: Write) -> MutableObject:
-        """Replace an object, or its status. Raises Refusal: 400, 404, 409, 422."""
+        """Replace an object or its status. Raise ApiRefusal (400, 404, 409 or 422) if the update is rejected."""
         obj = self._decode_object(kind, namespace, obj, write)
         live = self.get(kind, namespace, name)
         if obj["metadata"].get("name") not in {None, name}:
-            raise _refuse_other_name(obj, name)
+            raise _build_name_mismatch_error(obj, name)
         obj["metadata"]["name"] = name
         if kind.custom and not obj["metadata"].get("resourceVersion"):
             cause = wrong("metadata.resourceVersion", 0, "must be specified for an update")
@@ -112,11 +122,11 @@ class Api:
     def modify(
         self, kind: Kind, namespace: str | None, name: str, change: Callable[[MutableObject], object], write: Write
     ) -> MutableObject:
-        """Patch an object. `change` returns a new document for the stored one (in `kind`'s version)."""
+        """Patch an object. `change` receives a copy of it in `kind`'s API version and returns the new document."""
         live = self.get(kind, namespace, name)
         changed_object = change({**copy_tree(live), "apiVersion": kind.api_version})
         if not isinstance(changed_object, dict) or not isinstance(changed_object.get("metadata"), dict):
-            raise bad_request("the patch does not leave an object")
+            raise bad_request("the result of the patch is not a valid object")
         if changed_object["metadata"].get("name") != name:
             cause = wrong("metadata.name", changed_object["metadata"].get("name"), "field is immutable")
             raise invalid(kind.kind, kind.group, name, [cause])
@@ -126,13 +136,15 @@ class Api:
     def apply(
         self, kind: Kind, namespace: str | None, name: str, config: object, write: Write, *, force: bool
     ) -> tuple[MutableObject, bool]:
-        """Apply a configuration (server-side apply). Returns the object and whether it was created. Raises Refusal:
-        400, 404, 409, 422."""
+        """Perform a server-side apply, and return the object and whether it was created.
+
+        Raise ApiRefusal (400, 404, 409 or 422) if the configuration is rejected.
+        """
         if not isinstance(config, dict):
             raise bad_request("an apply configuration must be an object")
         config.setdefault("metadata", {})
         if config["metadata"].get("name", name) != name:
-            raise _refuse_other_name(config, name)
+            raise _build_name_mismatch_error(config, name)
         if write.duplicates:
             duplicate_list = "\n".join(f"  {text}" for text in write.duplicates)
             yaml_error = (
@@ -151,22 +163,22 @@ class Api:
         if live is None and write.subresource:
             raise not_found(kind.plural, kind.group, name)
         writer = apply.Writer(write.manager, "Apply", kind.api_version, write.subresource)
-        reset = _unowned_members(kind, write.subresource, config)
-        based = {**live, "apiVersion": kind.api_version} if live else None
-        merged = apply.apply(based, config, kind.type, writer, force=force, reset=reset)
+        reset = _list_unowned_fields(kind, write.subresource, config)
+        versioned_live = {**live, "apiVersion": kind.api_version} if live else None
+        merged = apply.apply(versioned_live, config, kind.type, writer, force=force, reset=reset)
         merged = copy_tree(merged)
         if live is not None:
             if required_version:
                 merged["metadata"]["resourceVersion"] = required_version
-            return self._replace_object(kind, live, merged, write, owned=True), False
+            return self._replace_object(kind, live, merged, write, is_apply=True), False
         return self._commit(kind, self._prepare_new(kind, namespace, merged), write), True
 
     # ------------------------------------------------------------ steps of a write
 
     def _decode_object(self, kind: Kind, namespace: str | None, obj: object, write: Write) -> MutableObject:
-        """The object reduced to its kind's fields, in the namespace of the request."""
+        """Decode a request body as `kind`, dropping unknown fields and defaulting to the request's namespace."""
         if not isinstance(obj, dict):
-            raise bad_request("the request body holds no object")
+            raise bad_request("the request body must be an object")
         version = obj.get("apiVersion")
         name = obj.get("kind")
         if not version and not name and not kind.custom:
@@ -174,9 +186,9 @@ class Api:
         if not name:
             raise bad_request("Object 'Kind' is missing")
         if (version, name) != (kind.api_version, kind.kind):
-            raise self._refuse_unexpected_kind(kind, str(version), str(name))
+            raise self._build_kind_mismatch_error(kind, str(version), str(name))
         if isinstance(obj.get("metadata"), dict) and obj["metadata"].get("managedFields") == []:
-            obj["metadata"]["managedFields"] = [{}]  # empty but present: reset them
+            obj["metadata"]["managedFields"] = [{}]  # an explicitly empty list resets managedFields
         decoded, unknown = structure.conform_object(obj, kind.type, kind.kind, kind.version, custom=kind.custom)
         write.warnings += structure.check_fields(write.validation, unknown, write.duplicates, kind.kind, kind.version)
         meta = decoded.setdefault("metadata", {})
@@ -189,9 +201,11 @@ class Api:
             raise bad_request("namespace may not be set on a cluster-scoped object")
         return decoded
 
-    def _refuse_unexpected_kind(self, kind: Kind, version: str, name: str) -> ApiRefusal:
-        """The refusal of an object whose kind differs from that of the path. Kubernetes tries to convert it and
-        reports the failure."""
+    def _build_kind_mismatch_error(self, kind: Kind, version: str, name: str) -> ApiRefusal:
+        """Build the error for an object whose kind does not match the request path.
+
+        Kubernetes tries to convert such an object, so the message reports a failed conversion.
+        """
         if kind.custom:
             if version != kind.api_version:
                 return bad_request(
@@ -210,12 +224,12 @@ class Api:
 
     def _generate_name(self, kind: Kind, namespace: str | None, stem: str) -> str:
         while True:
-            name = stem[:58] + "".join(secrets.choice(_SUFFIX) for _ in range(5))
+            name = stem[:58] + "".join(secrets.choice(_NAME_SUFFIX_ALPHABET) for _ in range(5))
             if not self.store.get(kind.resource, namespace, name):
                 return name
 
     def _prepare_new(self, kind: Kind, namespace: str | None, obj: MutableObject) -> MutableObject:
-        """Set identity and defaults of a new object, validate it and run admission."""
+        """Give a new object its identity and defaults, then validate it and run admission."""
         meta = obj["metadata"]
         if namespace is not None:
             self._check_namespace(kind, namespace, meta.get("name", ""))
@@ -231,17 +245,20 @@ class Api:
         return obj
 
     def _check_namespace(self, kind: Kind, namespace: str, name: str) -> None:
-        space = self.store.get("namespaces", None, namespace)
-        if space is None:
+        namespace_object = self.store.get("namespaces", None, namespace)
+        if namespace_object is None:
             raise not_found("namespaces", "", namespace)
-        if space["metadata"].get("deletionTimestamp"):
+        if namespace_object["metadata"].get("deletionTimestamp"):
             refusal_reason = f"unable to create new content in namespace {namespace} because it is being terminated"
             cause = Cause("NamespaceTerminating", f"namespace {namespace} is being terminated", "metadata.namespace")
             raise forbidden(kind.plural, kind.group, name, refusal_reason, [cause])
 
     def _run_admission(self, kind: Kind, obj: MutableObject, old: MutableObject | None) -> None:
-        """Set defaults, validate, and run admission: default StorageClass, finalizers and size of volumes, the pod's
-        ServiceAccount, priority and security, limits and quotas, webhooks. Also allocate a Service's addresses."""
+        """Set an object's defaults, validate it and run admission.
+
+        Admission covers the default StorageClass; volume finalizers and resizing; a pod's ServiceAccount, priority and
+        security; limits and quotas; and webhooks. A Service also gets its addresses here.
+        """
         defaults.fill_defaults(kind, obj, old)
         validation.check_object(kind, obj, old)
         if kind.resource == "services":
@@ -279,9 +296,9 @@ class Api:
             quota.check_quotas(self.store, kind, obj)
 
     def _replace_object(
-        self, kind: Kind, live: MutableObject, obj: MutableObject, write: Write, *, owned: bool = False
+        self, kind: Kind, live: MutableObject, obj: MutableObject, write: Write, *, is_apply: bool = False
     ) -> MutableObject:
-        """Replace a stored object. `owned`: managedFields are already up to date (apply)."""
+        """Replace a stored object. Set `is_apply` if server-side apply has already updated its managedFields."""
         old = live["metadata"]
         new = obj["metadata"]
         name = old["name"]
@@ -294,9 +311,9 @@ class Api:
                 f"Precondition failed: UID in precondition: {new['uid']}, UID in object meta: {old['uid']}"
             )
             raise conflict(kind.plural, kind.group, name, storage_error)
-        obj = _keep_fixed_fields(kind, live, obj, write.subresource)
+        obj = _restore_read_only_fields(kind, live, obj, write.subresource)
         new = obj["metadata"]
-        _copy_members(old, new, _FIXED)
+        _copy_fields(old, new, _IMMUTABLE_METADATA)
         new["resourceVersion"] = old["resourceVersion"]
         if write.subresource == "status":
             validation.check_status(kind, live, obj)
@@ -307,16 +324,16 @@ class Api:
             if added:
                 finalizer_list = ", ".join(f'"{finalizer}"' for finalizer in sorted(added))
                 text = f"no new finalizers can be added if the object is being deleted, found new finalizers []string{{{finalizer_list}}}"
-                # twice, like the real server, which validates both the metadata and the kind
+                # report the cause twice, like the real server, which validates both the metadata and the kind
                 causes = [not_allowed("metadata.finalizers", text)] * (1 if kind.custom else 2)
                 raise invalid(kind.kind, kind.group, name, causes)
         if kind.counts_generations and _desired_state(kind, live) != _desired_state(kind, obj):
             new["generation"] = old.get("generation", 0) + 1
-        if not owned:
+        if not is_apply:
             writer = apply.Writer(write.manager, "Update", kind.api_version, write.subresource)
-            based = {**live, "apiVersion": kind.api_version}
+            versioned_live = {**live, "apiVersion": kind.api_version}
             obj = apply.update_ownership(
-                based, obj, kind.type, writer, reset=_unowned_members(kind, write.subresource, obj)
+                versioned_live, obj, kind.type, writer, reset=_list_unowned_fields(kind, write.subresource, obj)
             )
         if apply.same_but_for_times(live, {**obj, "apiVersion": live["apiVersion"]}):
             return live
@@ -325,7 +342,7 @@ class Api:
     def _commit(self, kind: Kind, obj: MutableObject, write: Write) -> MutableObject:
         if write.guard is not None:
             write.guard(kind, obj)
-        # members in the usual order
+        # put the top-level keys in the usual order
         obj = {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": obj["metadata"], **obj}
         if write.dry_run:
             return obj
@@ -338,43 +355,43 @@ class Api:
         return stored
 
 
-def _refuse_other_name(obj: MutableObject, name: str) -> ApiRefusal:
+def _build_name_mismatch_error(obj: MutableObject, name: str) -> ApiRefusal:
     return bad_request(
         f"the name of the object ({obj['metadata']['name']}) does not match the name on the URL ({name})"
     )
 
 
-def _copy_members(source: MutableObject, target: MutableObject, keys: tuple[str, ...]) -> None:
-    """Members that the source lacks are removed from the target."""
+def _copy_fields(source: MutableObject, target: MutableObject, keys: tuple[str, ...]) -> None:
+    """Copy `keys` from `source` to `target`, and remove from `target` any of them that `source` does not have."""
     for key in keys:
         target.pop(key, None)
         if key in source:
             target[key] = source[key]
 
 
-def _unowned_members(kind: Kind, subresource: str, obj: MutableObject) -> tuple[str, ...]:
-    """The top-level members that this write cannot own."""
+def _list_unowned_fields(kind: Kind, subresource: str, obj: MutableObject) -> tuple[str, ...]:
+    """Return the top-level fields that a write to this subresource (or the main resource) cannot own."""
     if subresource == "status":
         return tuple(key for key in obj if key not in {"apiVersion", "kind", "metadata", "status"})
     return _STATUS if kind.has_status else ()
 
 
 def _desired_state(kind: Kind, obj: MutableObject) -> object:
-    """The part of an object whose changes increase the generation."""
+    """Return the part of an object in which a change increments metadata.generation."""
     if "spec" in obj and not kind.custom:
         return obj["spec"]
     status = _STATUS if kind.has_status or not kind.custom else ()
     return {key: value for key, value in obj.items() if key not in {"metadata", "apiVersion", "kind", *status}}
 
 
-def _keep_fixed_fields(kind: Kind, live: MutableObject, obj: MutableObject, subresource: str) -> MutableObject:
-    """The new object, with the stored values of all fields that this endpoint cannot change."""
+def _restore_read_only_fields(kind: Kind, live: MutableObject, obj: MutableObject, subresource: str) -> MutableObject:
+    """Return the new object with the stored values restored in every field that this endpoint cannot change."""
     if subresource == "status":
         result = {**copy_tree(live), "status": KubeObject(obj).status.json}
         if not obj.get("status"):
             result.pop("status", None)
         writable = () if kind.custom else ("labels", "annotations", "finalizers")
-        _copy_members(obj["metadata"], result["metadata"], (*writable, "managedFields"))
+        _copy_fields(obj["metadata"], result["metadata"], (*writable, "managedFields"))
         return result
     if kind.has_status:
         obj = {k: v for k, v in obj.items() if k != "status"}

@@ -1,4 +1,4 @@
-"""Admission of claims and volumes: finalizers protect them while in use, and only some claims can be expanded."""
+"""Admission for PersistentVolumeClaims and PersistentVolumes: adds protection finalizers and restricts expansion."""
 
 from __future__ import annotations
 
@@ -10,7 +10,8 @@ from bevel_tui.sandbox.apiserver.errors import forbidden
 from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.apiserver.store import Store
 
-#: finalizers that protect them while they are in use [kubernetes: admission/storage/storageobjectinuseprotection]
+#: finalizers that protect a claim or volume while it is in use [kubernetes:
+#: admission/storage/storageobjectinuseprotection]
 FINALIZERS = {
     "persistentvolumeclaims": "kubernetes.io/pvc-protection",
     "persistentvolumes": "kubernetes.io/pv-protection",
@@ -18,7 +19,7 @@ FINALIZERS = {
 
 
 def protect(kind: Kind, obj: MutableObject) -> None:
-    """Add the finalizer to a new claim or volume in place."""
+    """Add the protection finalizer to a new claim or volume, in place."""
     finalizer = FINALIZERS.get(kind.resource)
     finalizers = obj["metadata"].get("finalizers") or []
     if finalizer and finalizer not in finalizers:
@@ -26,8 +27,10 @@ def protect(kind: Kind, obj: MutableObject) -> None:
 
 
 def check_size(store: Store, kind: Kind, obj: MutableObject, old: MutableObject) -> None:
-    """Raise Refusal(403) if a claim would grow but cannot be expanded [kubernetes:
-    admission/storage/persistentvolume/resize/admission.go]."""
+    """Raise ApiRefusal(403) if an update increases the size of a claim that cannot be expanded.
+
+    [kubernetes: admission/storage/persistentvolume/resize/admission.go]
+    """
     if kind.resource != "persistentvolumeclaims" or _requested_size(obj) <= _requested_size(old):
         return
     name = obj["metadata"]["name"]
@@ -41,8 +44,10 @@ def check_size(store: Store, kind: Kind, obj: MutableObject, old: MutableObject)
 
 
 def in_use(store: Store, resource: str, obj: MutableObject) -> bool:
-    """Whether a pod on a node uses the claim, or a claim uses the volume [kubernetes:
-    controller/volume/pvcprotection, pvprotection]."""
+    """Return whether a claim is used by a scheduled pod, or a volume is bound to a claim.
+
+    [kubernetes: controller/volume/pvcprotection, pvprotection]
+    """
     if resource == "persistentvolumes":
         return KubeObject(obj).phase == "Bound"
     name = obj["metadata"]["name"]

@@ -1,4 +1,4 @@
-"""Watches: resuming, streaming lists, bookmarks, and the effect of selectors on events."""
+"""Implements watches, including resumption, streaming lists, bookmarks and filtering by selector."""
 
 from __future__ import annotations
 
@@ -16,25 +16,31 @@ from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.apiserver.selectors import Predicate
 from bevel_tui.sandbox.apiserver.store import Store, StoreEvent, dumps
 
-#: converts a stored object to the requested version and format (whole, table or metadata); the second argument is
+#: converts a stored object to the requested version and format (full object, table or metadata); the second argument is
 #: true for the first object
 Render = Callable[[MutableObject, bool], MutableObject]
 INITIAL_END = "k8s.io/initial-events-end"
 
 
-def too_large(asked: int, current: int) -> ApiRefusal:
-    """The refusal of a version that is newer than the current one (from another server, or from before a restart)."""
+def too_large(requested: int, current: int) -> ApiRefusal:
+    """Build the error for a resource version that is newer than the server's.
+
+    Such a version comes from another server, or from before a restart.
+    """
     cause = {"reason": "ResourceVersionTooLarge", "message": "Too large resource version"}
     return ApiRefusal(
         504,
-        f"Too large resource version: {asked}, current: {current}",
+        f"Too large resource version: {requested}, current: {current}",
         details={"causes": [cause], "retryAfterSeconds": 1},
         headers={"Retry-After": "1"},
     )
 
 
 def parse_version(text: str, *, watching: bool = False) -> int:
-    """Parse a resourceVersion parameter. Raises Refusal: 400, or 500 for watches (as the real server)."""
+    """Parse a resourceVersion parameter.
+
+    If it is invalid, raise ApiRefusal(400), or ApiRefusal(500) for a watch, as the real server does.
+    """
     if not text.isascii() or not text.isdigit():
         parse_error = f'resourceVersion: Invalid value: "{text}": strconv.ParseUint: parsing "{text}": invalid syntax'
         if watching:
@@ -44,25 +50,27 @@ def parse_version(text: str, *, watching: bool = False) -> int:
 
 
 def transition(event: StoreEvent, matches: Predicate | None) -> tuple[str, MutableObject] | None:
-    """The event that a watch with a selector gets: ADDED for an object that starts to match, DELETED for one that
-    stops."""
+    """Return the event type and object that a watch with a selector should see, or None to skip the event.
+
+    An object that starts matching is reported as ADDED, and one that stops matching as DELETED.
+    """
     if matches is None:
         return event.change, event.obj
-    is_now = event.change != "DELETED" and matches(event.obj)
-    was = event.old is not None and matches(event.old)
+    matches_now = event.change != "DELETED" and matches(event.obj)
+    matched_before = event.old is not None and matches(event.old)
     if event.change == "DELETED":
-        return ("DELETED", event.obj) if was else None
-    if is_now:
-        return ("MODIFIED" if was else "ADDED"), event.obj
-    if was and event.old is not None:
-        # the last state that matched, with the version of the change
+        return ("DELETED", event.obj) if matched_before else None
+    if matches_now:
+        return ("MODIFIED" if matched_before else "ADDED"), event.obj
+    if matched_before and event.old is not None:
+        # send the last state that matched, with the resource version of this change
         meta = {**event.old["metadata"], "resourceVersion": event.obj["metadata"]["resourceVersion"]}
         return "DELETED", {**event.old, "metadata": meta}
     return None
 
 
 class Stream:
-    """One watch: its parameters, and the lines of its answer."""
+    """A single watch request, which streams events to the client as lines of JSON."""
 
     def __init__(
         self,
@@ -74,7 +82,7 @@ class Stream:
         render: Render,
         bookmark_interval: float,
     ) -> None:
-        """Raises Refusal: 400, 422, 504."""
+        """Start watching the store. Raise ApiRefusal (400, 422 or 504) if the query parameters are invalid."""
         self._store = store
         self._kind = kind
         self._matches = matches
@@ -92,7 +100,7 @@ class Stream:
         number = parse_version(version, watching=True) if version else 0
         if number > store.version:
             raise too_large(number, store.version)
-        # the watcher is registered before the objects are read, and there is no await in between: no event is lost
+        # register the watcher before reading the objects, with no await in between, so that no event is lost
         self._watcher = store.watch(kind.resource, namespace)
         self._initial: Iterator[bytes] = iter(())
         if streaming or (number == 0 and query.get("sendInitialEvents") is None):
@@ -104,11 +112,11 @@ class Stream:
         objects = self._store.collection(self._kind.resource).all(namespace)
         present = [obj for obj in objects if self._matches is None or self._matches(obj)]
         end = [self._encode_bookmark({INITIAL_END: "true"})] if is_streaming else []
-        # encoded while it is sent, because copies of all objects for hundreds of watches would need too much memory
+        # encode lazily, because a copy of every object for each of hundreds of watches would use too much memory
         return itertools.chain((self._encode_line("ADDED", obj) for obj in present), end)
 
     def _list_missed(self, namespace: str | None, version: int) -> Iterator[bytes]:
-        """The events since a version. If the store has forgotten them, the watch ends with an error."""
+        """Return the encoded events since `version`, or an error that ends the watch if they have been compacted."""
         missed = self._store.since(self._kind.resource, version)
         if missed is None:
             self._watcher.closed = True
@@ -117,21 +125,21 @@ class Stream:
         return (line for event in events for line in self._encode_event(event))
 
     async def send(self, request: web.BaseRequest, response: web.StreamResponse) -> None:
-        """Send lines until the timeout, or until the client or the server closes the watch."""
+        """Stream events until the watch times out or either side closes it."""
         try:
             response.enable_chunked_encoding()
             await response.prepare(request)
             await self._write_lines(response)
             await response.write_eof()
         except ConnectionError:
-            pass  # the client went, as watchers do
+            pass  # the client disconnected, which is normal for a watch
         finally:
             self._store.unwatch(self._kind.resource, self._watcher)
 
     async def _write_lines(self, response: web.StreamResponse) -> None:
         loop = asyncio.get_running_loop()
         end = loop.time() + self._timeout
-        mark = loop.time() + self._interval
+        next_bookmark = loop.time() + self._interval
         for lines in iter(lambda: list(itertools.islice(self._initial, 64)), []):
             await response.write(b"".join(lines))
         while True:
@@ -142,14 +150,14 @@ class Stream:
             current_time = loop.time()
             if self._watcher.closed:
                 return
-            if current_time >= mark or current_time >= end:
-                mark = current_time + self._interval
+            if current_time >= next_bookmark or current_time >= end:
+                next_bookmark = current_time + self._interval
                 if self._bookmarks:
                     await response.write(self._encode_bookmark({}))
                 if current_time >= end:
                     return
             with suppress(TimeoutError):
-                async with asyncio.timeout(min(mark, end) - current_time):
+                async with asyncio.timeout(min(next_bookmark, end) - current_time):
                     await self._watcher.ready()
 
     def _encode_event(self, event: StoreEvent) -> list[bytes]:

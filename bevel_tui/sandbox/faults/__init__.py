@@ -1,1 +1,1 @@
-"""Faults that users and tests can cause in simulated clusters by name, to practise and test diagnosis."""
+"""Named faults that users and tests can inject into simulated clusters to practise and test diagnosis."""

@@ -1,4 +1,4 @@
-"""All faults by name, each with the expected diagnosis: those of `faults.toml`, and those of the ledgers."""
+"""The catalogue of faults and their expected diagnoses, combining `faults.toml` with the ledger-specific faults."""
 
 from __future__ import annotations
 

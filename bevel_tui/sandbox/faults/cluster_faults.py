@@ -1,4 +1,4 @@
-"""Faults of whole clusters: changed objects, and refused, delayed or missing answers of the API server."""
+"""Cluster-wide faults, which either modify objects or make the API server reject, delay or drop requests."""
 
 from __future__ import annotations
 
@@ -23,19 +23,19 @@ from bevel_tui.sandbox.workloads.watch_cache import build_object
 
 
 async def node_down(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Set the node condition that the node lifecycle controller writes if a kubelet does not report."""
+    """Set the condition that the node lifecycle controller puts on a node when its kubelet stops reporting."""
     message = "Kubelet stopped posting node status."
     return await _set_node_condition(site, "Ready", "Unknown", "NodeStatusUnknown", message)
 
 
 async def node_pressure(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Set the node condition that the kubelet writes if memory is low."""
+    """Set the condition that the kubelet puts on a node when it is low on memory."""
     message = "kubelet has insufficient memory available"
     return await _set_node_condition(site, "MemoryPressure", "True", "KubeletHasInsufficientMemory", message)
 
 
 async def node_network(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Set the node condition that the route controller writes if it cannot create a route."""
+    """Set the condition that the route controller puts on a node when it cannot create a route."""
     message = "RouteController failed to create a route"
     return await _set_node_condition(site, "NetworkUnavailable", "True", "NoRouteCreated", message)
 
@@ -50,7 +50,7 @@ async def _set_node_condition(site: Site, kind: str, state: str, reason: str, me
 
 
 async def cordoned(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Cordon every node (kubectl cordon)."""
+    """Cordon every node, as `kubectl cordon` does."""
     nodes = site.view.all("Node")
     await _update_each(site, nodes, spec={"unschedulable": True})
     return partial(_update_each, site, nodes, spec={"unschedulable": None})
@@ -62,7 +62,7 @@ async def _update_each(site: Site, objects: Sequence[Object], **parts: object) -
 
 
 async def webhook_down(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Create a webhook configuration whose Service is missing, so that the API server refuses pods.
+    """Register a webhook whose Service is missing, so that the API server rejects new pods.
 
     [kubernetes: apiserver admission/plugin/webhook/validating/dispatcher.go, NewCallWebhookError]
     """
@@ -81,7 +81,7 @@ async def webhook_down(site: Site, server: SimulatedCluster | None, target: str)
 
 
 async def no_storage_class(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Remove the default mark from every StorageClass."""
+    """Mark every default StorageClass as non-default."""
     defaults = [c for c in site.view.read_all("StorageClass") if c.annotations.get(DEFAULT_CLASS) == "true"]
     await _update_each(site, defaults, metadata={"annotations": {DEFAULT_CLASS: "false"}})
     return partial(_update_each, site, defaults, metadata={"annotations": {DEFAULT_CLASS: "true"}})
@@ -100,7 +100,7 @@ async def crd_clash(site: Site, server: SimulatedCluster | None, target: str) ->
     """Create a CRD whose names are already in use [kubernetes: apiextensions-apiserver naming_controller.go]."""
     message = '"meshes" is already in use'
     entry = {"type": "NamesAccepted", "status": "False", "reason": "PluralConflict", "message": message}
-    ref = await _create_definition(site)
+    ref = await _create_crd(site)
     status = {"conditions": [{**entry, "lastTransitionTime": timestamp()}]}
     await site.client.patch(ref, {"status": status}, subresource="status")
     return partial(site.client.delete, ref)
@@ -110,11 +110,11 @@ async def conversion_down(site: Site, server: SimulatedCluster | None, target: s
     """Create a CRD whose conversion webhook has no endpoints."""
     service = {"namespace": "emissary-system", "name": "emissary-apiext", "path": "/webhooks/crd-convert"}
     webhook = {"clientConfig": {"service": service}, "conversionReviewVersions": ["v1"]}
-    ref = await _create_definition(site, conversion={"strategy": "Webhook", "webhook": webhook})
+    ref = await _create_crd(site, conversion={"strategy": "Webhook", "webhook": webhook})
     return partial(site.client.delete, ref)
 
 
-async def _create_definition(site: Site, **fields: object) -> ObjectRef:
+async def _create_crd(site: Site, **fields: object) -> ObjectRef:
     schema = {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": True}}
     spec = {
         "group": "example.test",
@@ -128,76 +128,76 @@ async def _create_definition(site: Site, **fields: object) -> ObjectRef:
 
 
 async def api_down(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Abort users' connections without an answer. The simulator keeps its access."""
+    """Drop the user's connections without responding. The simulator is not affected."""
 
-    def break_off(request: web.BaseRequest) -> None:
+    def drop_connection(request: web.BaseRequest) -> None:
         if request.transport is not None:
             request.transport.abort()
         raise ConnectionResetError
 
-    return _intercept_requests(server, break_off)
+    return _intercept_requests(server, drop_connection)
 
 
 async def expired(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Answer users with 401, as for an expired token."""
+    """Reject the user's requests with a 401, as if the token had expired."""
 
-    def refuse(request: web.BaseRequest) -> None:
+    def reject(request: web.BaseRequest) -> None:
         raise ApiRefusal(401, "Unauthorized", reason="Unauthorized")
 
-    return _intercept_requests(server, refuse)
+    return _intercept_requests(server, reject)
 
 
 async def denied(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Answer all requests of users with 403, as for a user without permissions."""
+    """Reject the user's requests with a 403, as if the user had no permissions."""
 
-    def refuse(request: web.BaseRequest) -> None:
+    def reject(request: web.BaseRequest) -> None:
         raise ApiRefusal(403, f'User "admin" cannot get path "{request.path}"', reason="Forbidden")
 
-    return _intercept_requests(server, refuse)
+    return _intercept_requests(server, reject)
 
 
 async def rights(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Refuse users the permission to list Services."""
+    """Deny the user permission to list Services."""
 
     message = 'services is forbidden: User "admin" cannot list resource "services" in API group "" at the cluster scope'
 
-    def refuse(request: web.BaseRequest) -> None:
+    def reject(request: web.BaseRequest) -> None:
         if request.path.endswith("/services"):
             raise ApiRefusal(403, message, reason="Forbidden")
 
-    return _intercept_requests(server, refuse)
+    return _intercept_requests(server, reject)
 
 
 async def api_slow(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Delay the answer of /version by three seconds."""
+    """Delay responses from /version by three seconds."""
 
-    async def later(request: web.BaseRequest) -> None:
+    async def delay(request: web.BaseRequest) -> None:
         if request.path == "/version":
             await asyncio.sleep(3.0)
 
-    return _intercept_requests(server, later)
+    return _intercept_requests(server, delay)
 
 
 async def clock(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Set the cluster's clock ten minutes ahead, as shown by its Date header."""
+    """Make the cluster's clock appear ten minutes fast in the Date header of /version."""
 
-    def ahead(request: web.BaseRequest) -> web.Response | None:
+    def respond_with_skewed_date(request: web.BaseRequest) -> web.Response | None:
         if request.path != "/version":
             return None
         date = formatdate(time.time() + 600.0, usegmt=True)
         return web.json_response({"gitVersion": "v1.34.1"}, headers={"Date": date})
 
-    return _intercept_requests(server, ahead)
+    return _intercept_requests(server, respond_with_skewed_date)
 
 
-def _intercept_requests(server: SimulatedCluster | None, answer: Fault) -> Heal:
-    """Let `answer` handle users' requests before the server does. If it returns None, the server answers."""
+def _intercept_requests(server: SimulatedCluster | None, handler: Fault) -> Heal:
+    """Pass the user's requests to `handler` first. If it returns None, the server handles the request as usual."""
     if server is None:
-        raise ValueError("only simulated API servers can withhold answers")
+        raise ValueError("this fault requires a simulated API server")
     token = f"Bearer {server.admin.token}"
 
     def fault(request: web.BaseRequest) -> web.StreamResponse | Awaitable[web.StreamResponse | None] | None:
-        return answer(request) if request.headers.get("Authorization") == token else None
+        return handler(request) if request.headers.get("Authorization") == token else None
 
     server.faults.append(fault)
     return heal_with(server.faults.remove, fault)

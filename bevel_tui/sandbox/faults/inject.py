@@ -1,4 +1,4 @@
-"""Activation and removal of faults in a running sandbox."""
+"""Injects faults into a running sandbox and removes them again."""
 
 from __future__ import annotations
 
@@ -18,16 +18,21 @@ from bevel_tui.sandbox.workloads.shared_state import World
 
 
 def parse_fault(text: str) -> tuple[Fault, str]:
-    """Parse ``NAME[:TARGET]``. Raises BevelError(usage) for an unknown name."""
+    """Parse ``NAME[:TARGET]`` into a fault and its target. Raise BevelError(USAGE) if the name is unknown."""
     name, _, target = text.partition(":")
     if name not in BY_NAME:
-        raise BevelError(Code.USAGE, f"There is no fault {name!r}.", remedy="`bevel-tui sandbox faults` lists them.")
+        raise BevelError(
+            Code.USAGE, f"Unknown fault {name!r}.", remedy="List the faults with `bevel-tui sandbox faults`."
+        )
     return BY_NAME[name], target or BY_NAME[name].target
 
 
 async def activate_fault(world: World, servers: Mapping[str, SimulatedCluster], text: str) -> Heal:
-    """Activate a fault. Returns a function that removes it. For faults of whole clusters the target may name a
-    cluster (``CLUSTER``, or ``CLUSTER/NAMESPACE`` for faults of namespaces). Raises BevelError(usage)."""
+    """Activate a fault and return a function that removes it.
+
+    The target of a cluster-wide fault can be ``CLUSTER``, and that of a namespace fault can be ``CLUSTER/NAMESPACE``.
+    Raise BevelError(USAGE) if the fault or the cluster is unknown.
+    """
     fault, target = parse_fault(text)
     if fault.trouble is not None:
         world.active_faults.strike(text, fault.trouble, target)
@@ -36,9 +41,9 @@ async def activate_fault(world: World, servers: Mapping[str, SimulatedCluster], 
         return heal_in_turn([heal, await script(world, servers, target)]) if script else heal
     if fault.script in {"partition", "one_way"} and fnmatch.filter(world.sites, target):
         clients = {name: site.client for name, site in world.sites.items()}
-        switch = partial(set_firewall, clients, target, is_one_way=fault.script == "one_way")
-        await switch(is_cut=True)
-        return partial(switch, is_cut=False)
+        update_firewall = partial(set_firewall, clients, target, is_one_way=fault.script == "one_way")
+        await update_firewall(is_cut=True)
+        return partial(update_firewall, is_cut=False)
     healers = []
     cluster, slash, object_pattern = target.partition("/")
     for name, site in world.sites.items():
@@ -46,9 +51,9 @@ async def activate_fault(world: World, servers: Mapping[str, SimulatedCluster], 
             cluster = "*"
             object_pattern = target
         if fnmatch.fnmatch(name, cluster):
-            change = SPACES.get(fault.script) or SCRIPTS[fault.script]
-            healers.append(await change(site, servers.get(name), object_pattern or "*"))
+            run_script = SPACES.get(fault.script) or SCRIPTS[fault.script]
+            healers.append(await run_script(site, servers.get(name), object_pattern or "*"))
     if not healers:
-        message = f"There is no cluster {cluster!r} for fault {fault.name}."
+        message = f"No cluster matches {cluster!r} for the {fault.name} fault."
         raise BevelError(Code.USAGE, message, remedy=f"Use one of these: {', '.join(world.sites)}.")
     return heal_in_turn(healers)

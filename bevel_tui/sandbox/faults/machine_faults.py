@@ -1,4 +1,4 @@
-"""What a fault of pods does to their machines and containers, in addition to its `FaultEffect`."""
+"""The side effects that a pod fault has on machines and containers, in addition to its `FaultEffect`."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ from bevel_tui.sandbox.workloads.shared_state import World
 from bevel_tui.tasks import stop_tasks
 
 Servers = Mapping[str, SimulatedCluster]
-#: seconds since the last heartbeat of a lost machine: more than a missed one, and less than Kubernetes needs to notice
-_LOST_FOR = 25.0
+#: seconds since a lost machine's last heartbeat: long enough to have missed one, but too short for Kubernetes to notice
+_HEARTBEAT_AGE_SECONDS = 25.0
 
 
 def _list_running_pods(world: World, target: str) -> Iterator[tuple[str, Pod]]:
@@ -27,11 +27,14 @@ def _list_running_pods(world: World, target: str) -> Iterator[tuple[str, Pod]]:
 
 
 async def lose_machines(world: World, servers: Servers, target: str) -> Heal:
-    """Cut the power of the matching pods' machines. Their Nodes stay Ready, as in the first minute of a real loss."""
+    """Cut the power to the machines that run the matching pods.
+
+    Their Nodes stay Ready, as they would in the first minute of a real outage.
+    """
     machines = {(cluster, pod.pod_spec.node_name) for cluster, pod in _list_running_pods(world, target)}
     healers = []
     for cluster, machine in machines:
-        servers[cluster].kubelets.lost[machine] = time.time() - _LOST_FOR
+        servers[cluster].kubelets.lost[machine] = time.time() - _HEARTBEAT_AGE_SECONDS
         healers.append(heal_with(servers[cluster].kubelets.lost.pop, machine))
     for cluster, pod in _list_running_pods(world, "*"):
         if (cluster, pod.pod_spec.node_name) in machines:
@@ -42,26 +45,26 @@ async def lose_machines(world: World, servers: Servers, target: str) -> Heal:
 
 
 async def starve_pods(world: World, servers: Servers, target: str) -> Heal:
-    """Let the containers of the matching pods use all the CPU that their limits allow."""
+    """Make the containers of the matching pods run at their CPU limits."""
     return _mark_pods({name: server.kubelets.starved for name, server in servers.items()}, target)
 
 
 async def fill_volumes(world: World, servers: Servers, target: str) -> Heal:
-    """Let the kubelets report no free space for the matching pods, until their volumes are expanded."""
+    """Make the kubelets report the matching pods' volumes as full until they are expanded."""
     return _mark_pods({name: server.kubelets.full for name, server in servers.items()}, target)
 
 
-def _mark_pods(marks_by_cluster: Mapping[str, list[Callable[[Pod], bool]]], target: str) -> Heal:
+def _mark_pods(predicates_by_cluster: Mapping[str, list[Callable[[Pod], bool]]], target: str) -> Heal:
     healers = []
-    for cluster, marks in marks_by_cluster.items():
+    for cluster, predicates in predicates_by_cluster.items():
         matches = partial(target_matches, target, cluster)
-        marks.append(matches)
-        healers.append(heal_with(marks.remove, matches))
+        predicates.append(matches)
+        healers.append(heal_with(predicates.remove, matches))
     return heal_in_turn(healers)
 
 
 async def return_late(world: World, servers: Servers, target: str) -> Heal:
-    """Restart the containers of the matching validators some time after the last block, as at the end of an outage."""
+    """Restart the matching validators' containers some time after the last block, as if an outage had just ended."""
 
     async def restart() -> None:
         await asyncio.sleep(1.5 * LATENESS)

@@ -1,4 +1,4 @@
-"""Faults of namespaces: refusals by admission, manual changes, and remains of hooks and incomplete removals."""
+"""Namespace-level faults: admission failures, manual changes, and leftovers from hooks and incomplete removals."""
 
 from __future__ import annotations
 
@@ -24,16 +24,16 @@ from bevel_tui.sandbox.workloads.watch_cache import build_object
 #: removes a fault
 Heal = Callable[[], Awaitable[object]]
 Value = TypeVar("Value")
-#: of the objects that faults create
+#: the name of the objects that faults create
 _NAME = "fault"
 _HELM_LABELS = {"labels": {"app.kubernetes.io/managed-by": "Helm"}}
-_OWN = {"default", "kube-system", "kube-public", "kube-node-lease", "bevel-tui"}
+_SYSTEM_NAMESPACES = {"default", "kube-system", "kube-public", "kube-node-lease", "bevel-tui"}
 #: the finalizer of a controller that no longer exists
 FINALIZER = "example.com/cleanup"
 
 
 def heal_with(undo: Callable[[Value], object], value: Value) -> Heal:
-    """Remove a fault with a synchronous call."""
+    """Return an async function that removes a fault by calling ``undo(value)``."""
 
     async def heal() -> None:
         undo(value)
@@ -42,7 +42,7 @@ def heal_with(undo: Callable[[Value], object], value: Value) -> Heal:
 
 
 def heal_in_turn(healers: list[Heal]) -> Heal:
-    """Remove a fault with each function that the list has by then."""
+    """Return a function that runs each of `healers` in order, including any that are appended to the list later."""
 
     async def heal() -> None:
         for healer in healers:
@@ -54,14 +54,21 @@ def heal_in_turn(healers: list[Heal]) -> Heal:
 def _act_on_each(
     site: Site, target: str, kind: str, act: Callable[[KubeObject, list[Heal]], Coroutine[object, object, None]]
 ) -> Heal:
-    """Call `act` once for every object of a kind in the matching namespaces, including objects that are created
-    later. `act` appends the functions that undo its changes to the list."""
+    """Call `act` once for every object of `kind` in the matching namespaces, including objects that are created later.
+
+    `act` also receives a list, to which it appends the functions that undo its changes.
+    """
     active_kinds = {kind}
     healers = [heal_with(active_kinds.discard, kind)]
 
     def handle_change(change: str, _kind: str, obj: MutableObject) -> None:
-        place = str(obj["metadata"].get("namespace") or obj["metadata"]["name"])
-        if active_kinds and change == "ADDED" and place not in _OWN and fnmatch.fnmatch(place, target):
+        namespace_name = str(obj["metadata"].get("namespace") or obj["metadata"]["name"])
+        if (
+            active_kinds
+            and change == "ADDED"
+            and namespace_name not in _SYSTEM_NAMESPACES
+            and fnmatch.fnmatch(namespace_name, target)
+        ):
             site.background_tasks.start(act(KubeObject(obj), healers))
 
     site.view.listen([kind], handle_change)
@@ -69,7 +76,7 @@ def _act_on_each(
 
 
 def _create_in_namespaces(site: Site, target: str, make: Callable[[str], list[MutableObject]]) -> Heal:
-    """Create objects in every matching namespace. They are deleted when the fault is removed."""
+    """Create objects in every matching namespace, and delete them again when the fault is removed."""
 
     async def fill(namespace: KubeObject, healers: list[Heal]) -> None:
         for obj in make(namespace.name):
@@ -94,13 +101,16 @@ async def quota(site: Site, server: SimulatedCluster | None, target: str) -> Hea
 
 
 async def limit_range(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Create a LimitRange whose minimum exceeds the requests of pods. It applies to pods, because containers without
-    requests would get a minimum for containers as their default."""
+    """Create a LimitRange whose minimum is higher than any pod requests.
+
+    The limit applies to whole pods, because a per-container minimum would become the default for containers that have
+    no requests.
+    """
     return _create_one(site, target, "LimitRange", {"limits": [{"type": "Pod", "min": {"memory": "64Gi"}}]})
 
 
 async def pod_security(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Enforce the level restricted, which Bevel's pods violate."""
+    """Enforce the restricted Pod Security level, which Bevel's pods violate."""
     key = "pod-security.kubernetes.io/enforce"
 
     async def label(namespace: KubeObject, healers: list[Heal]) -> None:
@@ -111,10 +121,13 @@ async def pod_security(site: Site, server: SimulatedCluster | None, target: str)
 
 
 async def security_constraint(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Enforce OpenShift's default constraint: a pod may run as any user only if a binding allows its ServiceAccount
-    the constraint anyuid [openshift: apiserver-library-go, securitycontextconstraints/sccadmission]."""
+    """Enforce OpenShift's default security context constraint (SCC).
+
+    A pod may run as an arbitrary user only if a RoleBinding grants its ServiceAccount the anyuid SCC [openshift:
+    apiserver-library-go, securitycontextconstraints/sccadmission].
+    """
     if server is None:
-        raise ValueError("only simulated API servers refuse what real ones would allow")
+        raise ValueError("this fault requires a simulated API server")
     role = "system:openshift:scc:anyuid"
     store = server.store
 
@@ -138,38 +151,40 @@ async def security_constraint(site: Site, server: SimulatedCluster | None, targe
 
 
 async def webhook_denies(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Refuse pods like a policy's webhook [kubernetes: apiserver admission/plugin/webhook/errors/statuserror.go]."""
+    """Reject pods as a policy webhook would [kubernetes: apiserver admission/plugin/webhook/errors/statuserror.go]."""
     message = (
         'admission webhook "validate.kyverno.svc-fail" denied the request: images must come from registry.corp.example'
     )
-    return _refuse_pods(server, target, 400, "BadRequest", message)
+    return _reject_pods(server, target, 400, "BadRequest", message)
 
 
 async def create_refused(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Refuse pods as if etcd had no space left [etcd: ErrNoSpace]."""
-    return _refuse_pods(server, target, 500, "InternalError", "etcdserver: mvcc: database space exceeded")
+    """Reject pods as if etcd had run out of space [etcd: ErrNoSpace]."""
+    return _reject_pods(server, target, 500, "InternalError", "etcdserver: mvcc: database space exceeded")
 
 
-def _refuse_pods(server: SimulatedCluster | None, target: str, code: int, reason: str, message: str) -> Heal:
-    """Refuse all new pods in the matching namespaces."""
+def _reject_pods(server: SimulatedCluster | None, target: str, code: int, reason: str, message: str) -> Heal:
+    """Reject all new pods in the matching namespaces."""
     if server is None:
-        raise ValueError("only simulated API servers refuse what real ones would allow")
+        raise ValueError("this fault requires a simulated API server")
 
     def fault(request: web.BaseRequest) -> None:
         parts = request.path.split("/")
-        wants_pod = request.method == "POST" and parts[:4] == ["", "api", "v1", "namespaces"] and parts[5:] == ["pods"]
-        if wants_pod and fnmatch.fnmatch(parts[4], target):
+        is_pod_creation = (
+            request.method == "POST" and parts[:4] == ["", "api", "v1", "namespaces"] and parts[5:] == ["pods"]
+        )
+        if is_pod_creation and fnmatch.fnmatch(parts[4], target):
             raise ApiRefusal(code, message, reason=reason)
 
     server.faults.append(fault)
     return heal_with(server.faults.remove, fault)
 
 
-# ---------------------------------------------------------------- remains and manual changes
+# ---------------------------------------------------------------- leftovers and manual changes
 
 
 async def namespace_stuck(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Delete the namespace while an object in it has the finalizer of a controller that no longer exists."""
+    """Leave each matching namespace stuck terminating, blocked by the finalizer of a controller that no longer exists."""
 
     async def fill(namespace: KubeObject, _healers: list[Heal]) -> None:
         await site.client.create(build_object("ConfigMap", namespace.name, _NAME, {"finalizers": [FINALIZER]}))
@@ -179,7 +194,7 @@ async def namespace_stuck(site: Site, server: SimulatedCluster | None, target: s
 
 
 async def claim_lost(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Set the state that the persistent volume controller writes after the volume of a claim was deleted."""
+    """Mark bound claims as Lost, as the persistent volume controller does when a claim's volume is deleted."""
 
     async def lose(claim: KubeObject, _healers: list[Heal]) -> None:
         await site.view.until(
@@ -191,7 +206,7 @@ async def claim_lost(site: Site, server: SimulatedCluster | None, target: str) -
 
 
 async def service_selector(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Change the selector of a Service."""
+    """Change the selector of each Service so that it matches no pods."""
 
     async def mistype(service: KubeObject, healers: list[Heal]) -> None:
         selector = KubeService(service).selector
@@ -209,13 +224,13 @@ async def job_suspended(site: Site, server: SimulatedCluster | None, target: str
 
 
 async def scaled_down(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Create a Deployment of a release with zero replicas."""
+    """Create a Helm-managed Deployment with zero replicas."""
     spec = build_idle_spec({"app": "scaled"}, "main", "registry.example.com/node:1")
     return _create_one(site, target, "Deployment", spec, _HELM_LABELS)
 
 
 def build_idle_spec(labels: Mapping[str, str], container: str, image: str) -> Object:
-    """The spec of a Deployment with zero replicas."""
+    """Build the spec for a Deployment with zero replicas."""
     template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": container, "image": image}]}}
     return {"replicas": 0, "selector": {"matchLabels": labels}, "template": template}
 
@@ -254,25 +269,27 @@ async def certificate_expired(site: Site, server: SimulatedCluster | None, targe
 
 
 async def helm_pending(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Create the release record that a Helm process leaves if it is killed, with an age of twenty minutes."""
-    return _leave_release(site, target, "pending-install", "Initial install underway", 1200.0)
+    """Create the release record that a killed Helm process leaves behind, backdated by twenty minutes."""
+    return _create_release_record(site, target, "pending-install", "Initial install underway", 1200.0)
 
 
 async def helm_failed(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Create the release record that Helm leaves after a failed installation."""
     message = 'Release "left" failed: Service "left" is invalid: spec.ports[0].nodePort: provided port is not in the valid range'
-    return _leave_release(site, target, "failed", message, 60.0)
+    return _create_release_record(site, target, "failed", message, 60.0)
 
 
-def _leave_release(site: Site, target: str, status: str, description: str, age: float) -> Heal:
+def _create_release_record(site: Site, target: str, status: str, description: str, age: float) -> Heal:
     return _create_in_namespaces(site, target, lambda namespace: [_build_release(namespace, status, description, age)])
 
 
 def _build_release(namespace: str, status: str, description: str, age: float) -> MutableObject:
-    """Create Helm's record of a release: gzipped JSON in base64, encoded in base64 again as in every Secret [helm:
-    pkg/storage/driver]."""
-    then = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - age))
-    info = {"status": status, "description": description, "first_deployed": then, "last_deployed": then}
+    """Build the Secret in which Helm stores a release [helm: pkg/storage/driver].
+
+    The release is gzipped, base64-encoded JSON, which is then base64-encoded again like all Secret data.
+    """
+    deployed_at = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - age))
+    info = {"status": status, "description": description, "first_deployed": deployed_at, "last_deployed": deployed_at}
     chart = {"metadata": {"name": "left", "version": "1.0.0", "apiVersion": "v2"}}
     body = {"name": "left", "namespace": namespace, "version": 1, "info": info, "chart": chart}
     packed = base64.b64encode(gzip.compress(json.dumps({**body, "config": {}, "manifest": ""}).encode(), mtime=0))

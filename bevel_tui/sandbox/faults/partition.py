@@ -1,6 +1,7 @@
-"""A firewall between simulated clusters. This machine still reaches all of them.
+"""Simulates a firewall between clusters. The local machine can still reach all of them.
 
-The rules are lines in the ConfigMap that describes the inside of each cluster, so another process can switch them, too.
+The rules are stored as lines in the ConfigMap that describes each cluster's internal network, so another process can
+toggle them too.
 """
 
 from __future__ import annotations
@@ -18,10 +19,12 @@ from bevel_tui.sandbox.workloads.watch_cache import build_object
 async def set_firewall(
     clients: Mapping[str, KubeClient], pattern: str, *, is_cut: bool, is_one_way: bool = False
 ) -> None:
-    """Drop, or pass again, all packets between the clusters that match a shell pattern and every other cluster.
+    """Block or unblock all traffic between the clusters that match a shell pattern and every other cluster.
 
-    With `is_one_way`, only the connections that the matching clusters open are affected.
-    `clients` are by context, in the sandbox's order, which gives each cluster the number in its addresses.
+    With `is_one_way`, only outgoing connections from the matching clusters are affected.
+
+    `clients` is keyed by context and must be in the sandbox's order, because a cluster's position determines its
+    addresses.
     """
     for name, client in clients.items():
         rules = [

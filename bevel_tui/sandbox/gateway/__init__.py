@@ -1,1 +1,1 @@
-"""Gateways of the simulated clusters: listeners on loopback that use only the routes in the cluster's API."""
+"""Simulated gateways, which listen on loopback and route traffic based only on the objects in the cluster's API."""

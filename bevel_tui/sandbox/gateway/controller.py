@@ -1,4 +1,4 @@
-"""A simulated controller of the Gateway API: it gives each Gateway a load balancer, and accepts or refuses routes."""
+"""A simulated Gateway API controller, which gives each Gateway a load balancer and accepts or rejects routes."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ _KINDS = {"HTTP": "HTTPRoute", "HTTPS": "HTTPRoute", "TLS": "TLSRoute", "TCP": "
 
 
 class GatewayController:
-    """The controllers of all clusters."""
+    """Simulates the Gateway API controllers of all clusters."""
 
     def __init__(self) -> None:
-        self._writing = asyncio.Lock()
+        self._write_lock = asyncio.Lock()
 
     def watch(self, site: Site) -> None:
-        """Keep the status of a cluster's Gateways and routes current."""
+        """Keep the status of a cluster's Gateways and routes up to date."""
 
         def schedule(*_: object) -> None:
             if site.view.all("Gateway"):
@@ -31,7 +31,7 @@ class GatewayController:
         site.view.listen(("Gateway", "Service", "Namespace", *GATEWAY_API_ROUTES), schedule)
 
     async def _reconcile(self, site: Site) -> None:
-        async with self._writing:
+        async with self._write_lock:
             for gateway in site.view.all("Gateway"):
                 await _assign_address(site, KubeObject(gateway))
             for kind in GATEWAY_API_ROUTES:
@@ -52,20 +52,20 @@ async def _assign_address(site: Site, gateway: KubeObject) -> None:
 
 
 def find_gateway(view: WatchCache, full_name: str | None) -> KubeObject:
-    """The Gateway ``namespace/name``; empty if it does not exist."""
+    """Return the Gateway called ``namespace/name``, or an empty object if it does not exist."""
     namespace, _, name = str(full_name).partition("/")
     return view.read("Gateway", namespace, name)
 
 
 def find_route_listener(gateway: Object, route: Route) -> Object | None:
-    """The listener from which a route gets connections."""
+    """Return the Gateway listener that a route attaches to, if any."""
     ports = [route.port] if route.port else [each["port"] for each in list_parents(gateway, route)]
     listeners = (find_listener(gateway, port, route.host) for port in ports)
     return next((each for each in listeners if each and route.listener in (None, each["name"])), None)
 
 
 def judge_route(view: WatchCache, route: Route) -> str:
-    """The reason in a route's condition Accepted."""
+    """Evaluate a route and return the reason for its Accepted condition."""
     gateway = find_gateway(view, route.gateway)
     listener = find_route_listener(gateway, route)
     if listener is None:
@@ -76,7 +76,7 @@ def judge_route(view: WatchCache, route: Route) -> str:
 
 
 def find_certificate(view: WatchCache, route: Route) -> tuple[str, str] | None:
-    """The Secret of a route's listener, if the Gateway may read it."""
+    """Return the namespace and name of the TLS Secret for a route's listener, if the Gateway is allowed to read it."""
     gateway = find_gateway(view, route.gateway)
     for namespace, name in list_certificates(gateway, find_route_listener(gateway, route) or {}):
         readers = {namespace}

@@ -1,6 +1,7 @@
-"""The user's router or load balancer in front of a gateway that has a public address (`clusters[].gateway_address`).
+"""Simulates the user's router or load balancer in front of a gateway with a public address
+(`clusters[].gateway_address`).
 
-The simulated user always forwards the gateway's ports from that address, to its load balancer or to its node ports.
+The gateway's ports are always forwarded from that address to its load balancer or node ports.
 """
 
 from __future__ import annotations
@@ -13,13 +14,13 @@ from bevel_tui.sandbox.workloads.shared_state import Site
 
 
 def list_public_addresses(site: Site, service: Object) -> list[str]:
-    """The addresses that are forwarded to a gateway's Service."""
+    """Return the public addresses that are forwarded to a gateway's Service."""
     if KubeService(service).type != "NodePort" and not balancer_addresses(service):
         return []
-    stated = announced(service, *TARGETS)
-    return [address if address_names.is_ipv4(address) else resolve_public_name(site) for address in stated]
+    announced_addresses = announced(service, *TARGETS)
+    return [address if address_names.is_ipv4(address) else resolve_public_name(site) for address in announced_addresses]
 
 
 def resolve_public_name(site: Site) -> str:
-    """The address behind a `gateway_address` that is a host name."""
+    """Return the IP address that a cluster's `gateway_address` resolves to when it is a hostname."""
     return f"127.103.{site.number}.1"

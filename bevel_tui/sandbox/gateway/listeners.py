@@ -1,10 +1,9 @@
-"""The gateways' listeners: one loopback port per open port of a cluster's gateway, and the dial map to them.
+"""Listens on one loopback port for each open gateway port, and maintains the dial map that points to these listeners.
 
-A port opens when a LoadBalancer Service with an address has a Ready controller pod, and closes when this ends. The
-routes are read again for every connection, so that each part (record, address, port, route, certificate, backend) can
-fail separately.
+A port is open while a LoadBalancer Service has both an address and a Ready controller pod. Routes are reread for every
+connection, so that each part of the path (record, address, port, route, certificate, backend) can fail independently.
 
-TLS contexts of components and gateways are cached by certificate.
+The TLS contexts of components and gateways are cached by certificate.
 """
 
 from __future__ import annotations
@@ -29,13 +28,13 @@ from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, component_behind, of_pod
 from bevel_tui.sandbox.workloads.shared_state import BackgroundTasks, Component, Site, World
 
-#: seconds for which a gateway waits for an answer, whatever the speed of the sandbox [HAProxy Ingress: timeout-server]
+#: real seconds that a gateway waits for a response, regardless of the sandbox's speed [HAProxy Ingress: timeout-server]
 _BACKEND_TIMEOUT = 50.0
 
 
 @lru_cache(maxsize=256)
 def _create_context(certificate: bytes, key: bytes, protocol: str = "http/1.1") -> ssl.SSLContext:
-    """Raises ssl.SSLError if certificate and key do not match."""
+    """Create a server TLS context. Raise ssl.SSLError if the certificate and key do not match."""
     context = server_context(certificate, key)
     context.set_alpn_protocols([protocol])
     return context
@@ -43,7 +42,7 @@ def _create_context(certificate: bytes, key: bytes, protocol: str = "http/1.1") 
 
 @cache
 def default_pair(name: str) -> tuple[bytes, bytes]:
-    """The certificate that a gateway sends for unknown names."""
+    """Return the default certificate and key that a gateway uses for unknown hostnames."""
     return self_signed(name)
 
 
@@ -59,13 +58,13 @@ Handler = Callable[[web.BaseRequest], Awaitable[web.StreamResponse]]
 
 
 class Gateways:
-    """The open ports of all clusters' gateways. `changed` is called after every change of the dial map."""
+    """Serves the open gateway ports of all clusters, and calls `changed` whenever the dial map changes."""
 
     def __init__(self, world: World, changed: Callable[[], None]) -> None:
         self.world = world
         self._changed = changed
         self._open: dict[tuple[str, OpenPort], tuple[socket.socket, asyncio.Task[None]]] = {}
-        #: the ports that should be open, of the clusters that have not changed since they were found
+        #: caches the ports that should be open in each cluster; an entry is dropped when its cluster changes
         self._open_ports: dict[str, list[OpenPort]] = {}
         self._wake = asyncio.Event()
         self._connections = BackgroundTasks()
@@ -73,16 +72,16 @@ class Gateways:
         world.http_route = self.http_component
 
     def watch(self, site: Site) -> None:
-        """Watch a cluster's gateways."""
+        """Watch a cluster for changes that affect its gateway ports."""
 
-        def forget_doors(*_: object) -> None:
+        def invalidate_ports(*_: object) -> None:
             self._open_ports.pop(site.name, None)
             self._wake.set()
 
-        site.view.listen(_KINDS, forget_doors)
+        site.view.listen(_KINDS, invalidate_ports)
 
     async def run(self) -> None:
-        """Open and close ports to match the clusters, until cancelled."""
+        """Open and close ports to match the state of the clusters, until cancelled."""
         try:
             while True:
                 await self._wake.wait()
@@ -109,7 +108,7 @@ class Gateways:
             listening = socket.create_server(("127.0.0.1", 0), backlog=128)
             listening.setblocking(False)
             accepting = self._accept_connections(self.world.sites[name], open_port, listening)
-            self._open[name, open_port] = (listening, asyncio.create_task(accepting, name=f"door {open_port}"))
+            self._open[name, open_port] = (listening, asyncio.create_task(accepting, name=f"listener {open_port}"))
         self.world.dial.clear()
         for name, open_port in sorted(self._open, key=lambda key: (key[1].address, key[1].port)):
             listening, _ = self._open[name, open_port]
@@ -124,7 +123,7 @@ class Gateways:
             self._connections.start(self._serve_connection(site, open_port, connection))
 
     async def _serve_connection(self, site: Site, open_port: OpenPort, connection: socket.socket) -> None:
-        """Handle a connection: find the route and pass the connection to the component or to an HTTP handler."""
+        """Find the route for a connection and hand the connection to a component or an HTTP handler."""
         try:
             if open_port.kind == "node":
                 await self._forward_connection(site, routes.node_target(site.view, open_port.target), connection)
@@ -148,11 +147,17 @@ class Gateways:
         handler = partial(self._route_request, site, open_port)
         if open_port.target not in (80, 443):
             await self._forward_connection(site, routes.find_stream_target(site.view, open_port), connection)
-        elif open_port.target == 80:
+            return
+        if open_port.target == 80:
             await _serve_http(connection, handler)
-        elif not is_tls(first := await peek(connection)):
+            return
+        first_bytes = await peek(connection)
+        if not is_tls(first_bytes):
             connection.close()
-        elif target := routes.find_stream_target(site.view, open_port, name := server_name(first) or ""):
+            return
+        name = server_name(first_bytes) or ""
+        target = routes.find_stream_target(site.view, open_port, name)
+        if target:
             await self._forward_connection(site, target, connection)
         else:
             pair = routes.find_served_pair(site.view, open_port, name)
@@ -181,15 +186,15 @@ class Gateways:
         if protocol in {"TCP", "TLS"}:
             await self._forward_connection(site, routes.tcp_target(site.view, open_port.target), connection)
             return
-        first = b"" if protocol == "HTTP" else await peek(connection)
-        if not is_tls(first):
-            await _serve_http(connection, partial(self._ambassador_http, site, False))
+        first_bytes = b"" if protocol == "HTTP" else await peek(connection)
+        if not is_tls(first_bytes):
+            await _serve_http(connection, partial(self._route_ambassador_request, site, False))
             return
-        name = server_name(first) or ""
+        name = server_name(first_bytes) or ""
         context = _choose_context(routes.host_certificate(site.view, name), open_port)
-        await _serve_http(connection, partial(self._ambassador_http, site, True), context)
+        await _serve_http(connection, partial(self._route_ambassador_request, site, True), context)
 
-    async def _ambassador_http(self, site: Site, secure: bool, request: web.BaseRequest) -> web.StreamResponse:
+    async def _route_ambassador_request(self, site: Site, secure: bool, request: web.BaseRequest) -> web.StreamResponse:
         host = request.host.partition(":")[0]
         action = routes.insecure_action(routes.best_host(site.view, host))
         if not secure and action == "Redirect":
@@ -206,7 +211,7 @@ class Gateways:
     # ------------------------------------------------------------ all gateways
 
     async def _forward_connection(self, site: Site, target: RouteBackend | None, connection: socket.socket) -> None:
-        """Forward a connection without changes."""
+        """Pass a connection through to `target` unmodified, or close it if there is no target."""
         if target is None:
             connection.close()
             return
@@ -230,7 +235,7 @@ class Gateways:
         return await http_answer(self.world, component, request, target.timeout)
 
     async def _serve_component(self, connection: socket.socket, component: Component) -> None:
-        """Pass a whole connection to a component (passthrough, raw TCP)."""
+        """Let a component serve an entire connection, as in TLS passthrough or raw TCP."""
         if is_hung(self.world, component):
             await _accept(connection, SilentServer)
             return
@@ -254,7 +259,7 @@ class Gateways:
             )
 
     def connect_pod(self, cluster: str, namespace: str, name: str, port: int) -> socket.socket | None:
-        """A connection to a pod's port, as for a port forward. None if nothing listens there."""
+        """Connect to a pod's port, as a port forward does. Return None if nothing is listening on it."""
         site = self.world.sites[cluster]
         pod = site.view.get("Pod", namespace, name)
         component = of_pod(self.world, site, pod, port) if pod is not None and is_ready(pod) else None
@@ -266,23 +271,31 @@ class Gateways:
         return near_end
 
     def tcp_component(self, address: str, port: int, host: str = "") -> Component | None:
-        """The component behind an address and port of a load balancer or node, if the gateway forwards the connection
-        without changes. `host` is the TLS server name, which HAProxy Ingress requires for such connections."""
+        """Return the component behind a load balancer or node address and port, if the gateway passes connections
+        through.
+
+        `host` is the TLS server name, which HAProxy Ingress requires for passthrough.
+        """
         for name, open_port in self._open:
             if (open_port.address, open_port.port) != (address, port):
                 continue
             view = self.world.sites[name].view
-            if open_port.kind not in ("node", "ambassador"):
-                target = routes.find_stream_target(view, open_port, host)
+            if open_port.kind == "node":
+                target = routes.node_target(view, open_port.target)
+            elif open_port.kind == "ambassador":
+                target = routes.tcp_target(view, open_port.target)
             else:
-                target = (routes.node_target if open_port.kind == "node" else routes.tcp_target)(view, open_port.target)
+                target = routes.find_stream_target(view, open_port, host)
             with contextlib.suppress(Unreachable):
                 return self._find_component(self.world.sites[name], target) if target else None
         return None
 
     def http_component(self, address: str, port: int, host: str, accepts: Accepts | None) -> Component | None:
-        """The component to which Ambassador forwards an HTTP request for `host`. None if there is no route, if the
-        client does not accept the gateway's certificate, or if the Host rejects requests without TLS."""
+        """Return the component to which Ambassador forwards an HTTP request for `host`.
+
+        Return None if there is no route, if the client does not accept the gateway's certificate, or if the Host
+        rejects requests without TLS.
+        """
         for name, open_port in self._open:
             if (open_port.address, open_port.port, open_port.kind) != (address, port, "ambassador"):
                 continue
@@ -322,5 +335,5 @@ def _choose_context(pair: tuple[bytes, bytes] | None, open_port: OpenPort) -> ss
 
 
 def _served_pair(pair: tuple[bytes, bytes] | None, open_port: OpenPort) -> tuple[bytes, bytes]:
-    """The certificate and key of a host, or else the gateway's own."""
+    """Return the host's certificate and key if it has them, and otherwise the gateway's default pair."""
     return pair or default_pair(_DEFAULT_NAMES[open_port.kind])

@@ -1,4 +1,4 @@
-"""What a gateway's controller checks when it starts."""
+"""Simulates the checks that a gateway's controller runs at startup."""
 
 from __future__ import annotations
 
@@ -9,9 +9,10 @@ _PUBLISH = "--publish-service="
 
 
 async def start_haproxy(context: PodContext) -> None:
-    """Exit if the published Service gets no address [haproxy-ingress: pkg/controller/config/config.go].
+    """Exit if the published Service will never get an address [haproxy-ingress: pkg/controller/config/config.go].
 
-    The real controller also exits in the seconds that a working load balancer needs. That would only slow down every start.
+    The real controller also exits during the few seconds that a working load balancer needs to get its address. That is
+    not simulated, because it would only slow down every start.
     """
     for name in (argument.removeprefix(_PUBLISH) for argument in context.arguments if argument.startswith(_PUBLISH)):
         namespace, _, service_name = name.partition("/")

@@ -1,5 +1,7 @@
-"""What simulated components answer to a connection: HTTP, JSON-RPC, websockets, gRPC, or nothing. Also
-reads the server name from a TLS ClientHello."""
+"""Implements the protocols that simulated components speak: HTTP, JSON-RPC, WebSocket, gRPC, or no response at all.
+
+This module also extracts the server name from a TLS ClientHello.
+"""
 
 from __future__ import annotations
 
@@ -17,16 +19,16 @@ from aiohttp import WSMsgType, web
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status, frame_message, send_within_window
 from bevel_tui.sandbox.workloads.shared_state import Component, HttpAnswer, World
 
-#: gRPC's health check and its answer: with status (field 1) SERVING
+#: the gRPC health check method, and its response with status (field 1) set to SERVING
 HEALTH = "/grpc.health.v1.Health/Check"
 SERVING = b"\x08\x01"
-_IDLE = 60.0
+_IDLE_SECONDS = 60.0
 
 
 async def http_answer(
     world: World, component: Component, request: web.BaseRequest, route_timeout: float | None = None
 ) -> web.StreamResponse:
-    """A component's answer to an HTTP request, or Envoy's if the component needs more than `route_timeout` seconds."""
+    """Return a component's response to an HTTP request, or Envoy's 504 if it takes longer than `route_timeout` seconds."""
     if not _is_authorized(component, request):
         return web.Response(status=401, text="a valid token is required", headers={"WWW-Authenticate": "Bearer"})
     protocol = component.serves.protocol
@@ -34,7 +36,7 @@ async def http_answer(
     if answer is None:
         return web.json_response({"simulated": True, "pod": component.pod["metadata"]["name"], "path": request.path})
     if protocol == "ws" or (protocol == "json-rpc" and _wants_websocket(request)):
-        return await _answer_websocket(partial(answer, world, component, "POST", "/"), request)
+        return await _serve_websocket(partial(answer, world, component, "POST", "/"), request)
     reply = answer(world, component, request.method, request.path, await request.read())
     if route_timeout is not None and reply.seconds > route_timeout:
         await world.clock.sleep(route_timeout)
@@ -57,7 +59,7 @@ def _wants_websocket(request: web.BaseRequest) -> bool:
     return request.headers.get("Upgrade", "").lower() == "websocket"
 
 
-async def _answer_websocket(answer: Callable[[bytes], HttpAnswer], request: web.BaseRequest) -> web.StreamResponse:
+async def _serve_websocket(answer: Callable[[bytes], HttpAnswer], request: web.BaseRequest) -> web.StreamResponse:
     if not _wants_websocket(request):
         return web.Response(status=400, text='Can "Upgrade" only to "WebSocket".')
     socket = web.WebSocketResponse(heartbeat=30)
@@ -69,7 +71,7 @@ async def _answer_websocket(answer: Callable[[bytes], HttpAnswer], request: web.
 
 
 class Grpc(asyncio.Protocol):
-    """A gRPC server with grpc.health.v1 and the platforms' methods. All other calls are answered as not implemented."""
+    """A gRPC server for grpc.health.v1 and the platforms' methods. All other calls return UNIMPLEMENTED."""
 
     def __init__(self, world: World, component: Component) -> None:
         from h2.config import H2Configuration
@@ -79,7 +81,7 @@ class Grpc(asyncio.Protocol):
         self._component = component
         self._transport: asyncio.Transport | None = None
         self._connection = H2Connection(H2Configuration(client_side=False, header_encoding="utf-8"))
-        #: by stream: the path and the body of requests, and the part of responses that flow control holds back
+        #: by stream ID: each request's path and body, and the part of each response that flow control is holding back
         self._requests: dict[int, tuple[str, bytearray]] = {}
         self._unsent: dict[int, bytes] = {}
 
@@ -87,7 +89,7 @@ class Grpc(asyncio.Protocol):
         self._transport = cast("asyncio.Transport", transport)
         self._connection.initiate_connection()
         self._transport.write(self._connection.data_to_send())
-        asyncio.get_running_loop().call_later(_IDLE, transport.close)
+        asyncio.get_running_loop().call_later(_IDLE_SECONDS, transport.close)
 
     def data_received(self, data: bytes) -> None:
         from h2 import events
@@ -104,23 +106,23 @@ class Grpc(asyncio.Protocol):
                     self._requests[stream][1].extend(event.data or b"")
                     self._connection.acknowledge_received_data(event.flow_controlled_length or 0, stream)
                 elif isinstance(event, events.StreamEnded):
-                    self._answer(stream)
+                    self._handle_request(stream)
             self._send_responses()
         except ProtocolError:
             self._transport.close()
             return
         self._transport.write(self._connection.data_to_send())
 
-    def _answer(self, stream: int) -> None:
+    def _handle_request(self, stream: int) -> None:
         path, body = self._requests.pop(stream)
-        head = [(":status", "200"), ("content-type", "application/grpc")]
+        headers = [(":status", "200"), ("content-type", "application/grpc")]
         try:
             self._unsent[stream] = frame_message(self._call_method(path, bytes(body[5:])))
         except GrpcError as error:
-            head += [("grpc-status", str(int(error.status))), ("grpc-message", quote(error.message))]
+            headers += [("grpc-status", str(int(error.status))), ("grpc-message", quote(error.message))]
             if error.details:
-                head.append(("grpc-status-details-bin", base64.b64encode(error.details).decode().rstrip("=")))
-        self._connection.send_headers(stream, head, end_stream=stream not in self._unsent)
+                headers.append(("grpc-status-details-bin", base64.b64encode(error.details).decode().rstrip("=")))
+        self._connection.send_headers(stream, headers, end_stream=stream not in self._unsent)
 
     def _call_method(self, path: str, request: bytes) -> bytes:
         if path == HEALTH:
@@ -138,24 +140,26 @@ class Grpc(asyncio.Protocol):
 
 
 class SilentServer(asyncio.Protocol):
-    """Accepts connections and sends nothing (devp2p waits for the client's handshake, as do proxies of databases)."""
+    """Accepts connections but never sends anything, like devp2p or a database proxy waiting for the client's handshake."""
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        asyncio.get_running_loop().call_later(_IDLE, transport.close)
+        asyncio.get_running_loop().call_later(_IDLE_SECONDS, transport.close)
 
 
-_MAX = 16384
-_TRIES = 50
+_PEEK_BYTES = 16384
+_PEEK_ATTEMPTS = 50
 
 
 def is_tls(data: bytes) -> bool:
-    """Whether a connection begins with a TLS handshake record."""
+    """Return whether `data` starts with a TLS handshake record."""
     return data[:2] == b"\x16\x03"
 
 
 def server_name(data: bytes) -> str | None:
-    """The server name in a ClientHello, in lower case. None if it has none. Raises ValueError if more bytes are
-    needed."""
+    """Return the lowercase server name (SNI) in a ClientHello, or None if there is none.
+
+    Raise ValueError if the ClientHello is incomplete.
+    """
     names: list[str | None] = []
 
     def end_handshake(_connection: object, name: str | None, _context: object) -> int:
@@ -169,15 +173,17 @@ def server_name(data: bytes) -> str | None:
     try:
         context.wrap_bio(incoming, ssl.MemoryBIO(), server_side=True).do_handshake()
     except ssl.SSLWantReadError:
-        raise ValueError("short") from None
+        raise ValueError("the ClientHello is incomplete") from None
     except ssl.SSLError:
         pass
     return names[0].lower() if names and names[0] else None
 
 
-async def peek(sock: socket.socket, timeout: float = 10.0) -> bytes:  # noqa: ASYNC109 - as a proxy's own
-    """The first bytes of a connection, which stay in its buffer. Empty if the client closed the connection or sent
-    nothing."""
+async def peek(sock: socket.socket, timeout: float = 10.0) -> bytes:  # noqa: ASYNC109 - a proxy's timeout
+    """Return the first bytes of a connection without consuming them.
+
+    The result is empty if the client closed the connection or sent nothing.
+    """
     loop = asyncio.get_running_loop()
     readable = asyncio.Event()
     loop.add_reader(sock, readable.set)
@@ -188,9 +194,9 @@ async def peek(sock: socket.socket, timeout: float = 10.0) -> bytes:  # noqa: AS
     finally:
         loop.remove_reader(sock)
     data = b""
-    for _ in range(_TRIES):
+    for _ in range(_PEEK_ATTEMPTS):
         try:
-            data = sock.recv(_MAX, socket.MSG_PEEK)
+            data = sock.recv(_PEEK_BYTES, socket.MSG_PEEK)
         except (BlockingIOError, InterruptedError):
             data = b""
         except OSError:
@@ -201,5 +207,5 @@ async def peek(sock: socket.socket, timeout: float = 10.0) -> bytes:  # noqa: AS
             server_name(data)
             return data
         except ValueError:
-            await asyncio.sleep(0.01)  # the rest of the ClientHello is on its way
+            await asyncio.sleep(0.01)  # wait for the rest of the ClientHello
     return data

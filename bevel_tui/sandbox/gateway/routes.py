@@ -1,9 +1,10 @@
-"""A gateway's routes, read from the cluster's current objects. Pure.
+"""Pure functions that derive a gateway's routes from the cluster's current objects.
 
-HAProxy Ingress and a Gateway use the routes that name them: TCP by port, passthrough by SNI, and otherwise HTTP
-by Host header. In Ambassador (Emissary-ingress, Edge Stack), Listeners open ports, Hosts select certificates and the
-handling of plain HTTP, Mappings route by Host header and prefix, and TCPMappings by port. Node ports need no gateway,
-because every node of a cluster opens them (Indy without a gateway).
+HAProxy Ingress and Gateway API gateways use the routes that refer to them, matching TCP by port, passthrough by SNI,
+and everything else as HTTP by Host header. In Ambassador (Emissary-ingress, Edge Stack), Listeners open ports, Hosts
+select certificates and decide how plain HTTP is handled, Mappings route by Host header and prefix, and TCPMappings
+route by port. Node ports need no gateway, because every Kubernetes node opens them; Indy uses them when it has no
+gateway.
 """
 
 from __future__ import annotations
@@ -26,9 +27,9 @@ from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 
 Kind = Literal["haproxy", "ambassador"]
 DoorKind = Literal["haproxy", "ambassador", "gateway-api", "node"]
-#: for a Mapping without timeout_ms
+#: applies to a Mapping that does not set timeout_ms
 _DEFAULT_TIMEOUT_MS = 3000
-_WORDS: tuple[tuple[str, Kind], ...] = (
+_IMAGE_KEYWORDS: tuple[tuple[str, Kind], ...] = (
     ("haproxy", "haproxy"),
     ("emissary", "ambassador"),
     ("edge-stack", "ambassador"),
@@ -39,9 +40,10 @@ _WORDS: tuple[tuple[str, Kind], ...] = (
 
 @dataclass(frozen=True, slots=True)
 class RouteBackend:
-    """A backend: a Service's port. `tls`: the gateway uses TLS to the backend. `upgrade`: websockets are allowed.
+    """The Service port that a route forwards to.
 
-    `timeout`: the gateway waits so many seconds for a response. None: it has no limit.
+    `tls` is whether the gateway connects to it over TLS, and `upgrade` is whether WebSockets are allowed. `timeout` is
+    how many seconds the gateway waits for a response, or None for no limit.
     """
 
     namespace: str
@@ -54,7 +56,7 @@ class RouteBackend:
 
 @dataclass(frozen=True, slots=True)
 class OpenPort:
-    """An open port of a load balancer that leads to a gateway controller, or of a node that leads to a Service.
+    """A load balancer port that forwards to a gateway controller, or a node port that forwards to a Service.
 
     `target` is the controller's port, or the node port itself.
     """
@@ -63,26 +65,30 @@ class OpenPort:
     port: int
     kind: DoorKind
     target: int
-    #: the `Route.gateway` of its routes
+    #: the `Route.gateway` value of the routes that this port serves
     name: str = "haproxy"
 
 
 def controller_kind(pod: Object) -> Kind | None:
-    """The gateway that a pod runs, by its image and labels. None for other pods."""
+    """Identify the gateway that a pod runs from its image and labels. Return None if it is not a gateway pod."""
     view = Pod(pod)
     images = [container.image for container in view.pod_spec.containers]
     description = " ".join([*images, view.labels.get("app.kubernetes.io/name", "")])
-    return next((kind for image_word, kind in _WORDS if image_word in description), None)
+    return next((kind for image_word, kind in _IMAGE_KEYWORDS if image_word in description), None)
 
 
 def find_doors(site: Site) -> list[OpenPort]:
-    """All open ports: those of LoadBalancer Services with an address and a Ready controller, forwarded ones, and node ports."""
-    open_doors = node_doors(site)
+    """Return all open ports of a cluster.
+
+    These are the ports of LoadBalancer Services that have an address and a Ready controller, ports forwarded from a
+    public address, and node ports.
+    """
+    open_ports = node_doors(site)
     for gateway in site.view.read_all("Gateway"):
         name = f"{gateway.namespace}/{gateway.name}"
         ports = {listener["port"] for listener in gateway.spec["listeners"]}
         for entry in gateway.status.parts("addresses"):
-            open_doors += [OpenPort(entry["value"], port, "gateway-api", port, name) for port in ports]
+            open_ports += [OpenPort(entry["value"], port, "gateway-api", port, name) for port in ports]
     for service in site.view.all("Service"):
         addresses = dict.fromkeys([*balancer_addresses(service), *list_public_addresses(site, service)])
         if not addresses or service["metadata"].get("deletionTimestamp"):
@@ -98,12 +104,12 @@ def find_doors(site: Site) -> list[OpenPort]:
                 if entry.get("protocol", "TCP") != "TCP" or target is None:
                     continue
                 if find_listener(site.view, target) if kind == "ambassador" else target in haproxy_ports:
-                    open_doors.append(OpenPort(address, entry["port"], kind, target, _ingress_class(pod)))
-    return open_doors
+                    open_ports.append(OpenPort(address, entry["port"], kind, target, _ingress_class(pod)))
+    return open_ports
 
 
 def node_doors(site: Site) -> list[OpenPort]:
-    """The ports of Services of type NodePort with a ready pod, on every node with an external address."""
+    """Return the ports of NodePort Services that have a ready pod, on every node that has an external address."""
     ports = [
         int(entry["nodePort"])
         for service in site.view.all("Service")
@@ -112,17 +118,17 @@ def node_doors(site: Site) -> list[OpenPort]:
         for entry in service["spec"].get("ports") or ()
         if entry.get("nodePort") and entry.get("protocol", "TCP") == "TCP"
     ]
-    outer = [
+    external_addresses = [
         str(entry["address"])
         for node in (site.view.read_all("Node") if ports else ())
         for entry in node.status.parts("addresses")
         if entry.get("type") == "ExternalIP"
     ]
-    return [OpenPort(address, port, "node", port) for address in outer for port in ports]
+    return [OpenPort(address, port, "node", port) for address in external_addresses for port in ports]
 
 
 def node_target(view: WatchCache, port: int) -> RouteBackend | None:
-    """The Service that a node port leads to."""
+    """Return the Service that a node port forwards to, if any."""
     for service in view.all("Service"):
         for entry in service["spec"].get("ports") or ():
             if service["spec"].get("type") == "NodePort" and entry.get("nodePort") == port:
@@ -131,7 +137,9 @@ def node_target(view: WatchCache, port: int) -> RouteBackend | None:
 
 
 def gateway_services(site: Site, kind: str) -> list[MutableObject]:
-    """The exposed Services of gateways of one kind, Ready or not, in which an administrator looks for the address."""
+    """Return the exposed Services of one kind of gateway, ready or not, where an administrator would look up its
+    address.
+    """
     return [
         service
         for service in site.view.all("Service")
@@ -152,7 +160,7 @@ def _ingress_class(pod: Object) -> str:
 
 
 def _list_routes(view: WatchCache, open_port: OpenPort) -> list[Route]:
-    """The routes of a port. Of several for the same traffic, controllers serve the oldest, so it comes first."""
+    """Return the routes on a port, oldest first, because controllers prefer the oldest of any conflicting routes."""
     routes = [
         route
         for kind in GATEWAYS[open_port.kind].route_kinds
@@ -176,7 +184,7 @@ def _make_target(route: Route | None) -> RouteBackend | None:
 
 
 def find_stream_target(view: WatchCache, open_port: OpenPort, server_name: str = "") -> RouteBackend | None:
-    """The backend that gets a connection unchanged: by its port, or by its TLS server name."""
+    """Return the backend to pass a connection through to, matched by port or by TLS server name."""
     routes = (
         each
         for each in _list_routes(view, open_port)
@@ -186,7 +194,7 @@ def find_stream_target(view: WatchCache, open_port: OpenPort, server_name: str =
 
 
 def find_http_target(view: WatchCache, open_port: OpenPort, host: str, path: str) -> RouteBackend | None:
-    """The backend of a request, from the route with the longest path."""
+    """Return the backend for an HTTP request, from the matching route with the longest path."""
     routes = [
         route
         for route in _list_routes(view, open_port)
@@ -197,7 +205,7 @@ def find_http_target(view: WatchCache, open_port: OpenPort, host: str, path: str
 
 
 def find_served_pair(view: WatchCache, open_port: OpenPort, host: str) -> tuple[bytes, bytes] | None:
-    """Certificate and key for a host, from its route or its listener."""
+    """Return the certificate and key for a host, taken from its route or its listener."""
     for route in _list_routes(view, open_port):
         if route.serves(host) and (secret := route.certificate or find_certificate(view, route)):
             return secret_pair(view, *secret)
@@ -208,8 +216,10 @@ def find_served_pair(view: WatchCache, open_port: OpenPort, host: str) -> tuple[
 
 
 def find_listener(view: WatchCache, port: int) -> MutableObject | None:
-    """The Listener that opens a port of the gateway's pods. A TCPMapping without a Listener gets its own (Emissary:
-    irlistener.py)."""
+    """Return the Listener that opens a port on the gateway's pods, if any.
+
+    A TCPMapping without a Listener gets an implicit one (Emissary: irlistener.py).
+    """
     listener_object = next((item for item in view.all("Listener") if item["spec"].get("port") == port), None)
     mapping = next((item for item in view.all("TCPMapping") if item["spec"].get("port") == port), None)
     if listener_object is None and mapping is not None:
@@ -217,30 +227,34 @@ def find_listener(view: WatchCache, port: int) -> MutableObject | None:
     return listener_object
 
 
-def listener_protocol(found: Object) -> str:
-    """The listener's protocol: HTTP, HTTPS or TCP."""
-    spec = found["spec"]
+def listener_protocol(listener: Object) -> str:
+    """Return a Listener's protocol, such as HTTP, HTTPS or TCP."""
+    spec = listener["spec"]
     stack = spec.get("protocolStack")
     if stack:
-        return "TCP" if "HTTP" not in stack else "HTTPS" if "TLS" in stack else "HTTP"
+        if "HTTP" not in stack:
+            return "TCP"
+        return "HTTPS" if "TLS" in stack else "HTTP"
     return str(spec.get("protocol", "HTTPS"))
 
 
 def best_host(view: WatchCache, name: str) -> MutableObject | None:
-    """The Host that matches a name: the exact one, or else the longest wildcard."""
-    fitting = [h for h in view.all("Host") if covers_host(h["spec"].get("hostname", "*"), name)]
-    return max(fitting, key=lambda h: _rank_pattern(h["spec"].get("hostname", "*")), default=None)
+    """Return the Host that best matches a name: an exact match, or else the longest wildcard."""
+    matching_hosts = [h for h in view.all("Host") if covers_host(h["spec"].get("hostname", "*"), name)]
+    return max(matching_hosts, key=lambda h: _rank_pattern(h["spec"].get("hostname", "*")), default=None)
 
 
 def insecure_action(host: Object | None) -> str:
-    """The action for plain HTTP under a Host: Route, Redirect or Reject."""
+    """Return how a Host handles plain HTTP requests: Route, Redirect or Reject."""
     if host is None:
         return "Reject"
     return JsonView(host).text("spec", "requestPolicy", "insecure", "action") or "Redirect"
 
 
 def host_certificate(view: WatchCache, name: str) -> tuple[bytes, bytes] | None:
-    """Certificate and key of the Host that matches a name. None if it has none or its Secret is missing."""
+    """Return the certificate and key of the Host that matches a name, or None if it has no Secret or the Secret is
+    missing.
+    """
     host = KubeObject(best_host(view, name))
     secret = host.spec.part("tlsSecret")
     if not secret.get("name"):
@@ -249,7 +263,7 @@ def host_certificate(view: WatchCache, name: str) -> tuple[bytes, bytes] | None:
 
 
 def mapping_target(view: WatchCache, host: str, path: str) -> RouteBackend | None:
-    """The backend for a Host header and path, from the most specific Mapping."""
+    """Return the backend of the most specific Mapping that matches a Host header and path."""
     ranked_mappings = []
     for mapping in view.all("Mapping"):
         spec = mapping["spec"]
@@ -268,7 +282,7 @@ def mapping_target(view: WatchCache, host: str, path: str) -> RouteBackend | Non
 
 
 def tcp_target(view: WatchCache, port: int) -> RouteBackend | None:
-    """The backend of a TCPMapping's port."""
+    """Return the backend of the TCPMapping for a port, if any."""
     for mapping in view.all("TCPMapping"):
         if mapping["spec"].get("port") == port:
             return service_target(mapping["spec"].get("service", ""), mapping["metadata"]["namespace"])
@@ -293,7 +307,7 @@ def service_target(text: str, namespace: str, *, secure: bool = False, upgrade: 
 
 
 def secret_pair(view: WatchCache, namespace: str, name: str) -> tuple[bytes, bytes] | None:
-    """Certificate and key of a kubernetes.io/tls Secret. None if it is missing or incomplete."""
+    """Return the certificate and key in a kubernetes.io/tls Secret, or None if it is missing or incomplete."""
     data = view.read("Secret", namespace, name).data
     if "tls.crt" not in data or "tls.key" not in data:
         return None

@@ -1,4 +1,4 @@
-"""The imitation of a new GKE Autopilot cluster. It has no nodes until a pod needs one, and DaemonSets do not count."""
+"""Imitates a new GKE Autopilot cluster, which has no nodes until a pod that is not part of a DaemonSet needs one."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _PROVISIONING_SECONDS = 60.0
 
 
 async def scale_to_zero(world: World, site: Site, server: SimulatedCluster) -> None:
-    """Delete all nodes, and create them again for the first pending pod."""
+    """Delete all nodes, and recreate them when the first pod is pending."""
     nodes = site.view.read_all("Node")
     for node in nodes:
         await site.client.delete(node.ref)
@@ -29,10 +29,10 @@ async def _scale_up(world: World, site: Site, nodes: Sequence[KubeObject]) -> No
     pod = await site.view.until(["Pod"], find_pending_pod)
     site.cluster_writer.event(pod, "Normal", "TriggeredScaleUp", "pod triggered scale-up", "cluster-autoscaler")
     await world.clock.sleep(_PROVISIONING_SECONDS)
-    for former in nodes:
-        node = build_object("Node", None, f"gk3-{former.name}", {"labels": dict(former.labels)}, spec={})
+    for old_node in nodes:
+        node = build_object("Node", None, f"gk3-{old_node.name}", {"labels": dict(old_node.labels)}, spec={})
         await site.cluster_writer.create(node)
-        await site.cluster_writer.update_status(node, **former.json["status"])
+        await site.cluster_writer.update_status(node, **old_node.json["status"])
 
 
-IMITATIONS = (Imitation("empty-autopilot", "GKE Autopilot without nodes: only a pending pod adds them", scale_to_zero),)
+IMITATIONS = (Imitation("empty-autopilot", "GKE Autopilot with no nodes until a pod needs one", scale_to_zero),)

@@ -1,4 +1,7 @@
-"""The imitations by name, for `sandbox up --imitate`. Each module of this package lists its own in `IMITATIONS`."""
+"""Finds and applies the imitations for `sandbox up --imitate`.
+
+Each module in this package lists its own in `IMITATIONS`.
+"""
 
 from __future__ import annotations
 
@@ -25,15 +28,18 @@ def list_imitations() -> list[Imitation]:
 
 
 def parse_imitation(text: str, contexts: Sequence[str]) -> tuple[Imitation, list[str]]:
-    """Parse ``NAME[:CONTEXT]`` into the imitation and the contexts that it applies to. Raises BevelError(USAGE)."""
+    """Parse ``NAME[:CONTEXT]`` into an imitation and the contexts that it applies to.
+
+    Raise BevelError(USAGE) if the name is unknown or no context matches.
+    """
     name, _, pattern = text.partition(":")
     imitation = next((each for each in list_imitations() if each.name == name), None)
     if imitation is None:
-        message = f"There is no imitation {name!r}."
-        raise BevelError(Code.USAGE, message, remedy="`bevel-tui sandbox imitations` lists them.")
+        message = f"Unknown imitation {name!r}."
+        raise BevelError(Code.USAGE, message, remedy="List the imitations with `bevel-tui sandbox imitations`.")
     matching_contexts = fnmatch.filter(contexts, pattern or "*")
     if not matching_contexts:
-        message = f"There is no context {pattern!r} for the imitation {name}."
+        message = f"No context matches {pattern!r} for the {name} imitation."
         raise BevelError(Code.USAGE, message, remedy=f"Use one of these: {', '.join(contexts)}.")
     return imitation, matching_contexts
 
@@ -41,7 +47,10 @@ def parse_imitation(text: str, contexts: Sequence[str]) -> tuple[Imitation, list
 async def apply_imitations(
     world: World, servers: Mapping[str, SimulatedCluster], texts: Sequence[str]
 ) -> list[KubeconfigEntry]:
-    """Apply each ``NAME[:CONTEXT]`` to a running sandbox, and return the entries of its kubeconfig. Raises BevelError(USAGE)."""
+    """Apply each ``NAME[:CONTEXT]`` imitation to a running sandbox, and return the entries for its kubeconfig.
+
+    Raise BevelError(USAGE) if a name is unknown or no context matches.
+    """
     entries = {name: server.kubeconfig_entry for name, server in servers.items()}
     for text in dict.fromkeys(texts):
         imitation, contexts = parse_imitation(text, list(servers))

@@ -1,4 +1,7 @@
-"""The imitation of a cluster whose domain is not ``cluster.local``. The simulated resolver follows the Corefile."""
+"""Imitates a cluster whose domain is not ``cluster.local``.
+
+The simulated resolver reads the domain from the Corefile.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,7 @@ _COREFILE = f""".:53 {{
 
 
 async def change_cluster_domain(world: World, site: Site, server: SimulatedCluster) -> None:
-    """Serve the names of Services only under `DOMAIN`."""
+    """Configure CoreDNS to resolve Service names only under `DOMAIN`."""
     metadata = {"name": COREDNS.name, "namespace": COREDNS.namespace}
     config_map = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"Corefile": _COREFILE}}
     await site.client.apply(config_map, force=True)

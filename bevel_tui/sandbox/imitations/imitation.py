@@ -1,4 +1,4 @@
-"""The record of a kind of cluster that the sandbox can imitate."""
+"""Defines `Imitation`, which describes a type of cluster that the sandbox can imitate."""
 
 from __future__ import annotations
 
@@ -12,9 +12,10 @@ from bevel_tui.sandbox.workloads.shared_state import Site, World
 
 @dataclass(frozen=True, slots=True)
 class Imitation:
-    """`apply` changes one running cluster that has its nodes and its StorageClass, before any user can connect.
+    """A type of cluster that the sandbox can imitate.
 
-    `edit_entry` gets the cluster's entry in the kubeconfig and the entries of all clusters, and returns the one to write.
+    `apply` modifies a running cluster after its nodes and StorageClass exist, but before any user can connect.
+    `edit_entry` takes the cluster's kubeconfig entry and the entries of all clusters, and returns the entry to write.
     """
 
     name: str

@@ -1,4 +1,7 @@
-"""A router without hairpin NAT. One with it needs no imitation, because the sandbox forwards every `gateway_address`."""
+"""Imitates a router without hairpin NAT.
+
+A router with hairpin NAT needs no imitation, because the sandbox forwards every `gateway_address` by default.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +14,7 @@ from bevel_tui.sandbox.workloads.watch_cache import build_object
 
 
 async def remove_hairpin(world: World, site: Site, server: SimulatedCluster) -> None:
-    """Drop the connections from a cluster's pods to the public addresses of its own gateways."""
+    """Drop connections from a cluster's pods to the public addresses of its own gateways."""
 
     def drop_own_traffic(*_: object) -> None:
         addresses = [each for service in site.view.all("Service") for each in list_public_addresses(site, service)]

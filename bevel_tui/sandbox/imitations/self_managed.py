@@ -1,4 +1,4 @@
-"""Imitations of self-managed clusters: their distributions, and what they lack compared to a cloud."""
+"""Imitates self-managed clusters: common distributions, and clusters that are missing features a cloud would provide."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _WEB_PORTS = (80, 443)
 
 
 async def remove_load_balancer(world: World, site: Site, server: SimulatedCluster) -> None:
-    """Leave Services of type LoadBalancer pending, without any event."""
+    """Leave LoadBalancer Services pending, without recording any event."""
     world.active_faults.strike(f"no-load-balancer:{site.name}", NO_BALANCER, f"{site.name}/*")
 
 
@@ -42,7 +42,10 @@ async def _wait_for_host_ports(site: Site) -> None:
 
 
 async def imitate_k3s(world: World, site: Site, server: SimulatedCluster) -> None:
-    """Run ServiceLB, and publish Traefik with it. Deleting Traefik's Service has the effect of ``--disable traefik``."""
+    """Run ServiceLB and expose Traefik through it.
+
+    Deleting Traefik's Service is equivalent to ``--disable traefik``.
+    """
     await _run_service_lb(world, site, server, "k3s")
     spec = {"type": "LoadBalancer", "ports": [{"name": f"tcp-{port}", "port": port} for port in _WEB_PORTS]}
     await site.cluster_writer.create(build_object("Service", "kube-system", "traefik", spec=spec))
@@ -50,7 +53,7 @@ async def imitate_k3s(world: World, site: Site, server: SimulatedCluster) -> Non
 
 
 async def imitate_rke2(world: World, site: Site, server: SimulatedCluster) -> None:
-    """Run ServiceLB, and ingress-nginx on host ports."""
+    """Run ServiceLB, and run ingress-nginx on host ports."""
     await _run_service_lb(world, site, server, "rke2", "--enable-servicelb")
     name = "rke2-ingress-nginx-controller"
     image = "rancher/nginx-ingress-controller:v1.12.1-hardened3"
@@ -66,28 +69,28 @@ async def remove_provisioner(world: World, site: Site, server: SimulatedCluster)
 
 
 async def assign_ipv6_ranges(world: World, site: Site, server: SimulatedCluster) -> None:
-    """Give the nodes only IPv6 ranges for pods. The simulated pods still use IPv4 on loopback."""
+    """Give the nodes IPv6-only pod CIDRs. The simulated pods still use IPv4 on loopback."""
     for number, node in enumerate(site.view.read_all("Node")):
         cidr = f"fd00:10:244:{number}::/64"
         await site.cluster_writer.update(node, spec={"podCIDR": cidr, "podCIDRs": [cidr]})
 
 
 def point_to_first_cluster(entry: KubeconfigEntry, entries: Sequence[KubeconfigEntry]) -> KubeconfigEntry:
-    """This happens with merged kubeconfig files whose clusters have the same name."""
+    """Point a context to the first cluster, as happens when kubeconfig files with identical cluster names are merged."""
     return replace(entries[0], context=entry.context)
 
 
 def expire_certificate(entry: KubeconfigEntry, entries: Sequence[KubeconfigEntry]) -> KubeconfigEntry:
-    """Replace the token with a certificate for one year that expired three days ago. The API server returns 401."""
+    """Replace the token with a one-year client certificate that expired three days ago, so the API server returns 401."""
     return replace(entry, token="", client_certificate=self_signed("admin", age=368))
 
 
 IMITATIONS = (
-    Imitation("k3s", "a default k3s: Traefik holds ports 80 and 443 through ServiceLB", imitate_k3s),
-    Imitation("rke2", "RKE2 with ServiceLB: ingress-nginx holds ports 80 and 443 as host ports", imitate_rke2),
+    Imitation("k3s", "a default k3s: Traefik uses ports 80 and 443 through ServiceLB", imitate_k3s),
+    Imitation("rke2", "RKE2 with ServiceLB: ingress-nginx uses host ports 80 and 443", imitate_rke2),
     Imitation("no-load-balancer", "bare metal: Services of type LoadBalancer stay pending", remove_load_balancer),
     Imitation("no-provisioner", "the default StorageClass has no provisioner and no volumes", remove_provisioner),
-    Imitation("ipv6-only", "the nodes have only IPv6 ranges for pods", assign_ipv6_ranges),
+    Imitation("ipv6-only", "the nodes have IPv6-only pod CIDRs", assign_ipv6_ranges),
     Imitation("same-cluster", "the context points to the first cluster", edit_entry=point_to_first_cluster),
     Imitation("expired-certificate", "the context's client certificate has expired", edit_entry=expire_certificate),
 )

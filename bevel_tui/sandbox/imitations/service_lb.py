@@ -1,4 +1,7 @@
-"""ServiceLB, the load balancer of k3s: a DaemonSet with host ports for each Service [k3s: pkg/cloudprovider/servicelb.go]."""
+"""Simulates ServiceLB, the k3s load balancer, which runs a DaemonSet with host ports for each Service.
+
+[k3s: pkg/cloudprovider/servicelb.go]
+"""
 
 from __future__ import annotations
 
@@ -14,7 +17,7 @@ _NAME = "svccontroller.k3s.cattle.io/svcname"
 
 
 def build_host_port_daemon(name: str, image: str, ports: Iterable[int], labels: Mapping[str, str]) -> MutableObject:
-    """Return a DaemonSet in kube-system whose pods hold these ports of their nodes."""
+    """Build a DaemonSet in kube-system whose pods bind the given host ports."""
     container = {"name": "main", "image": image, "ports": [{"containerPort": port, "hostPort": port} for port in ports]}
     template = {"metadata": {"labels": labels}, "spec": {"containers": [container]}}
     spec = {"selector": {"matchLabels": labels}, "template": template}
@@ -22,7 +25,7 @@ def build_host_port_daemon(name: str, image: str, ports: Iterable[int], labels: 
 
 
 class ServiceLb(Controller):
-    """Gives a Service the addresses of the nodes on which its pods were scheduled."""
+    """Gives each LoadBalancer Service the addresses of the nodes that run its ServiceLB pods."""
 
     kind = "Service"
     component = "service-lb-controller"

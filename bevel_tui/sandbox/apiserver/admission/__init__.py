@@ -1,1 +1,1 @@
-"""What the API server adds to an object, and why it refuses one, before it stores it."""
+"""Defaulting, validation and admission control, which the API server applies before it stores an object."""

@@ -1,7 +1,7 @@
-"""Admission webhooks without ready endpoints: their failure policy decides whether a write is refused.
+"""Simulates unreachable admission webhooks, whose failure policy decides whether a write is rejected.
 
-The sandbox calls no webhook, because it runs no software that could answer. Webhooks allow everything if their
-Service has a ready endpoint or if they are reached by a URL.
+The sandbox never calls a webhook, because it runs no software that could respond. A webhook allows every write as long
+as its Service has a ready endpoint, or if it is configured with a URL.
 """
 
 from __future__ import annotations
@@ -18,16 +18,16 @@ _PLURALS = (f"mutatingwebhookconfigurations.{_GROUP}", f"validatingwebhookconfig
 
 
 def call_webhooks(store: Store, kind: Kind, obj: MutableObject, operation: str) -> None:
-    """Raise Refusal(500) for a write if a webhook for it has no ready endpoint and the failure policy Fail."""
-    if kind.group == _GROUP:  # nothing may lock its own remedy out
+    """Raise ApiRefusal(500) if a matching webhook has no ready endpoint and its failure policy is Fail."""
+    if kind.group == _GROUP:  # a broken webhook must not block its own repair
         return
     for hook in _find_matching_webhooks(store, kind, obj, operation):
         service = hook.part("clientConfig", "service")
-        absence_reason = _find_absence_reason(store, service) if service else ""
-        if absence_reason and hook.get("failurePolicy", "Fail") == "Fail":
+        unreachable_reason = _find_unreachable_reason(store, service) if service else ""
+        if unreachable_reason and hook.get("failurePolicy", "Fail") == "Fail":
             host = f"{service['name']}.{service['namespace']}.svc:{service.get('port') or 443}"
             path = f"{service.get('path') or '/'}?timeout={hook.get('timeoutSeconds') or 10}s"
-            call_error = f'failed to call webhook: Post "https://{host}{path}": {absence_reason}'
+            call_error = f'failed to call webhook: Post "https://{host}{path}": {unreachable_reason}'
             message = f'failed calling webhook "{hook["name"]}": {call_error}'
             raise ApiRefusal(
                 500, f"Internal error occurred: {message}", reason="InternalError",
@@ -36,16 +36,18 @@ def call_webhooks(store: Store, kind: Kind, obj: MutableObject, operation: str) 
 
 
 def _find_matching_webhooks(store: Store, kind: Kind, obj: MutableObject, operation: str) -> Iterator[JsonView]:
-    """The webhooks that match a write, mutating ones first."""
+    """Yield the webhooks that match a write, mutating webhooks first."""
     namespace = obj["metadata"].get("namespace")
-    space = store.get("namespaces", None, namespace) if namespace else None
+    namespace_object = store.get("namespaces", None, namespace) if namespace else None
     labels = KubeObject(obj).labels
-    around = KubeObject(space or obj).labels if namespace or kind.kind == "Namespace" else None
+    namespace_labels = KubeObject(namespace_object or obj).labels if namespace or kind.kind == "Namespace" else None
     for plural in _PLURALS:
         for config in sorted(map(KubeObject, store.collection(plural).all(None)), key=lambda config: config.name):
             for hook in config.parts("webhooks"):
-                is_outside = around is not None and not matches_selector(hook.part("namespaceSelector"), around)
-                if is_outside or not matches_selector(hook.part("objectSelector"), labels):
+                is_excluded = namespace_labels is not None and not matches_selector(
+                    hook.part("namespaceSelector"), namespace_labels
+                )
+                if is_excluded or not matches_selector(hook.part("objectSelector"), labels):
                     continue
                 if any(_rule_matches(rule, kind, operation) for rule in hook.get("rules") or ()):
                     yield hook
@@ -59,8 +61,8 @@ def _rule_matches(rule: Object, kind: Kind, operation: str) -> bool:
     return bool({"*", "*/*", kind.plural} & set(rule.get("resources") or ())) and rule.get("scope", "*") in {"*", scope}
 
 
-def _find_absence_reason(store: Store, service: JsonView) -> str:
-    """The reason why a webhook's Service cannot be reached. Empty if an endpoint is ready."""
+def _find_unreachable_reason(store: Store, service: JsonView) -> str:
+    """Return why a webhook's Service is unreachable, or an empty string if it has a ready endpoint."""
     namespace = service["namespace"]
     name = service["name"]
     if store.get("services", namespace, name) is None:

@@ -1,7 +1,8 @@
-"""The default values that Kubernetes sets for each kind.
+"""Sets the default values that Kubernetes sets for each kind.
 
-Only values that clients see and compare are set: objects that clients read back or apply again must equal those of a
-real server. All functions change the object that they get, which must not be shared.
+An object that a client reads back or reapplies must look as it would on a real server, so this module covers the
+defaults that clients see and compare, and no others. All functions modify their argument in place, so it must not be
+shared.
 """
 
 from __future__ import annotations
@@ -24,24 +25,24 @@ DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"
 
 
 def fill_defaults(kind: Kind, obj: MutableObject, old: MutableObject | None) -> None:
-    """Set default values. `old` is the stored object on an update."""
+    """Set the default values in `obj`. For an update, `old` is the stored object."""
     if kind.custom:
-        _schema_defaults(obj, kind.type)
+        _fill_schema_defaults(obj, kind.type)
         return
-    set_missing(obj, **_MEMBERS.get(kind.resource, {}))
-    if kind.resource in _SPECS:
-        set_missing(obj.setdefault("spec", {}), **_SPECS[kind.resource])
+    set_missing(obj, **_TOP_LEVEL_DEFAULTS.get(kind.resource, {}))
+    if kind.resource in _SPEC_DEFAULTS:
+        set_missing(obj.setdefault("spec", {}), **_SPEC_DEFAULTS[kind.resource])
     if kind.resource in _SPEC_RULES:
         _SPEC_RULES[kind.resource](obj.setdefault("spec", {}))
     if kind.resource in _RULES:
         _RULES[kind.resource](obj)
     if kind.resource == "jobs.batch":
-        _job_identity(obj, old)
+        _fill_job_selector(obj, old)
     if old is None and kind.resource in _INITIAL_STATUS:
         obj["status"] = _INITIAL_STATUS[kind.resource](obj)
 
 
-def _schema_defaults(value: object, type_: Type) -> None:
+def _fill_schema_defaults(value: object, type_: Type) -> None:
     """Set the defaults from a CRD's schema."""
     if isinstance(value, dict):
         for name in type_.names:
@@ -51,13 +52,13 @@ def _schema_defaults(value: object, type_: Type) -> None:
             if name not in value and field.default is not None:
                 value[name] = field.default
             if name in value:
-                _schema_defaults(value[name], field)
+                _fill_schema_defaults(value[name], field)
         if type_.shape == "map":
             for item in value.values():
-                _schema_defaults(item, type_.element)
+                _fill_schema_defaults(item, type_.element)
     elif isinstance(value, list) and type_.shape == "list":
         for item in value:
-            _schema_defaults(item, type_.element)
+            _fill_schema_defaults(item, type_.element)
 
 
 # ---------------------------------------------------------------- workloads
@@ -72,7 +73,7 @@ def _fill_template(spec: MutableObject) -> None:
 
 
 def _fill_strategy(spec: MutableObject, field: str, **rolling_update: object) -> None:
-    """Set the strategy of an update, by default RollingUpdate with these values."""
+    """Default the update strategy to RollingUpdate with the given parameters."""
     set_missing(spec, **{field: {}})
     set_missing(spec[field], type="RollingUpdate")
     if spec[field]["type"] == "RollingUpdate":
@@ -115,12 +116,14 @@ def _fill_job(spec: MutableObject) -> None:
         manualSelector=False,
         podReplacementPolicy="TerminatingOrFailed",
     )
-    _template_keeping_policy(spec)
+    _fill_job_template(spec)
 
 
-def _template_keeping_policy(spec: MutableObject) -> None:
-    """Set the defaults of a Job's template. It has no default restart policy, so a missing one must stay missing and
-    cause an error."""
+def _fill_job_template(spec: MutableObject) -> None:
+    """Set the defaults in a Job's pod template, except for the restart policy.
+
+    Jobs have no default restart policy, so a missing value must stay missing and fail validation.
+    """
     pod = spec.setdefault("template", {}).setdefault("spec", {})
     restart_policy = pod.get("restartPolicy")
     _fill_template(spec)
@@ -128,11 +131,11 @@ def _template_keeping_policy(spec: MutableObject) -> None:
         pod.pop("restartPolicy", None)
 
 
-def _job_identity(obj: MutableObject, old: MutableObject | None) -> None:
-    """Set the selector and the pod labels that connect a Job with its pods, generated from its uid."""
+def _fill_job_selector(obj: MutableObject, old: MutableObject | None) -> None:
+    """Generate the selector and the pod labels that link a Job to its pods, based on the Job's UID."""
     spec = obj["spec"]
     if old is not None:
-        # an apply without the generated values must not remove them
+        # an apply that omits the generated values must not remove them
         template = Workload(old).template.labels
         generated = {k: v for k, v in template.items() if k.endswith(("controller-uid", "job-name"))}
         spec["template"]["metadata"].setdefault("labels", {})
@@ -156,8 +159,8 @@ def _job_identity(obj: MutableObject, old: MutableObject | None) -> None:
 
 def _fill_cron_job(spec: MutableObject) -> None:
     set_missing(spec, concurrencyPolicy="Allow", suspend=False, successfulJobsHistoryLimit=3, failedJobsHistoryLimit=1)
-    inner = spec.setdefault("jobTemplate", {}).setdefault("spec", {})
-    _template_keeping_policy(inner)
+    job_spec = spec.setdefault("jobTemplate", {}).setdefault("spec", {})
+    _fill_job_template(job_spec)
 
 
 # ---------------------------------------------------------------- other kinds
@@ -181,7 +184,7 @@ def _fill_service(obj: MutableObject) -> None:
         set_missing(spec, allocateLoadBalancerNodePorts=True)
     else:
         spec.pop("allocateLoadBalancerNodePorts", None)
-        if "status" in obj:  # a Service of another type loses its address
+        if "status" in obj:  # only a LoadBalancer Service keeps its external address
             obj["status"] = {**obj["status"], "loadBalancer": {}}
 
 
@@ -207,34 +210,38 @@ def _fill_network_policy(spec: MutableObject) -> None:
     set_missing(spec, policyTypes=["Ingress", "Egress"] if spec.get("egress") else ["Ingress"])
 
 
-def _fill_definition(spec: MutableObject) -> None:
+def _fill_crd(spec: MutableObject) -> None:
     names = spec.setdefault("names", {})
     set_missing(names, singular=str(names.get("kind", "")).lower(), listKind=f"{names.get('kind', '')}List")
     set_missing(spec, conversion={"strategy": "None"})
 
 
-def _limit_range(obj: MutableObject) -> None:
-    """Set defaults for containers from the bounds [kubernetes: pkg/apis/core/v1/defaults.go]."""
+def _fill_limit_range(obj: MutableObject) -> None:
+    """Derive a LimitRange's container defaults from its bounds [kubernetes: pkg/apis/core/v1/defaults.go]."""
     for limit in get_mutable(obj, "spec").get("limits") or ():
         if limit.get("type") != "Container":
             continue
         bounds = JsonView(limit)
-        most = {**bounds.mapping("max"), **bounds.mapping("default")}
-        default_requests = {**bounds.mapping("min"), **most, **bounds.mapping("defaultRequest")}
+        default_limits = {**bounds.mapping("max"), **bounds.mapping("default")}
+        default_requests = {**bounds.mapping("min"), **default_limits, **bounds.mapping("defaultRequest")}
         limit.update(
-            {name: values for name, values in (("default", most), ("defaultRequest", default_requests)) if values}
+            {
+                name: values
+                for name, values in (("default", default_limits), ("defaultRequest", default_requests))
+                if values
+            }
         )
 
 
-#: resource -> constant values in its `spec`
-_SPECS: dict[str, dict[str, object]] = {
+#: resource -> constant defaults for its `spec`
+_SPEC_DEFAULTS: dict[str, dict[str, object]] = {
     "persistentvolumeclaims": {"volumeMode": "Filesystem"},
     "persistentvolumes": {"volumeMode": "Filesystem", "persistentVolumeReclaimPolicy": "Retain"},
     "horizontalpodautoscalers.autoscaling": {"minReplicas": 1},
     "replicasets.apps": {"replicas": 1},
 }
-#: resource -> constant values in the object itself
-_MEMBERS: dict[str, dict[str, object]] = {
+#: resource -> constant defaults for its top-level fields
+_TOP_LEVEL_DEFAULTS: dict[str, dict[str, object]] = {
     "storageclasses.storage.k8s.io": {"reclaimPolicy": "Delete", "volumeBindingMode": "Immediate"},
     "priorityclasses.scheduling.k8s.io": {"preemptionPolicy": "PreemptLowerPriority"},
 }
@@ -246,21 +253,21 @@ _SPEC_RULES: dict[str, Callable[[MutableObject], None]] = {
     "jobs.batch": _fill_job,
     "cronjobs.batch": _fill_cron_job,
     "networkpolicies.networking.k8s.io": _fill_network_policy,
-    "customresourcedefinitions.apiextensions.k8s.io": _fill_definition,
+    "customresourcedefinitions.apiextensions.k8s.io": _fill_crd,
 }
 _RULES: dict[str, Callable[[MutableObject], None]] = {
     "pods": fill_pod,
     "services": _fill_service,
     "secrets": _fill_secret,
     "namespaces": _fill_namespace,
-    "limitranges": _limit_range,
+    "limitranges": _fill_limit_range,
     "rolebindings.rbac.authorization.k8s.io": _fill_binding,
     "clusterrolebindings.rbac.authorization.k8s.io": _fill_binding,
 }
 _INITIAL_STATUS: dict[str, Callable[[MutableObject], MutableObject]] = {
     "pods": lambda obj: {"phase": "Pending", "qosClass": quality_of_service(obj)},
     "namespaces": lambda _: {"phase": "Active"},
-    # null, not absent: clients that iterate over the conditions need the key
+    # conditions is null rather than absent, because clients that iterate over it need the key
     "customresourcedefinitions.apiextensions.k8s.io": lambda obj: {
         "acceptedNames": {"kind": "", "plural": ""},
         "conditions": None,
@@ -287,8 +294,10 @@ _OUT_OF_RANGE = "provided port is not in the valid range. The range of valid por
 
 
 def allocate_addresses(service: MutableObject, old: MutableObject | None, services: Iterable[MutableObject]) -> None:
-    """Allocate a Service's cluster address (10.96.0.0/16) and node ports. Raises Refusal(422) if a requested one is taken or out of
-    range."""
+    """Allocate a Service's cluster IP (in 10.96.0.0/16) and node ports.
+
+    Raise ApiRefusal(422) if the cluster IP was changed, or if a requested node port is taken or out of range.
+    """
     spec = service["spec"]
     other_services = [s for s in services if s["metadata"]["uid"] != service["metadata"]["uid"]]
     old_spec = KubeObject(old).spec
@@ -300,7 +309,7 @@ def allocate_addresses(service: MutableObject, old: MutableObject | None, servic
     if old_address and not spec.get("clusterIP"):
         spec["clusterIP"] = old_address
     if old_address and old_address != spec["clusterIP"] and old_spec.get("type") != "ExternalName":
-        raise _refuse_value(service, "spec.clusterIPs[0]", [spec["clusterIP"]], "may not change once set")
+        raise _build_invalid_value_error(service, "spec.clusterIPs[0]", [spec["clusterIP"]], "may not change once set")
     if not spec.get("clusterIP"):
         taken_addresses = {s["spec"].get("clusterIP") for s in other_services}
         spec["clusterIP"] = _choose_address(taken_addresses, service["metadata"]["uid"])
@@ -311,11 +320,11 @@ def allocate_addresses(service: MutableObject, old: MutableObject | None, servic
 def _choose_address(taken_addresses: set[object], uid: str) -> str:
     start = int(uid.replace("-", "")[:8], 16)
     for step in range(65000):
-        number = (start + step) % 65000 + 256  # the first ones are Kubernetes' own
+        number = (start + step) % 65000 + 256  # the first addresses are reserved for Kubernetes
         address = f"10.96.{number // 256}.{number % 256}"
         if address not in taken_addresses and number % 256 not in {0, 255} and number < 65536:
             return address
-    raise AssertionError("65,000 Services")
+    raise AssertionError("no cluster IP is left: the limit is about 65,000 Services")
 
 
 def _allocate_node_ports(service: MutableObject, old_spec: Object, other_services: list[MutableObject]) -> None:
@@ -329,15 +338,17 @@ def _allocate_node_ports(service: MutableObject, old_spec: Object, other_service
                 port.pop("nodePort", None)
         return
     taken_ports = {p.get("nodePort") for s in other_services for p in s["spec"].get("ports") or ()}
-    earlier = {(p.get("port"), p.get("protocol")): p.get("nodePort") for p in old_spec.get("ports") or ()}
+    previous_node_ports = {(p.get("port"), p.get("protocol")): p.get("nodePort") for p in old_spec.get("ports") or ()}
     ports = spec.get("ports") or []
     for n, port in enumerate(ports):
-        number = port.get("nodePort") or earlier.get((port.get("port"), port.get("protocol")))
+        number = port.get("nodePort") or previous_node_ports.get((port.get("port"), port.get("protocol")))
         if number:
             if number not in NODE_PORTS:
-                raise _refuse_value(service, f"spec.ports[{n}].nodePort", number, _OUT_OF_RANGE)
+                raise _build_invalid_value_error(service, f"spec.ports[{n}].nodePort", number, _OUT_OF_RANGE)
             if number in taken_ports:
-                raise _refuse_value(service, f"spec.ports[{n}].nodePort", number, "provided port is already allocated")
+                raise _build_invalid_value_error(
+                    service, f"spec.ports[{n}].nodePort", number, "provided port is already allocated"
+                )
             port["nodePort"] = number
             taken_ports.add(number)
     start = int(service["metadata"]["uid"].replace("-", "")[-8:], 16)
@@ -348,5 +359,5 @@ def _allocate_node_ports(service: MutableObject, old_spec: Object, other_service
             taken_ports.add(port["nodePort"])
 
 
-def _refuse_value(service: Object, field: str, value: object, why: str) -> ApiRefusal:
+def _build_invalid_value_error(service: Object, field: str, value: object, why: str) -> ApiRefusal:
     return invalid("Service", "", service["metadata"]["name"], [wrong(field, value, why)])

@@ -1,4 +1,4 @@
-"""Fields that cannot change after an object is created."""
+"""Rejects changes to fields that are immutable after an object is created."""
 
 from __future__ import annotations
 
@@ -11,9 +11,9 @@ from bevel_tui.sandbox.apiserver.store import copy_tree
 
 
 def forbidden_changes(resource: str, old: MutableObject, new: MutableObject) -> list[Cause]:
-    """The problems with replacing `old` by `new`."""
-    causes = [cause for field in _FIXED.get(resource, ()) for cause in _check_unchanged(field, old, new)]
-    return causes + (_UPDATES[resource](old, new) if resource in _UPDATES else [])
+    """Return a validation error for each forbidden change from `old` to `new`."""
+    causes = [cause for field in _IMMUTABLE_FIELDS.get(resource, ()) for cause in _check_unchanged(field, old, new)]
+    return causes + (_UPDATE_CHECKS[resource](old, new) if resource in _UPDATE_CHECKS else [])
 
 
 def _check_unchanged(field: str, old: MutableObject, new: MutableObject) -> list[Cause]:
@@ -22,22 +22,22 @@ def _check_unchanged(field: str, old: MutableObject, new: MutableObject) -> list
     return [] if JsonView(old).value(*path) == value else [wrong(field, value, "field is immutable")]
 
 
-_STATEFUL = "replicas, ordinals, template, updateStrategy, revisionHistoryLimit, persistentVolumeClaimRetentionPolicy and minReadySeconds"  # fmt: skip
+_STS_MUTABLE = "replicas, ordinals, template, updateStrategy, revisionHistoryLimit, persistentVolumeClaimRetentionPolicy and minReadySeconds"  # fmt: skip
 
 
 def _spec_without(obj: Object, fields: set[str]) -> dict[str, object]:
     return {field: value for field, value in KubeObject(obj).spec.items() if field not in fields}
 
 
-def _stateful_set_change(old: MutableObject, new: MutableObject) -> list[Cause]:
-    allowed = set(_STATEFUL.replace(" and ", ", ").split(", "))
+def _check_stateful_set_update(old: MutableObject, new: MutableObject) -> list[Cause]:
+    allowed = set(_STS_MUTABLE.replace(" and ", ", ").split(", "))
     if _spec_without(old, allowed) == _spec_without(new, allowed):
         return []
-    quoted_fields = _STATEFUL.replace(", ", "', '").replace(" and ", "' and '")
+    quoted_fields = _STS_MUTABLE.replace(", ", "', '").replace(" and ", "' and '")
     return [not_allowed("spec", f"updates to statefulset spec for fields other than '{quoted_fields}' are forbidden")]
 
 
-def _data_change(old: MutableObject, new: MutableObject) -> list[Cause]:
+def _check_data_update(old: MutableObject, new: MutableObject) -> list[Cause]:
     causes = []
     if old.get("kind") == "Secret":
         causes += _check_unchanged("type", old, new)
@@ -47,14 +47,14 @@ def _data_change(old: MutableObject, new: MutableObject) -> list[Cause]:
     return causes
 
 
-def _claim_change(old: MutableObject, new: MutableObject) -> list[Cause]:
-    changing = {"volumeName"}
+def _check_claim_update(old: MutableObject, new: MutableObject) -> list[Cause]:
+    mutable_fields = {"volumeName"}
     if KubeObject(old).phase == "Bound":
-        changing |= {"resources", "volumeAttributesClassName"}
+        mutable_fields |= {"resources", "volumeAttributesClassName"}
     old_volume, new_volume = (JsonView(claim).text("spec", "volumeName") for claim in (old, new))
-    old_spec = _spec_without(old, changing)
-    new_spec = _spec_without(new, changing)
-    if "storageClassName" not in old_spec:  # a default that came later (KEP-3333)
+    old_spec = _spec_without(old, mutable_fields)
+    new_spec = _spec_without(new, mutable_fields)
+    if "storageClassName" not in old_spec:  # the default class may be assigned retroactively (KEP-3333)
         new_spec.pop("storageClassName", None)
     if old_spec == new_spec and (not old_volume or old_volume == new_volume):
         return []
@@ -62,20 +62,20 @@ def _claim_change(old: MutableObject, new: MutableObject) -> list[Cause]:
     return [not_allowed("spec", text)]
 
 
-def _storage_class_change(old: MutableObject, new: MutableObject) -> list[Cause]:
+def _check_storage_class_update(old: MutableObject, new: MutableObject) -> list[Cause]:
     fields = ("parameters", "provisioner", "reclaimPolicy", "volumeBindingMode")
     return [
         not_allowed(field, f"updates to {field} are forbidden.") for field in fields if old.get(field) != new.get(field)
     ]
 
 
-def _role_ref_fixed(old: MutableObject, new: MutableObject) -> list[Cause]:
+def _check_role_ref_update(old: MutableObject, new: MutableObject) -> list[Cause]:
     role = new.get("roleRef")
     return [] if old.get("roleRef") == role else [wrong("roleRef", role, "cannot change roleRef")]
 
 
-def _pod_change(old: MutableObject, new: MutableObject) -> list[Cause]:
-    def rest(obj: MutableObject) -> object:
+def _check_pod_update(old: MutableObject, new: MutableObject) -> list[Cause]:
+    def extract_immutable_spec(obj: MutableObject) -> object:
         spec = copy_tree(KubeObject(obj).spec.json)
         for container in list_containers(spec):
             container.pop("image", None)
@@ -83,7 +83,7 @@ def _pod_change(old: MutableObject, new: MutableObject) -> list[Cause]:
             spec.pop(key, None)
         return spec
 
-    if rest(old) == rest(new):
+    if extract_immutable_spec(old) == extract_immutable_spec(new):
         return []
     text = (
         "pod updates may not change fields other than "
@@ -94,20 +94,20 @@ def _pod_change(old: MutableObject, new: MutableObject) -> list[Cause]:
     return [not_allowed("spec", text)]
 
 
-#: fields that never change
-_FIXED = {
+#: resource -> its immutable fields
+_IMMUTABLE_FIELDS = {
     "deployments.apps": ("spec.selector",),
     "daemonsets.apps": ("spec.selector",),
     "replicasets.apps": ("spec.selector",),
     "jobs.batch": ("spec.selector", "spec.template", "spec.completionMode", "spec.completions"),
 }
-_UPDATES: dict[str, Callable[[MutableObject, MutableObject], list[Cause]]] = {
-    "pods": _pod_change,
-    "configmaps": _data_change,
-    "secrets": _data_change,
-    "persistentvolumeclaims": _claim_change,
-    "statefulsets.apps": _stateful_set_change,
-    "storageclasses.storage.k8s.io": _storage_class_change,
-    "rolebindings.rbac.authorization.k8s.io": _role_ref_fixed,
-    "clusterrolebindings.rbac.authorization.k8s.io": _role_ref_fixed,
+_UPDATE_CHECKS: dict[str, Callable[[MutableObject, MutableObject], list[Cause]]] = {
+    "pods": _check_pod_update,
+    "configmaps": _check_data_update,
+    "secrets": _check_data_update,
+    "persistentvolumeclaims": _check_claim_update,
+    "statefulsets.apps": _check_stateful_set_update,
+    "storageclasses.storage.k8s.io": _check_storage_class_update,
+    "rolebindings.rbac.authorization.k8s.io": _check_role_ref_update,
+    "clusterrolebindings.rbac.authorization.k8s.io": _check_role_ref_update,
 }

@@ -1,4 +1,4 @@
-"""The rules for names, labels and annotations, with Kubernetes' messages."""
+"""Validates names, labels and annotations, using the same error messages as Kubernetes."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ _LABEL_KEY_TEXT = (
     "character (e.g. 'MyName',  or 'my.name',  or '123-abc', regex used for validation is "
     "'([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]')"
 )
-#: finalizers without a domain
+#: standard finalizers, which need no domain prefix
 _FINALIZERS = {"kubernetes", "orphan", "foregroundDeletion"}
 #: resources whose names only need to be path segments (RBAC names may contain colons)
 _PATH_NAMES = {"roles", "rolebindings", "clusterroles", "clusterrolebindings"}
@@ -82,7 +82,7 @@ def check_metadata(kind: Kind, metadata: Object) -> list[Cause]:
 
 
 def check_labels(labels: Mapping[str, str], field: str) -> list[Cause]:
-    """The problems with a map of labels."""
+    """Return the validation errors for a map of labels."""
     causes = []
     for key, value in labels.items():
         causes += _check_qualified_name(key, field)

@@ -1,4 +1,4 @@
-"""What Kubernetes sets in new pods and their templates: defaults, the quality of service class, and the priority."""
+"""Sets the defaults of new pods and pod templates, and a pod's QoS class and priority."""
 
 from __future__ import annotations
 
@@ -8,14 +8,14 @@ from bevel_tui.sandbox.apiserver.store import Store
 
 
 def set_missing(target: MutableObject, **values: object) -> None:
-    """Set the values that are missing."""
+    """Set each of the given keys in `target` if it is missing or None."""
     for key, value in values.items():
         if target.get(key) is None:
             target[key] = value
 
 
 def list_containers(spec: Object) -> list[MutableObject]:
-    """The init containers and the containers of a pod's spec, for changes in place."""
+    """Return the init containers and regular containers of a pod spec, so that they can be modified in place."""
     return [*(spec.get("initContainers") or ()), *(spec.get("containers") or ())]
 
 
@@ -60,7 +60,7 @@ _SOURCES_WITH_MODE = ("secret", "configMap", "projected", "downwardAPI")
 
 
 def pod_template_spec(spec: MutableObject) -> None:
-    """Set the defaults of a pod specification, in a pod or in a template."""
+    """Set the defaults in the pod spec of a pod or a pod template."""
     set_missing(
         spec,
         restartPolicy="Always",
@@ -92,7 +92,7 @@ def fill_pod(obj: MutableObject) -> None:
     """Set the defaults of a pod."""
     spec = obj.setdefault("spec", {})
     pod_template_spec(spec)
-    # a missing request equals the limit, in pods but not in templates
+    # a missing request defaults to the limit in pods, but not in templates
     for container in list_containers(spec):
         resources = container["resources"]
         for name, limit in get_mutable(resources, "limits").items():
@@ -107,21 +107,21 @@ def fill_pod(obj: MutableObject) -> None:
 
 
 def quality_of_service(obj: MutableObject) -> str:
-    """A pod's quality of service class."""
+    """Return a pod's quality of service (QoS) class."""
     containers = Pod(obj).pod_spec.containers
     if not any(container.requests or container.limits for container in containers):
         return "BestEffort"
-    full = all({"cpu", "memory"} <= c.limits.keys() and c.requests == c.limits for c in containers)
-    return "Guaranteed" if full else "Burstable"
+    is_guaranteed = all({"cpu", "memory"} <= c.limits.keys() and c.requests == c.limits for c in containers)
+    return "Guaranteed" if is_guaranteed else "Burstable"
 
 
 _CLASSES = "priorityclasses.scheduling.k8s.io"
-#: classes that every cluster has [kubernetes: pkg/apis/scheduling/v1/helpers.go]
+#: the built-in priority classes [kubernetes: pkg/apis/scheduling/v1/helpers.go]
 SYSTEM = {"system-cluster-critical": 2_000_000_000, "system-node-critical": 2_000_001_000}
 
 
 def resolve_priority(store: Store, pod: MutableObject) -> None:
-    """Set a new pod's priority in place. Raises Refusal(403) if its class does not exist."""
+    """Set a new pod's priority in place. Raise ApiRefusal(403) if its PriorityClass does not exist."""
     spec = pod["spec"]
     name = pod["metadata"].get("name", "")
     class_name = spec.get("priorityClassName")

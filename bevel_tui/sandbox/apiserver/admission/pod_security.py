@@ -1,7 +1,7 @@
-"""Pod Security Admission: the levels baseline and restricted, which a namespace selects with the label ``enforce``.
+"""Pod Security Admission for the baseline and restricted levels, which a namespace selects with its ``enforce`` label.
 
-The module has the checks of Kubernetes 1.34 for Linux pods [pod-security-admission: policy/check_*.go], except those
-of SELinux options, /proc mounts and probe hosts.
+This module implements the Kubernetes 1.34 checks for Linux pods [pod-security-admission: policy/check_*.go], except
+those for SELinux options, /proc mounts and probe hosts.
 """
 
 from __future__ import annotations
@@ -66,7 +66,7 @@ _SECCOMP = frozenset({"RuntimeDefault", "Localhost"})
 
 
 def check_pod(store: Store, pod: MutableObject) -> None:
-    """Raise Refusal(403) for a new pod that violates the level of its namespace."""
+    """Raise ApiRefusal(403) if a new pod violates the Pod Security level of its namespace."""
     labels = KubeObject(store.get("namespaces", None, pod["metadata"]["namespace"])).labels
     level = labels.get(_ENFORCE, "privileged")
     version = labels.get(f"{_ENFORCE}-version", "latest")
@@ -81,18 +81,29 @@ def check_pod(store: Store, pod: MutableObject) -> None:
 
 
 def violations(spec: MutableObject, level: str) -> Iterator[Violation]:
-    """A pod's violations of a level, in Kubernetes' order."""
+    """Yield a pod's violations of a Pod Security level, in the order in which Kubernetes reports them."""
     restricted = level == "restricted"
-    # a check of the stricter level replaces the one that it includes
+    # a restricted check replaces the baseline check that it covers
     checks: tuple[Callable[[MutableObject], Violation | None], ...] = (
         *(() if restricted else (_check_capabilities,)),
-        _host_namespaces,
-        *(() if restricted else (_host_paths,)),
-        _host_ports,
+        _check_host_namespaces,
+        *(() if restricted else (_check_host_paths,)),
+        _check_host_ports,
         _check_privileged,
         *(() if restricted else (_check_seccomp,)),
         _check_sysctls,
-        *((_check_escalation, _all_dropped, _volume_types, _not_root, _user_zero, _seccomp_set) if restricted else ()),
+        *(
+            (
+                _check_escalation,
+                _check_capabilities_dropped,
+                _check_volume_types,
+                _check_run_as_non_root,
+                _check_run_as_user,
+                _check_seccomp_is_set,
+            )
+            if restricted
+            else ()
+        ),
     )
     for check_spec in checks:
         violation = check_spec(spec)
@@ -114,17 +125,20 @@ def _quote_names(names: Iterable[str]) -> str:
 
 
 def _describe_names(noun: str, names: list[str]) -> str:
-    """Container names as in messages: ``container "a"``, ``containers "a", "b"``."""
+    """Format a list of names for a message, such as ``container "a"`` or ``containers "a", "b"``."""
     return f"{noun}{'' if len(names) == 1 else 's'} {_quote_names(names)}"
 
 
-def _name_setters(spec: MutableObject, is_forbidden: Callable[[JsonView], bool]) -> str:
-    """Those with a forbidden security context, as in messages: ``pod and container "a"``. Empty if there are none."""
-    setters = ["pod"] if is_forbidden(_pod_context(spec)) else []
+def _describe_violators(spec: MutableObject, is_forbidden: Callable[[JsonView], bool]) -> str:
+    """Describe where the spec sets a forbidden security context, such as ``pod and container "a"``.
+
+    Return an empty string if it sets none.
+    """
+    violators = ["pod"] if is_forbidden(_pod_context(spec)) else []
     names = [name for name, context in _security_contexts(spec) if is_forbidden(context)]
     if names:
-        setters.append(_describe_names("container", names))
-    return " and ".join(setters)
+        violators.append(_describe_names("container", names))
+    return " and ".join(violators)
 
 
 # ---------------------------------------------------------------- baseline
@@ -138,17 +152,17 @@ def _check_capabilities(spec: MutableObject) -> Violation | None:
     return ("non-default capabilities", details) if names else None
 
 
-def _host_namespaces(spec: MutableObject) -> Violation | None:
+def _check_host_namespaces(spec: MutableObject) -> Violation | None:
     shared = [f"{key}=true" for key in ("hostNetwork", "hostPID", "hostIPC") if spec.get(key)]
     return ("host namespaces", ", ".join(shared)) if shared else None
 
 
-def _host_paths(spec: MutableObject) -> Violation | None:
+def _check_host_paths(spec: MutableObject) -> Violation | None:
     names = [volume["name"] for volume in spec.get("volumes") or () if "hostPath" in volume]
     return ("hostPath volumes", _describe_names("volume", names)) if names else None
 
 
-def _host_ports(spec: MutableObject) -> Violation | None:
+def _check_host_ports(spec: MutableObject) -> Violation | None:
     ports_by_container = {
         container["name"]: [port["hostPort"] for port in container.get("ports") or () if port.get("hostPort")]
         for container in list_containers(spec)
@@ -169,10 +183,12 @@ def _check_seccomp(spec: MutableObject) -> Violation | None:
     def read_type(context: JsonView) -> str:
         return str(context.part("seccompProfile").get("type", "RuntimeDefault"))
 
-    setters = _name_setters(spec, lambda context: read_type(context) not in _SECCOMP)
+    violators = _describe_violators(spec, lambda context: read_type(context) not in _SECCOMP)
     types = {read_type(_pod_context(spec)), *(read_type(context) for _, context in _security_contexts(spec))}
-    details = f"{setters} must not set securityContext.seccompProfile.type to {_quote_names(sorted(types - _SECCOMP))}"
-    return ("seccompProfile", details) if setters else None
+    details = (
+        f"{violators} must not set securityContext.seccompProfile.type to {_quote_names(sorted(types - _SECCOMP))}"
+    )
+    return ("seccompProfile", details) if violators else None
 
 
 def _check_sysctls(spec: MutableObject) -> Violation | None:
@@ -190,55 +206,55 @@ def _check_escalation(spec: MutableObject) -> Violation | None:
     return ("allowPrivilegeEscalation != false", details) if names else None
 
 
-def _all_dropped(spec: MutableObject) -> Violation | None:
-    keeping_containers = []
-    adding = []
+def _check_capabilities_dropped(spec: MutableObject) -> Violation | None:
+    containers_without_drop = []
+    containers_with_add = []
     added = set()
     for name, context in _security_contexts(spec):
         if "ALL" not in context.texts("capabilities", "drop"):
-            keeping_containers.append(name)
-        more = set(context.texts("capabilities", "add")) - {"NET_BIND_SERVICE"}
-        if more:
-            adding.append(name)
-            added |= more
+            containers_without_drop.append(name)
+        extra_capabilities = set(context.texts("capabilities", "add")) - {"NET_BIND_SERVICE"}
+        if extra_capabilities:
+            containers_with_add.append(name)
+            added |= extra_capabilities
     messages = []
-    if keeping_containers:
+    if containers_without_drop:
         messages.append(
-            f'{_describe_names("container", keeping_containers)} must set securityContext.capabilities.drop=["ALL"]'
+            f'{_describe_names("container", containers_without_drop)} must set securityContext.capabilities.drop=["ALL"]'
         )
-    if adding:
+    if containers_with_add:
         capabilities = f"{_quote_names(sorted(added))} in securityContext.capabilities.add"
-        messages.append(f"{_describe_names('container', adding)} must not include {capabilities}")
+        messages.append(f"{_describe_names('container', containers_with_add)} must not include {capabilities}")
     return ("unrestricted capabilities", "; ".join(messages)) if messages else None
 
 
-def _volume_types(spec: MutableObject) -> Violation | None:
+def _check_volume_types(spec: MutableObject) -> Violation | None:
     bad = {v["name"]: next(iter(v.keys() - {"name"}), "unknown") for v in spec.get("volumes") or () if not _VOLUMES & v.keys()}  # fmt: skip
     types = sorted(set(bad.values()))
     uses = f"use{'s' if len(bad) == 1 else ''} restricted volume type{'' if len(types) == 1 else 's'} {_quote_names(types)}"
     return ("restricted volume types", f"{_describe_names('volume', list(bad))} {uses}") if bad else None
 
 
-def _not_root(spec: MutableObject) -> Violation | None:
-    setters = _name_setters(spec, lambda context: context.get("runAsNonRoot") is False)
-    if setters:
-        return "runAsNonRoot != true", f"{setters} must not set securityContext.runAsNonRoot=false"
+def _check_run_as_non_root(spec: MutableObject) -> Violation | None:
+    violators = _describe_violators(spec, lambda context: context.get("runAsNonRoot") is False)
+    if violators:
+        return "runAsNonRoot != true", f"{violators} must not set securityContext.runAsNonRoot=false"
     if _pod_context(spec).get("runAsNonRoot"):
         return None
-    silent = [name for name, context in _security_contexts(spec) if context.get("runAsNonRoot") is None]
-    details = f"pod or {_describe_names('container', silent)} must set securityContext.runAsNonRoot=true"
-    return ("runAsNonRoot != true", details) if silent else None
+    unset_containers = [name for name, context in _security_contexts(spec) if context.get("runAsNonRoot") is None]
+    details = f"pod or {_describe_names('container', unset_containers)} must set securityContext.runAsNonRoot=true"
+    return ("runAsNonRoot != true", details) if unset_containers else None
 
 
-def _user_zero(spec: MutableObject) -> Violation | None:
-    setters = _name_setters(spec, lambda context: context.get("runAsUser") == 0)
-    return ("runAsUser=0", f"{setters} must not set runAsUser=0") if setters else None
+def _check_run_as_user(spec: MutableObject) -> Violation | None:
+    violators = _describe_violators(spec, lambda context: context.get("runAsUser") == 0)
+    return ("runAsUser=0", f"{violators} must not set runAsUser=0") if violators else None
 
 
-def _seccomp_set(spec: MutableObject) -> Violation | None:
+def _check_seccomp_is_set(spec: MutableObject) -> Violation | None:
     bad = _check_seccomp(spec)
     if bad is not None or _pod_context(spec).get("seccompProfile"):
         return bad
-    silent = [name for name, context in _security_contexts(spec) if not context.get("seccompProfile")]
-    details = f'pod or {_describe_names("container", silent)} must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"'
-    return ("seccompProfile", details) if silent else None
+    unset_containers = [name for name, context in _security_contexts(spec) if not context.get("seccompProfile")]
+    details = f'pod or {_describe_names("container", unset_containers)} must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"'
+    return ("seccompProfile", details) if unset_containers else None

@@ -1,4 +1,4 @@
-"""Admission by ResourceQuota and LimitRange: limits of namespaces, and containers' default requests and limits."""
+"""Enforces ResourceQuotas and LimitRanges, and sets the default requests and limits of containers."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ from bevel_tui.sandbox.apiserver.errors import forbidden
 from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.apiserver.store import Store, StoreEvent
 
-#: resources that quotas name without the prefix ``count/``
-_PLAIN = {
+#: resources that a quota can count without the ``count/`` prefix
+_UNPREFIXED_RESOURCES = {
     "pods",
     "services",
     "secrets",
@@ -28,9 +28,9 @@ _PLAIN = {
 
 
 def usage_of(kind: Kind, obj: MutableObject) -> dict[str, Decimal]:
-    """An object's usage, by the names in quotas."""
+    """Return how much quota an object uses, keyed by quota resource name."""
     used: dict[str, Decimal] = {f"count/{kind.resource}": Decimal(1)}
-    if kind.resource in _PLAIN:
+    if kind.resource in _UNPREFIXED_RESOURCES:
         used[kind.resource] = Decimal(1)
     spec = KubeObject(obj).spec
     if kind.resource == "pods":
@@ -45,9 +45,9 @@ def usage_of(kind: Kind, obj: MutableObject) -> dict[str, Decimal]:
         size = spec.mapping("resources", "requests").get("storage", 0)
         used["requests.storage"] = quantity(size)
         if spec.get("storageClassName"):
-            mark = f"{spec['storageClassName']}.storageclass.storage.k8s.io"
-            used[f"{mark}/requests.storage"] = quantity(size)
-            used[f"{mark}/persistentvolumeclaims"] = Decimal(1)
+            class_prefix = f"{spec['storageClassName']}.storageclass.storage.k8s.io"
+            used[f"{class_prefix}/requests.storage"] = quantity(size)
+            used[f"{class_prefix}/persistentvolumeclaims"] = Decimal(1)
     elif kind.resource == "services":
         if spec.get("type") == "LoadBalancer":
             used["services.loadbalancers"] = Decimal(1)
@@ -61,7 +61,7 @@ def _format_usage(values: Mapping[str, object], names: Iterable[str]) -> str:
 
 
 def used_in(store: Store, kinds: Iterable[Kind], namespace: str) -> dict[str, Decimal]:
-    """A namespace's usage, by the names in quotas."""
+    """Return the total usage of the given kinds in a namespace, keyed by quota resource name."""
     total: dict[str, Decimal] = {}
     for kind in kinds:
         for obj in store.collection(kind.resource).all(namespace):
@@ -71,7 +71,7 @@ def used_in(store: Store, kinds: Iterable[Kind], namespace: str) -> dict[str, De
 
 
 def check_quotas(store: Store, kind: Kind, obj: MutableObject) -> None:
-    """Raise Refusal(403) if a new object would exceed a quota of the namespace."""
+    """Raise ApiRefusal(403) if a new object would exceed one of its namespace's quotas."""
     namespace = obj["metadata"].get("namespace")
     quotas = list(store.collection("resourcequotas").all(namespace)) if namespace else []
     if not quotas:
@@ -87,26 +87,26 @@ def check_quotas(store: Store, kind: Kind, obj: MutableObject) -> None:
                 missing_list = "; ".join(f"{m} for: {_containers_without(obj, m)}" for m in missing)
                 refusal_reason = f"failed quota: {quota['metadata']['name']}: must specify {missing_list}"
                 raise forbidden(kind.plural, kind.group, name, refusal_reason)
-        over = [n for n in hard if n in new_usage and total.get(n, Decimal(0)) + new_usage[n] > quantity(hard[n])]
-        if over:
-            used = {n: _format_amount(total.get(n, Decimal(0)), hard[n]) for n in over}
-            requested = {n: _format_amount(new_usage[n], hard[n]) for n in over}
+        exceeded = [n for n in hard if n in new_usage and total.get(n, Decimal(0)) + new_usage[n] > quantity(hard[n])]
+        if exceeded:
+            used = {n: _format_amount(total.get(n, Decimal(0)), hard[n]) for n in exceeded}
+            requested = {n: _format_amount(new_usage[n], hard[n]) for n in exceeded}
             refusal_reason = (
-                f"exceeded quota: {quota['metadata']['name']}, requested: {_format_usage(requested, over)}, "
-                f"used: {_format_usage(used, over)}, limited: {_format_usage(hard, over)}"
+                f"exceeded quota: {quota['metadata']['name']}, requested: {_format_usage(requested, exceeded)}, "
+                f"used: {_format_usage(used, exceeded)}, limited: {_format_usage(hard, exceeded)}"
             )
             raise forbidden(kind.plural, kind.group, name, refusal_reason)
 
 
 def _containers_without(pod: MutableObject, resource: str) -> str:
-    """The containers without a request or limit for a resource."""
+    """Return the comma-separated names of the containers that do not set the given request or limit."""
     part, _, name = resource.rpartition(".")
     containers = Pod(pod).pod_spec.containers
     return ",".join(c.name for c in containers if name not in c.mapping("resources", part or "requests"))
 
 
 def _format_amount(value: Decimal, like: object) -> str:
-    """A number in the unit of the quota."""
+    """Format an amount in the same unit as the quantity `like`, if it is a whole number of that unit."""
     suffix = re.sub(r"[0-9.]", "", str(like))
     factor = FACTORS.get(suffix, Decimal(1))
     scaled = value / factor
@@ -116,28 +116,32 @@ def _format_amount(value: Decimal, like: object) -> str:
 
 
 def quota_status(quota: MutableObject, used: Mapping[str, Decimal]) -> MutableObject:
-    """The quota's status, as the quota controller writes it."""
+    """Return a quota's status as the quota controller would write it."""
     hard = JsonView(quota).mapping("spec", "hard")
     return {"hard": dict(hard), "used": {n: _format_amount(used.get(n, Decimal(0)), hard[n]) for n in hard}}
 
 
 class QuotaController:
-    """Updates the status of quotas a moment after the usage has changed."""
+    """Updates the status of ResourceQuotas shortly after the usage changes."""
 
     def __init__(self, store: Store, kinds: Iterable[Kind]) -> None:
         self._store = store
         self._kinds = kinds
-        self._due: set[str] = set()
+        self._pending_namespaces: set[str] = set()
         store.listeners.append(self._handle_change)
 
     def _handle_change(self, resource: str, event: StoreEvent) -> None:
         namespace = event.obj["metadata"].get("namespace")
-        if namespace and namespace not in self._due and any(self._store.collection("resourcequotas").all(namespace)):
-            self._due.add(namespace)
+        if (
+            namespace
+            and namespace not in self._pending_namespaces
+            and any(self._store.collection("resourcequotas").all(namespace))
+        ):
+            self._pending_namespaces.add(namespace)
             asyncio.get_running_loop().call_soon(self._update_status, namespace)
 
     def _update_status(self, namespace: str) -> None:
-        self._due.discard(namespace)
+        self._pending_namespaces.discard(namespace)
         used = used_in(self._store, self._kinds, namespace)
         for quota in list(self._store.collection("resourcequotas").all(namespace)):
             current_status = quota_status(quota, used)
@@ -149,14 +153,14 @@ class QuotaController:
 
 
 def apply_limits(store: Store, pod: MutableObject) -> None:
-    """Set the namespace's default requests and limits in a new pod's containers, and check the bounds of containers
-    and pod.
+    """Apply the namespace's LimitRanges to a new pod in place.
 
-    Raises Refusal(403). Changes the pod in place.
+    Set the default requests and limits of its containers, and raise ApiRefusal(403) if a container or the pod as a
+    whole is out of bounds.
     """
     limit_ranges = store.collection("limitranges").all(pod["metadata"]["namespace"])
     limits = [limit for ranges in limit_ranges for limit in JsonView(ranges).parts("spec", "limits")]
-    # containers first: the check of the pod needs their defaults
+    # process containers first, because the pod-level check needs their defaults
     for limit in sorted(limits, key=lambda limit: limit.get("type") != "Container"):
         if limit.get("type") == "Pod":
             _check_bounds(pod, limit, _sum_resources(Pod(pod).pod_spec.containers))
@@ -172,7 +176,7 @@ def apply_limits(store: Store, pod: MutableObject) -> None:
 
 
 def _sum_resources(containers: Iterable[ContainerSpec]) -> dict[str, dict[str, str]]:
-    """The sum of the containers' requests and limits. Resources that no container names are missing."""
+    """Sum the containers' requests and limits, omitting resources that no container specifies."""
     totals: dict[str, dict[str, str]] = {"requests": {}, "limits": {}}
     for container in containers:
         for part, sums in totals.items():

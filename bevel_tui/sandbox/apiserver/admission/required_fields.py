@@ -1,4 +1,4 @@
-"""Required fields and valid values of each kind, limited to rules that charts and people often break."""
+"""Checks the required fields and valid values of each kind, covering only rules that charts and users often break."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _ENV_NAME = re.compile(r"[ -<>-~]+")
 
 
 def check_body(kind: Kind, obj: Object) -> list[Cause]:
-    rule = _BODIES.get(kind.resource)
+    rule = _CHECKS.get(kind.resource)
     return rule(KubeObject(obj)) if rule else []
 
 
@@ -25,12 +25,12 @@ def _check_workload(obj: KubeObject) -> list[Cause]:
     workload = Workload(obj)
     template = workload.template
     pod = workload.pod_spec
-    causes = _not_negative(obj.spec, "spec", "replicas", "minReadySeconds", "revisionHistoryLimit")
+    causes = _check_not_negative(obj.spec, "spec", "replicas", "minReadySeconds", "revisionHistoryLimit")
     selector = obj.spec.part("selector")
     if not selector:
         causes.append(required("spec.selector"))
     if not selector or not matches_selector(selector, template.labels):
-        labels = template.meta.value("labels")  # the message tells null from an empty map
+        labels = template.meta.value("labels")  # the message distinguishes null from an empty map
         causes.append(wrong("spec.template.metadata.labels", labels, "`selector` does not match template `labels`"))
     causes += check_labels(template.labels, "spec.template.labels")
     policy = pod.get("restartPolicy", "Always")
@@ -44,7 +44,7 @@ def _check_workload(obj: KubeObject) -> list[Cause]:
     return causes + pod_spec(pod, "spec.template.spec")
 
 
-def _not_negative(spec: Object, field: str, *names: str) -> list[Cause]:
+def _check_not_negative(spec: Object, field: str, *names: str) -> list[Cause]:
     values = [(name, spec.get(name)) for name in names]
     return [
         wrong(f"{field}.{name}", value, "must be greater than or equal to 0")
@@ -53,9 +53,9 @@ def _not_negative(spec: Object, field: str, *names: str) -> list[Cause]:
     ]
 
 
-def _job_spec(spec: JsonView, field: str) -> list[Cause]:
+def _check_job_spec(spec: JsonView, field: str) -> list[Cause]:
     pod = spec.part("template", "spec")
-    causes = _not_negative(spec, field, "parallelism", "completions", "activeDeadlineSeconds", "backoffLimit")
+    causes = _check_not_negative(spec, field, "parallelism", "completions", "activeDeadlineSeconds", "backoffLimit")
     policy = pod.get("restartPolicy")
     if policy in {None, "Always"}:
         text = 'valid values: "OnFailure", "Never"'
@@ -64,14 +64,14 @@ def _job_spec(spec: JsonView, field: str) -> list[Cause]:
     return causes + pod_spec(pod, f"{field}.template.spec")
 
 
-def _cron_job(obj: KubeObject) -> list[Cause]:
+def _check_cron_job(obj: KubeObject) -> list[Cause]:
     spec = obj.spec
     causes = [] if spec.get("schedule") else [required("spec.schedule")]
-    return causes + _job_spec(spec.part("jobTemplate", "spec"), "spec.jobTemplate.spec")
+    return causes + _check_job_spec(spec.part("jobTemplate", "spec"), "spec.jobTemplate.spec")
 
 
 def pod_spec(spec: Object, field: str) -> list[Cause]:
-    """The problems with a pod's specification."""
+    """Return the validation errors for a pod spec."""
     causes: list[Cause] = []
     if not spec.get("containers"):
         causes.append(required(f"{field}.containers"))
@@ -85,16 +85,16 @@ def pod_spec(spec: Object, field: str) -> list[Cause]:
     names: set[str] = set()
     for group in ("initContainers", "containers"):
         for n, container in enumerate(spec.get(group) or ()):
-            place = f"{field}.{group}[{n}]"
-            causes += _check_new_name(f"{place}.name", container.get("name") or "", names)
-            causes += _check_container(ContainerSpec(container), place, volumes)
+            field_path = f"{field}.{group}[{n}]"
+            causes += _check_new_name(f"{field_path}.name", container.get("name") or "", names)
+            causes += _check_container(ContainerSpec(container), field_path, volumes)
     if policy not in {None, "Always", "OnFailure", "Never"}:
         causes.append(unsupported(f"{field}.restartPolicy", policy, ["Always", "OnFailure", "Never"]))
     return causes
 
 
 def _check_new_name(field: str, name: str, known_names: set[str]) -> list[Cause]:
-    """The problems with the name of a volume or container, which is then known."""
+    """Validate the name of a volume or container, and add it to `known_names`."""
     is_duplicate = name in known_names
     known_names.add(name)
     if not name:
@@ -104,49 +104,53 @@ def _check_new_name(field: str, name: str, known_names: set[str]) -> list[Cause]
     return check_pattern(field, name, DNS_LABEL, 63, LABEL_TEXT)
 
 
-def _check_mounts(container: ContainerSpec, place: str, volumes: set[str]) -> list[Cause]:
+def _check_mounts(container: ContainerSpec, field_path: str, volumes: set[str]) -> list[Cause]:
     causes = []
     for n, mount in enumerate(container.mounts):
         if mount.get("name") not in volumes:
             message = f'Not found: "{mount.get("name")}"'
-            causes.append(Cause("FieldValueNotFound", message, f"{place}.volumeMounts[{n}].name"))
+            causes.append(Cause("FieldValueNotFound", message, f"{field_path}.volumeMounts[{n}].name"))
         if not mount.get("mountPath"):
-            causes.append(required(f"{place}.volumeMounts[{n}].mountPath"))
+            causes.append(required(f"{field_path}.volumeMounts[{n}].mountPath"))
     paths = [mount.text("mountPath") for mount in container.mounts]
     for n, path in enumerate(paths):
         if path and path in paths[:n]:
-            causes.append(wrong(f"{place}.volumeMounts[{n}].mountPath", path, "must be unique"))
+            causes.append(wrong(f"{field_path}.volumeMounts[{n}].mountPath", path, "must be unique"))
     return causes
 
 
-def _check_container(container: ContainerSpec, place: str, volumes: set[str]) -> list[Cause]:
+def _check_container(container: ContainerSpec, field_path: str, volumes: set[str]) -> list[Cause]:
     causes = []
     if not container.image:
-        causes.append(required(f"{place}.image"))
+        causes.append(required(f"{field_path}.image"))
     elif container.image != container.image.strip():
-        causes.append(wrong(f"{place}.image", container.image, "must not have leading or trailing whitespace"))
-    causes += _check_mounts(container, place, volumes)
+        causes.append(wrong(f"{field_path}.image", container.image, "must not have leading or trailing whitespace"))
+    causes += _check_mounts(container, field_path, volumes)
     for n, port in enumerate(container.ports):
         number = port.get("containerPort", 0)
         if not number:
-            causes.append(required(f"{place}.ports[{n}].containerPort"))
+            causes.append(required(f"{field_path}.ports[{n}].containerPort"))
         elif not 0 < number < 65536:
-            causes.append(wrong(f"{place}.ports[{n}].containerPort", number, "must be between 1 and 65535, inclusive"))
+            causes.append(
+                wrong(f"{field_path}.ports[{n}].containerPort", number, "must be between 1 and 65535, inclusive")
+            )
         if len(port.get("name", "")) > 15:
-            causes.append(wrong(f"{place}.ports[{n}].name", port["name"], "must be no more than 15 characters"))
+            causes.append(wrong(f"{field_path}.ports[{n}].name", port["name"], "must be no more than 15 characters"))
     for n, env in enumerate(container.env):
         if not env.get("name"):
-            causes.append(required(f"{place}.env[{n}].name"))
+            causes.append(required(f"{field_path}.env[{n}].name"))
         elif not _ENV_NAME.fullmatch(env["name"]):
             text = "a valid environment variable name must consist only of printable ASCII characters other than '='"
-            causes.append(wrong(f"{place}.env[{n}].name", env["name"], text))
+            causes.append(wrong(f"{field_path}.env[{n}].name", env["name"], text))
         if env.get("value") and env.get("valueFrom"):
-            causes.append(wrong(f"{place}.env[{n}].valueFrom", "", "may not be specified when `value` is not empty"))
+            causes.append(
+                wrong(f"{field_path}.env[{n}].valueFrom", "", "may not be specified when `value` is not empty")
+            )
     for name, limit in container.limits.items():
         request = container.requests.get(name)
         if request is not None and quantity(request) > quantity(limit):
             limit_text = f"must be less than or equal to {name} limit of {limit}"
-            causes.append(wrong(f"{place}.resources.requests", request, limit_text))
+            causes.append(wrong(f"{field_path}.resources.requests", request, limit_text))
     return causes
 
 
@@ -192,22 +196,22 @@ def _check_service(obj: KubeObject) -> list[Cause]:
     names: set[str] = set()
     numbers: set[tuple[int, str]] = set()
     for n, port in enumerate(ports):
-        place = f"spec.ports[{n}]"
+        field_path = f"spec.ports[{n}]"
         if not 0 < port.get("port", 0) < 65536:
-            causes.append(wrong(f"{place}.port", port.get("port", 0), "must be between 1 and 65535, inclusive"))
+            causes.append(wrong(f"{field_path}.port", port.get("port", 0), "must be between 1 and 65535, inclusive"))
         target = port.get("targetPort")
         if isinstance(target, int) and not 0 < target < 65536:
-            causes.append(wrong(f"{place}.targetPort", target, "must be between 1 and 65535, inclusive"))
+            causes.append(wrong(f"{field_path}.targetPort", target, "must be between 1 and 65535, inclusive"))
         name = port.get("name", "")
         if len(ports) > 1 and not name:
-            causes.append(required(f"{place}.name"))
+            causes.append(required(f"{field_path}.name"))
         elif name and name in names:
-            causes.append(Cause("FieldValueDuplicate", f'Duplicate value: "{name}"', f"{place}.name"))
+            causes.append(Cause("FieldValueDuplicate", f'Duplicate value: "{name}"', f"{field_path}.name"))
         names.add(name)
         number = (port.get("port"), port.get("protocol", "TCP"))
         if number in numbers:
             port_text = json.dumps({"port": number[0], "protocol": number[1]}, separators=(",", ":"))
-            causes.append(Cause("FieldValueDuplicate", f"Duplicate value: {port_text}", place))
+            causes.append(Cause("FieldValueDuplicate", f"Duplicate value: {port_text}", field_path))
         numbers.add(number)
     if kind == "ExternalName" and not spec.get("externalName"):
         causes.append(required("spec.externalName"))
@@ -221,14 +225,14 @@ def _check_ingress(obj: KubeObject) -> list[Cause]:
         causes.append(wrong("spec", [], "either `defaultBackend` or `rules` must be specified"))
     for n, rule in enumerate(spec.parts("rules")):
         for m, path in enumerate(rule.parts("http", "paths")):
-            place = f"spec.rules[{n}].http.paths[{m}]"
+            field_path = f"spec.rules[{n}].http.paths[{m}]"
             if not path.get("pathType"):
-                causes.append(required(f"{place}.pathType", "pathType must be specified"))
+                causes.append(required(f"{field_path}.pathType", "pathType must be specified"))
                 continue
             if path["pathType"] != "ImplementationSpecific" and not str(path.get("path", "")).startswith("/"):
-                causes.append(wrong(f"{place}.path", path.get("path", ""), "must be an absolute path"))
+                causes.append(wrong(f"{field_path}.path", path.get("path", ""), "must be an absolute path"))
             if not path.flag("backend", "service") and not path.flag("backend", "resource"):
-                causes.append(required(f"{place}.backend", "either `service` or `resource` must be set"))
+                causes.append(required(f"{field_path}.backend", "either `service` or `resource` must be set"))
     return causes
 
 
@@ -242,11 +246,11 @@ def _check_claim(obj: KubeObject) -> list[Cause]:
     return causes
 
 
-def _role_binding(obj: KubeObject) -> list[Cause]:
+def _check_role_binding(obj: KubeObject) -> list[Cause]:
     return [] if obj.flag("roleRef", "name") else [required("roleRef.name")]
 
 
-def _check_definition(obj: KubeObject) -> list[Cause]:
+def _check_crd(obj: KubeObject) -> list[Cause]:
     spec = obj.spec
     expected_name = f"{spec.text('names', 'plural')}.{spec.text('group')}"
     causes = []
@@ -260,7 +264,7 @@ def _check_definition(obj: KubeObject) -> list[Cause]:
     return causes
 
 
-_BODIES: dict[str, Callable[[KubeObject], list[Cause]]] = {
+_CHECKS: dict[str, Callable[[KubeObject], list[Cause]]] = {
     "pods": lambda obj: pod_spec(obj.spec, "spec"),
     "services": _check_service,
     "configmaps": _check_keys,
@@ -270,11 +274,11 @@ _BODIES: dict[str, Callable[[KubeObject], list[Cause]]] = {
     "statefulsets.apps": _check_workload,
     "daemonsets.apps": _check_workload,
     "replicasets.apps": _check_workload,
-    "jobs.batch": lambda obj: _job_spec(obj.spec, "spec"),
-    "cronjobs.batch": _cron_job,
+    "jobs.batch": lambda obj: _check_job_spec(obj.spec, "spec"),
+    "cronjobs.batch": _check_cron_job,
     "ingresses.networking.k8s.io": _check_ingress,
     "storageclasses.storage.k8s.io": lambda obj: [] if obj.get("provisioner") else [required("provisioner")],
-    "rolebindings.rbac.authorization.k8s.io": _role_binding,
-    "clusterrolebindings.rbac.authorization.k8s.io": _role_binding,
-    "customresourcedefinitions.apiextensions.k8s.io": _check_definition,
+    "rolebindings.rbac.authorization.k8s.io": _check_role_binding,
+    "clusterrolebindings.rbac.authorization.k8s.io": _check_role_binding,
+    "customresourcedefinitions.apiextensions.k8s.io": _check_crd,
 }

@@ -1,8 +1,7 @@
-"""Validation that leads to a 422: names, labels, required fields, and changes of immutable fields.
+"""Validates names, labels, required fields and immutable fields, and rejects invalid objects with a 422.
 
-The module has only the rules that charts and people often break. Messages are those of the real server.
-
-Custom objects are validated against the schema of their definition, also with the real server's messages.
+Only the rules that charts and users often break are implemented. Custom resources are validated against the schema in
+their CRD. All messages match those of the real server.
 """
 
 from __future__ import annotations
@@ -30,7 +29,7 @@ _TYPES: dict[str, tuple[type, ...]] = {
 
 
 def find_problems(value: object, schema: dict[str, Any], path: str = "") -> list[Cause]:
-    """The problems with a value. `path` is its position (empty for the object itself)."""
+    """Validate a value against a schema and return the errors. `path` is its field path, empty for the root object."""
     if value is None and schema.get("nullable"):
         return []
     if schema.get("x-kubernetes-int-or-string"):
@@ -45,7 +44,7 @@ def find_problems(value: object, schema: dict[str, Any], path: str = "") -> list
         causes.append(unsupported(path, value, [str(e) for e in schema["enum"]]))
     match value:
         case dict():
-            causes += _check_members(value, schema, path)
+            causes += _check_properties(value, schema, path)
         case list():
             causes += _check_length(path, value, schema, "Items")
             items = schema.get("items")
@@ -69,7 +68,7 @@ def _check_range(path: str, value: float, schema: Mapping[str, float]) -> list[C
     return causes
 
 
-def _check_members(value: dict[str, object], schema: dict[str, Any], path: str) -> list[Cause]:
+def _check_properties(value: dict[str, object], schema: dict[str, Any], path: str) -> list[Cause]:
     causes = []
     prefix = f"{path}." if path else ""
     for name in schema.get("required") or ():
@@ -80,9 +79,9 @@ def _check_members(value: dict[str, object], schema: dict[str, Any], path: str) 
     for name, item in value.items():
         if not path and name in {"metadata", "apiVersion", "kind"}:
             continue
-        inner = properties.get(name, additional_schema)
-        if isinstance(inner, dict):
-            causes += find_problems(item, inner, f"{prefix}{name}")
+        item_schema = properties.get(name, additional_schema)
+        if isinstance(item_schema, dict):
+            causes += find_problems(item, item_schema, f"{prefix}{name}")
     return causes
 
 
@@ -117,12 +116,12 @@ def _check_length(path: str, value: str | list[object], schema: dict[str, Any], 
 def _matches_pattern(pattern: str, value: str) -> bool:
     try:
         return re.search(pattern, value) is not None
-    except re.error:  # RE2 knows what Python does not
+    except re.error:  # RE2 supports syntax that Python does not
         return True
 
 
 def check_object(kind: Kind, obj: MutableObject, old: MutableObject | None) -> None:
-    """Raise Refusal(422) with all causes for an invalid object, or for a forbidden change of `old`."""
+    """Raise ApiRefusal(422), listing every cause, if `obj` is invalid or changes an immutable field of `old`."""
     causes = check_metadata(kind, obj["metadata"])
     causes += find_problems(obj, kind.type.raw) if kind.custom else check_body(kind, obj)
     if old is not None:
@@ -132,7 +131,7 @@ def check_object(kind: Kind, obj: MutableObject, old: MutableObject | None) -> N
 
 
 def check_status(kind: Kind, old: MutableObject, new: MutableObject) -> None:
-    """Raise Refusal(422) for a forbidden change of a status."""
+    """Raise ApiRefusal(422) if an update changes an immutable status field."""
     if kind.resource == "pods":
         old_class, new_class = (Pod(pod).status.get("qosClass") for pod in (old, new))
         if old_class != new_class:
