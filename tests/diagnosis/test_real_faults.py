@@ -23,6 +23,7 @@ FIRST_CAUSES = {
     "besu-dead-load-balancer": "NET-CLOSED gateway west",
     "besu-deleted-class-slow-api": "HELM-GONE gateway west",
     "besu-deleted-routes": "HELM-GONE nodes carrier/member-carrier-1",
+    "besu-hung-cluster-dns": "CLUSTER-DNS nodes carrier/validator-carrier-2 carrier/member-carrier-1",
     "besu-lame-delegation": "DNS-ZONE name east",
     "besu-large-packets-both": "NET-PARTITION link east>west west>east",
     "besu-lost-proposals": "NET-PARTITION link east>west west>east",
@@ -46,6 +47,7 @@ FIRST_CAUSES = {
     "fabric-broadcast-timeout": "CHANGED nodes carrier/peer0",
     "fabric-chaincode-port": "CHANGED nodes supplychain/cc-asset-transfer-basic",
     "fabric-cut-outward": "NET-PARTITION link west>east",
+    "fabric-damaged-index": "DATA-BROKEN nodes carrier/peer0",
     "fabric-dead-resolver-after-restart": "POD-RESOLVE nodes carrier/peer0",
     "fabric-hung-chaincode": "POD-HUNG nodes carrier/cc-accounts",
     "fabric-hung-gateway": "GW-DOWN gateway west",
@@ -199,3 +201,14 @@ def test_the_remedy_for_a_memory_kill_replaces_the_failing_pod():
     change, replacement = root.command.split(" && ")
     assert "set resources statefulset besu-node-member-carrier-1 " in change
     assert replacement == "kubectl --context bevel-west -n carrier-bes delete pod besu-node-member-carrier-1-0"
+
+
+def test_a_raised_memory_limit_is_not_blamed_for_a_later_fault():
+    snapshot = load(REAL / "besu-hung-cluster-dns.json.gz")
+    assert snapshot.cluster("west").changed
+    assert [root.code for root in diagnose(snapshot).roots] == ["CLUSTER-DNS"]
+
+
+def test_a_volume_that_cannot_be_expanded_is_not_just_raised_in_the_preset():
+    (root,) = diagnose(load(REAL / "fabric-peer-disk-full.json.gz")).roots
+    assert root.remedy.startswith("StorageClass standard does not allow volume expansion.")

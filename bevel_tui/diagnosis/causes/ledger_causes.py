@@ -254,8 +254,21 @@ class LedgerCauses:
         if broken.link in {"pod", "program", "blocks"}:
             workloads = [parse_key(broken.state.cluster, key) for key in broken.state.workloads]
             candidates += self._list_blamed(reported, workloads)
+            candidates += self._list_dns_outages(broken.state)
         roots = (self._find_root(candidate) for candidate in candidates if candidate.severity == "error")
         return next((root for root in roots if not is_complaint(root)), None)
+
+    def list_startup_blockers(self, failure: Finding) -> Iterator[Finding]:
+        """Yield the cluster-wide problems that keep the node behind a failed host from becoming ready."""
+        for state in self.health.nodes if failure.kind == "Host" else ():
+            if failure.name.partition(":")[0] in state.hosts:
+                yield from self._list_dns_outages(state)
+
+    def _list_dns_outages(self, state: NodeState) -> Iterator[Finding]:
+        """Yield the outages of the cluster's DNS if a node is down. Nodes look up their peers while they start."""
+        for finding in self._findings.values() if state.state == "down" else ():
+            if (finding.code, finding.cluster, finding.severity) == ("CLUSTER-DNS", state.cluster, "error"):
+                yield finding
 
     def find_link_symptom(self, reported: Sequence[Finding]) -> Finding | None:
         """Return the root cause of the finding about the first broken link, even if it is only a secondary error."""

@@ -215,6 +215,7 @@ class _CauseSearch:
             yield from changes
         elif finding.code not in {*BY_HAND, *_NETWORK_CODES, "EXPOSED"} and not is_unreached_pod(finding):
             yield from self._search(finding, is_last_resort=False)
+            yield from (blocker for ledger in self._ledgers for blocker in ledger.list_startup_blockers(finding))
             yield from changes
             yield from hangs
             yield from self._list_last_resorts(finding)

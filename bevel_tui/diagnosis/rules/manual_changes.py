@@ -12,7 +12,7 @@ from itertools import chain
 from typing import Literal
 
 from bevel_tui.diagnosis.finding import ClusterItem, Pending, advise_rollback, kubectl
-from bevel_tui.diagnosis.object_fields import list_mounted_objects
+from bevel_tui.diagnosis.object_fields import list_mounted_objects, workload_of
 from bevel_tui.diagnosis.relations.ledger_nodes import index_pods
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
@@ -27,6 +27,7 @@ from bevel_tui.records.kubernetes.changed_objects import (
 )
 from bevel_tui.records.objects import Pod, matches_selector, parse_time
 from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, NetworkFacts, Snapshot
+from bevel_tui.records.text.quantities import number
 from bevel_tui.records.text.shell import quoted
 
 #: time units and their lengths in seconds
@@ -42,7 +43,7 @@ _GATEWAY_KINDS = {*_ROUTING_KINDS, *_WORKLOAD_RELATED_KINDS, "ServiceAccount", "
 def report_changed_objects(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report each changed object, with the command that restores it."""
     for change in snapshot.changed:
-        if not _has_own_rule(snapshot, change):
+        if not _has_own_rule(snapshot, change) and not _is_harmless_raise(snapshot, change):
             yield _report_change(snapshot, change)
 
 
@@ -152,8 +153,20 @@ def list_suspects(
     else:
         changes += _list_route_changes(snapshot, observed, namespace, release)
     suspects = [change for change in changes if _is_significant(change) and not _has_own_rule(observed, change)]
+    suspects = [change for change in suspects if not _is_harmless_raise(observed, change)]
     suspects.sort(key=lambda change: change.when, reverse=True)
     return list(dict.fromkeys(_report_change(observed, change).id for change in suspects))
+
+
+def _is_harmless_raise(cluster: ClusterSnapshot, change: ChangedObject) -> bool:
+    """Return whether a change only raises a workload's CPU or memory limits, and its pods could still be started."""
+    for field in change.fields:
+        before, after = (number(value) for value in change.values.get(field, ("", "")))
+        if ".resources.limits." not in field or before is None or after is None or after < before:
+            return False
+    pods = (pod for pod in cluster.of("Pod") if pod.namespace == change.namespace)
+    phases = {pod.phase for pod in pods if workload_of(cluster, pod, "Pod") == (change.kind, change.name)}
+    return bool(change.fields) and phases == {"Running"}
 
 
 def _list_node_changes(

@@ -256,7 +256,20 @@ def advise_on_full_disk(snapshot: ClusterSnapshot, pod: Pod) -> Remedy:
     if size and storage_class and storage_class.flag("allowVolumeExpansion"):
         patch = f'{{"spec":{{"resources":{{"requests":{{"storage":"{size * 2 / 2**20:.0f}Mi"}}}}}}}}'
         command = kubectl(pod.namespace, f"patch pvc {used[0]} -p '{patch}'")
+    fixed_classes = _list_unexpandable_classes(snapshot, pod)
+    if fixed_classes:
+        return Remedy(
+            f"StorageClass {fixed_classes[0]} does not allow volume expansion. If its driver supports it, set "
+            "allowVolumeExpansion, raise `pods.volume` or `pods.database_volume` in the preset, and deploy again. "
+            "Otherwise, free up space on the disk behind the volume. Do not delete the node's data."
+        )
     return Remedy(load_advice("check-full-volume"), command)
+
+
+def _list_unexpandable_classes(snapshot: ClusterSnapshot, pod: Pod) -> list[str]:
+    claims = (KubeObject(snapshot.find(_CLAIM, pod.namespace, name)) for name in list_claim_names(pod))
+    classes = (snapshot.find("StorageClass", None, claim.spec.text("storageClassName")) for claim in claims)
+    return [one.name for one in classes if one and not one.flag("allowVolumeExpansion")]
 
 
 def report_failed_resizes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
