@@ -1,4 +1,4 @@
-"""Hyperledger Besu."""
+"""The platform definition for Hyperledger Besu."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from bevel_tui.platforms.ethereum.shared_record import MODULES, NODE_VOLUMES, ON
 from bevel_tui.records.network import Network
 from bevel_tui.records.pods import PodDefaults, Resources, Size, make_resources
 
-#: Java takes a quarter of a container's memory limit for its heap
+#: The JVM uses a quarter of the container's memory limit for its heap.
 _NODE: dict[Size, Resources] = {
     "production": make_resources("500m 2Gi", "2 4Gi"),
     "small": make_resources("50m 512Mi", "1 2Gi"),
@@ -51,7 +51,7 @@ PLATFORM = describe_platform(
     settings=Besu,
     new_settings=choose_new_settings,
     kept_settings=("block_period", "empty_block_period", "gas_limit"),
-    # checks and restarts wait for a block, so an idle chain still makes one every ten seconds
+    # Checks and restarts wait for a new block, so an idle chain should still produce one every ten seconds.
     proposed_settings={"block_period": 2, "empty_block_period": 10},
     settings_not_asked=("accounts", "service_names"),
     roles=BesuRoles,

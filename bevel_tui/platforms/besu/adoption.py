@@ -1,4 +1,4 @@
-"""Describe a running Besu network from its releases. Pure."""
+"""Describe a running Besu network from its Helm releases, so that it can be adopted. This module does no I/O."""
 
 from __future__ import annotations
 

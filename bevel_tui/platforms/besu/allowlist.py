@@ -1,10 +1,9 @@
-"""The node allowlist: a container in front of the p2p port admits only the public keys in ConfigMap ``besu-peers``.
+"""The node allowlist: a sidecar in front of the p2p port admits only the public keys in the ConfigMap ``besu-peers``.
 
-Besu's own allowlist compares the IP address and port of a peer. Behind a gateway every peer has the gateway's address,
-and without one a pod's address changes. So Besu listens on the loopback interface, and `peer_filter.js` has the
-pod's p2p port. `membership` keeps the ConfigMap equal to the preset, so no node restarts for a new one.
-
-The patch and the placeholder chart both take the container from here.
+Besu's built-in allowlist matches a peer's IP address and port. That does not work here: behind a gateway every peer has
+the gateway's address, and without a gateway pod addresses change. So Besu listens on the loopback interface, and
+`peer_filter.js` listens on the pod's p2p port. `membership` keeps the ConfigMap in sync with the preset, so adding a
+node does not restart the others. The chart patch and the placeholder chart share the container defined here.
 """
 
 from __future__ import annotations
@@ -16,14 +15,14 @@ from bevel_tui.records.objects import MutableObject
 #: the names of the patch and of its container
 PEER_FILTER = "besu-peer-filter"
 CONTAINER = "peer-filter"
-#: Besu checks at its start that its port is free on all addresses, so it cannot share the filter's
+#: Besu checks at startup that its port is free on all addresses, so it cannot use the same port as the filter.
 NODE_PORT = 30304
-#: the lines of config.toml that leave the pod's p2p port to the filter
+#: the config.toml lines that free the pod's p2p port for the filter
 LOOPBACK_ONLY = (f"p2p-port={NODE_PORT}", 'p2p-interface="127.0.0.1"')
 
 
 def build_filter(script: str) -> MutableObject:
-    """The filter's container."""
+    """Return the container spec of the peer filter, which runs `script` with Node.js."""
     environment = {
         "PORT": "30303",
         "NODE_PORT": str(NODE_PORT),

@@ -1,6 +1,7 @@
-"""What an edit of the block periods, the EVM version or the gas limit does to a running chain. Pure.
+"""Work out how changing the block periods, the EVM version or the gas limit affects a running chain.
 
-An edit that the chain cannot follow needs a new ledger. Its effect names what would make the change possible.
+A change that cannot be applied to the running chain requires a new ledger. In that case, the effect explains what would
+make the change possible. This module does no I/O.
 """
 
 from __future__ import annotations
@@ -21,29 +22,29 @@ from bevel_tui.platforms.ethereum.consensus_limits import idle_period
 from bevel_tui.records.effects import GENESIS, Effect, Fact, Kind, format_value, make_effect
 from bevel_tui.records.network import Network
 
-#: `Effect.code` of a change that the chain follows, and of one that it cannot
+#: the values of `Effect.code` for changes that can and cannot be applied to the running chain
 RULE_CHANGES = "rule-changes"
 RULE_IS_FIXED = "rule-is-fixed"
-#: a block moves the gas limit by at most this part of it
+#: Each block can move the gas limit by at most this fraction.
 _GAS_STEP = 1 / 1024
-_ADOPTED = "bevel-tui does not change the pods and the genesis of an adopted organization"
+_ADOPTED = "bevel-tui does not modify the pods or the genesis of an adopted organization"
 
 
 def list_rule_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    """One effect for each rule that changes, and one for a version that cannot read the earlier changes."""
+    """Yield an effect for each changed rule, plus one if the new Besu version does not support earlier rule changes."""
     time = read_history(past).forgotten_change
     if time:
         yield _describe_forgotten_change(wanted, time)
         return
     yield from _list_timed_effects(past, wanted)
     yield from _list_gas_effects(past, wanted)
-    yield from _find_unfit_version(past, wanted)
+    yield from _find_incompatible_version(past, wanted)
 
 
 def _describe_forgotten_change(wanted: Network, time: int) -> Effect:
     sentence = (
-        f"the chain changed its rules on {datetime.fromtimestamp(time, UTC):%Y-%m-%d at %H:%M} UTC, but neither the network's "
-        "records nor a node has these rules any more. To keep the ledger, restore a later backup, which has the records"
+        f"the chain changed its rules on {datetime.fromtimestamp(time, UTC):%Y-%m-%d at %H:%M} UTC, but the new rules are missing "
+        "from the network's records and nodes. To keep the ledger, restore a newer backup that includes the records"
     )
     effect = make_effect("rules-are-lost", wanted.name, sentence, "found", GENESIS)
     return effect.with_facts({Fact.LACKS_RECORDS: True})
@@ -62,7 +63,7 @@ def _list_timed_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effec
         return
     obstacle = _find_obstacle(past, wanted, old, change.rules)
     minutes = math.ceil(estimate_delay(versions.read_settings(past.founding), read_history(past).changes, change) / 60)
-    start = f"the running chain changes about {minutes} minutes after the deployment begins"
+    start = f"the change takes effect about {minutes} minutes after the deployment starts"
     for setting in TIMED_SETTINGS:
         old_value = getattr(old, setting)
         new_value = getattr(change.rules, setting)
@@ -71,7 +72,7 @@ def _list_timed_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effec
         if obstacle:
             yield _make_effect(setting, old_value, new_value, "found", obstacle)
         elif setting == "evm_version":
-            code_limit = ". The code that deploys a contract is then limited to 49,152 bytes"
+            code_limit = ". Contract creation code will be limited to 49,152 bytes"
             reason = f"{start}. A fork cannot be undone{code_limit if old_value == FORKS[0] else ''}"
             yield _make_effect(setting, old_value, new_value, "warning", reason)
         else:
@@ -79,57 +80,57 @@ def _list_timed_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effec
 
 
 def _find_obstacle(past: PermanentFacts, wanted: Network, old: ChainRules, new: ChainRules) -> str:
-    """The reason why the running chain cannot get these rules. Empty if it can."""
+    """Return the reason why the running chain cannot switch to the `new` rules, or "" if it can."""
     besu = versions.read_settings(wanted)
     ledger = read_history(past)
-    obstacle = _find_foreign_nodes(wanted)
+    obstacle = _find_rollout_obstacle(wanted)
     if obstacle:
         return obstacle
     if _has_unfinished_change(ledger):
-        return "the previous change of the rules has not finished; to keep the ledger, first deploy its preset again"
+        return "the previous rule change has not finished; to keep the ledger, redeploy that preset first"
     if FORKS.index(new.evm_version) < FORKS.index(old.evm_version):
         return "a fork cannot be undone"
     if besu.consensus == "clique":
-        return "bevel-tui changes the rules of a running chain only with QBFT and IBFT 2.0"
+        return "bevel-tui can only change the rules of a running QBFT or IBFT 2.0 chain"
     if besu.transaction_manager == "tessera" and new.evm_version != old.evm_version:
         return "private transactions with Tessera have not been tested with later forks"
     if new.evm_version == FORKS[0] and ledger.observed_at and ledger.newest_block is None:
         return (
-            "the change needs the number of the newest block, but no running node reported it. To keep the ledger, deploy "
+            "the change requires the latest block number, but no running node reported it. To keep the ledger, deploy "
             "when `bevel-tui status` shows new blocks; you need permission for pods/portforward"
         )
     for network in (past.deployed, wanted):
-        if not _can_run(versions.read_version(network), besu.consensus, old, new):
+        if not _supports_transition(versions.read_version(network), besu.consensus, old, new):
             return (
                 f"Besu {versions.read_settings(network).version} cannot make this change. To keep the ledger, first deploy "
-                f"platform.version: {read_current('besu')} alone, and then this change"
+                f"platform.version: {read_current('besu')} on its own, then this change"
             )
     return ""
 
 
-def _find_foreign_nodes(network: Network) -> str:
-    """The reason why this run cannot give a change to all nodes. Empty if it can."""
+def _find_rollout_obstacle(network: Network) -> str:
+    """Return the reason why this run cannot deliver a change to all nodes, or "" if it can."""
     if any(organization.state == "existing" for organization in network.organizations):
         return _ADOPTED
     others = [organization.name for organization in network.organizations if not organization.managed]
     if others:
         return (
             f"all nodes must receive the change before it takes effect, and this run cannot confirm that for {', '.join(others)}. "
-            "A node without it would leave the chain. One operator must deploy it with access to all clusters"
+            "A node that misses it would fork off. A single operator with access to all clusters must deploy it"
         )
     return ""
 
 
 def _has_unfinished_change(ledger: BesuHistory) -> bool:
-    # only the clusters tell whether an incomplete run has got its change confirmed
+    # Whether an interrupted run confirmed its change is only known once the clusters have been read.
     if not ledger.changes or not ledger.observed_at:
         return False
     last = ledger.changes[-1]
     return last.state == "proposed" or (last.state == "confirmed" and bool(last.block))
 
 
-def _can_run(version: Version | None, consensus: str, old: ChainRules, new: ChainRules) -> bool:
-    """Whether a version can go from one set of rules to another."""
+def _supports_transition(version: Version | None, consensus: str, old: ChainRules, new: ChainRules) -> bool:
+    """Return whether a Besu version supports the transition from the `old` rules to the `new` ones."""
     needs_time = old.block_period != new.block_period and new.evm_version != FORKS[0]
     return (
         new.evm_version in versions.list_working_forks(version, consensus)
@@ -138,8 +139,11 @@ def _can_run(version: Version | None, consensus: str, old: ChainRules, new: Chai
     )
 
 
-def _find_unfit_version(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    """An earlier version would read a time as a block number, and reject the chain's blocks."""
+def _find_incompatible_version(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+    """Refuse a Besu version that does not support the chain's earlier rule changes.
+
+    For example, an older version would read a timestamp as a block number and reject the chain's blocks.
+    """
     old = versions.read_settings(past.deployed)
     new = versions.read_settings(wanted)
     version = versions.read_version(wanted)
@@ -147,7 +151,7 @@ def _find_unfit_version(past: PermanentFacts, wanted: Network) -> Iterator[Effec
     if old.version == new.version or version is None:
         return
     rules = [ChainRules.of(versions.read_settings(past.founding)), *(change.rules for change in changes)]
-    if not all(_can_run(version, new.consensus, earlier, later) for earlier, later in pairwise(rules)):
+    if not all(_supports_transition(version, new.consensus, earlier, later) for earlier, later in pairwise(rules)):
         reason = "this version does not support the rule changes that the chain has already made"
         yield Effect("platform.version", old.version, new.version, "never", "", reason)
 
@@ -171,7 +175,7 @@ def _list_gas_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]
         f"or {_format_duration(blocks * idle_period(besu))} on an idle chain"
     )
     if not all(organization.managed for organization in wanted.organizations):
-        reason += ", if all operators with validators deploy the same limit"
+        reason += ", provided that all validator operators deploy the same limit"
     yield _make_effect("gas_limit", old, besu.gas_limit, "note", reason)
 
 

@@ -1,8 +1,9 @@
-"""The steps that confirm the changes of a chain's rules. `chain_rules` explains the design. Pure.
+"""Plan the steps that confirm chain rule changes. See `chain_rules` for the design. This module does no I/O.
 
-The confirmations of a proposed change wait for the same steps, so a run writes them at the same moment. A Job for each
-would need a pod first, and could fail in one cluster only. Afterwards they are ordinary Secrets of the plan, which new,
-restored and resumed nodes get before they start. The Jobs wait for the blocks that follow the change.
+All confirmation Secrets of a proposed change depend on the same steps, so a run writes them at the same moment. Writing
+them from Jobs would require a pod in each cluster, and could fail in some clusters but not in others. In later runs,
+the confirmations are ordinary Secrets in the plan, which new, restored and resumed nodes receive before they start. The
+Jobs wait for the first blocks under the new rules.
 """
 
 from __future__ import annotations
@@ -24,13 +25,13 @@ from bevel_tui.records.steps import ReleaseStep, SecretStep, Step
 
 
 def add_confirmations(network: Network, past: PermanentFacts | None, steps: Sequence[Step]) -> list[Step]:
-    """Return the steps with those for the confirmations."""
+    """Return `steps` plus the steps that confirm the chain's rule changes."""
     changes = read_history(past).changes
     if past is None or not changes:
         return list(steps)
     latest = changes[-1]
     planned = _add_secrets(network, changes, steps)
-    # validators that leave do not get the change, so they must be voted out before it
+    # Departing validators do not receive the change, so they must be voted out before it takes effect.
     earlier = [step for step in steps if _has_chart(step, "besu-node", CHART)]
     needs: tuple[str, ...] = ()
     if latest.state == "proposed":
@@ -39,18 +40,18 @@ def add_confirmations(network: Network, past: PermanentFacts | None, steps: Sequ
         ]
         planned += proposed
         needs = _list_ids([*earlier, *proposed])
-    patience = 2 * estimate_delay(read_settings(past.founding), changes[:-1], latest)
+    timeout = 2 * estimate_delay(read_settings(past.founding), changes[:-1], latest)
     for organization in network.organizations:
         job = _plan_job(network, organization, latest, needs or _list_own_ids(earlier, organization.name))
-        # a node that joins later may need hours to download the ledger
-        planned.append(
-            membership.without_wait(job) if latest.state == "reached" else replace(job, waits_up_to=patience)
-        )
+        # A node that joins later may need hours to sync the ledger.
+        planned.append(membership.without_wait(job) if latest.state == "reached" else replace(job, waits_up_to=timeout))
     return planned
 
 
 def _add_secrets(network: Network, changes: Sequence[RuleChange], steps: Sequence[Step]) -> list[Step]:
-    """The confirmations of the changes that count, and then the steps, whose nodes need those of their organization."""
+    """Prepend the Secrets of already confirmed changes to `steps`, and make each node depend on its organization's
+    Secrets.
+    """
     confirmations = [
         _plan_confirmation(network, organization, change)
         for organization in network.organizations
@@ -77,15 +78,22 @@ def _list_own_ids(steps: Sequence[Step], organization: str | None) -> tuple[str,
 
 
 def _plan_confirmation(network: Network, organization: Organization, change: RuleChange) -> SecretStep:
-    """It stays with the data, so that the volumes of a stopped chain still show that its rules have changed."""
+    """Plan the Secret that confirms a change in one organization.
+
+    The Secret is retained with the volumes, so that it is still known that the rules changed after the network is
+    stopped.
+    """
     step = release_steps.secret_step(network, organization, change.secret, ((CONFIRMED_KEY, "yes"),))
-    return replace(step, fixed_reason="a change of the chain's rules cannot be withdrawn")
+    return replace(step, fixed_reason="a chain rule change cannot be withdrawn")
 
 
 def _plan_first_confirmation(
     network: Network, organization: Organization, change: RuleChange, needs: tuple[str, ...]
 ) -> SecretStep:
-    """Its id lacks the time, which differs between the first decision and the one under the Lease."""
+    """Plan the Secret that confirms a newly proposed change.
+
+    The step ID omits the time of the change, because that time is recomputed once the run holds the Lease.
+    """
     step = _plan_confirmation(network, organization, change)
     step_id = secret_id(step.cluster, str(step.namespace), "new-rules")
     return replace(step, id=step_id, needs=needs, too_late_at=change.confirm_by)

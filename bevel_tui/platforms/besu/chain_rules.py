@@ -1,15 +1,19 @@
-"""The rules of a chain that change while it runs, and how Besu's genesis file states the changes. Pure.
+"""Model the rules that can change on a running chain, and express the changes in Besu's genesis file.
 
-The founding genesis never changes, because its text identifies the ledger. A node merges the changes into a copy when it
-starts (`apply_chain_rules.sh`).
+The original genesis never changes, because its text identifies the ledger. Instead, each node merges the changes into a
+copy at startup (`apply_chain_rules.sh`).
 
-All nodes must switch at the same block, but they restart one at a time, and a run can end after any of them. So a change
-has two phases. First each node gets the change with its time. Then a Secret in each organization confirms it.
-A node that has no confirmation shortly before that time restarts without the change, so the chain keeps its rules.
+All nodes must switch at the same block, but they restart one at a time, and a run can be interrupted after any of them.
+So a change has two phases. First, each node receives the change and its activation time. Then a Secret in each
+organization confirms it. A node that has no confirmation shortly before the activation time restarts without the
+change, so the chain keeps its old rules.
 
-Besu reads the `block` of a transition as a time at or after the first fork that has a time, and as a block number before
-it [besu: ProtocolScheduleBuilder.java]. So only a chain that stays on London gets a number: one that it cannot reach before
-the time of the change. On any other chain a number would apply to the past.
+Besu interprets the `block` of a transition as a timestamp from the first time-based fork onwards, and as a block number
+before that [besu: ProtocolScheduleBuilder.java]. So a block number is only used for a chain that stays on London, and
+is chosen so that the chain cannot reach it before the activation time. On any other chain, a block number would apply
+retroactively.
+
+This module does no I/O.
 """
 
 from __future__ import annotations
@@ -21,28 +25,29 @@ from typing import Literal
 
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 
-#: The settings that all nodes must change at one block. The gas limit follows the proposers' target instead.
+#: The settings that all nodes must change at the same block. The gas limit instead moves towards the proposers' target.
 TIMED_SETTINGS = ("block_period", "empty_block_period", "evm_version")
-#: the release of the Job that waits for a change, and the entry of the Secret that confirms it
+#: the release name of the Job that waits for a change, and the key in the Secret that confirms the change
 CONFIRMATION = "confirm-rules"
 CONFIRMED_KEY = "confirmed"
 #: where a node mounts that Secret
 CONFIRMATION_FOLDER = "/etc/chain-rules"
 
-#: Seconds before a change at which a node gives it up without a confirmation, and after which nobody confirms it. A kubelet
-#: needs up to 90 seconds to show a new Secret to a pod.
+#: How many seconds before activation a node drops an unconfirmed change, and how many seconds before activation
+#: confirmations stop being written. The kubelet can take up to 90 seconds to make a new Secret visible in a pod.
 _WITHDRAWAL_LEAD = 30
 _CONFIRMATION_LEAD = 150
 _SECONDS_PER_NODE = 90
 _SPARE_SECONDS = 300
 
-#: ``proposed``: nodes may have it. ``confirmed``: it takes effect. ``reached``: a run has seen blocks that follow it
+#: ``proposed``: nodes may have received the change. ``confirmed``: it will take effect. ``reached``: a run has seen
+#: blocks under the new rules.
 State = Literal["proposed", "confirmed", "reached"]
 
 
 @dataclass(frozen=True, slots=True)
 class ChainRules:
-    """The values of `TIMED_SETTINGS`."""
+    """The values of the settings listed in `TIMED_SETTINGS`."""
 
     block_period: int
     empty_block_period: int | None
@@ -50,15 +55,16 @@ class ChainRules:
 
     @classmethod
     def of(cls, besu: Besu) -> ChainRules:
-        """The rules that a preset asks for."""
+        """Return the rules specified by a preset's Besu settings."""
         return cls(besu.block_period, besu.empty_block_period, besu.evm_version)
 
 
 @dataclass(frozen=True, slots=True)
 class RuleChange:
-    """The rules from the Unix time `time` on. `room` is the number of seconds that the run had for the change.
+    """A change to new `rules` that takes effect at the Unix time `time`.
 
-    With `block`, the rules begin at that block instead, which comes at that time or later.
+    `room` is the number of seconds that the run was given to roll out the change. If `block` is set, the rules take
+    effect at that block instead, which is produced no earlier than `time`.
     """
 
     time: int
@@ -74,34 +80,40 @@ class RuleChange:
 
     @property
     def confirm_by(self) -> int:
-        """The time after which nobody confirms the change."""
+        """The deadline for confirming the change, as a Unix time."""
         return self.time - _CONFIRMATION_LEAD
 
     @property
     def withdraw_at(self) -> int:
-        """The time at which a node without a confirmation restarts without the change."""
+        """The Unix time at which a node that has no confirmation restarts without the change."""
         return self.time - _WITHDRAWAL_LEAD
 
 
 def find_change_time(withdraw_at: int) -> int:
-    """The inverse of `RuleChange.withdraw_at`."""
+    """Return a change's activation time, given its `RuleChange.withdraw_at`."""
     return withdraw_at + _WITHDRAWAL_LEAD
 
 
 def choose_room(node_count: int) -> int:
-    """The seconds from the start of a run until its change, in which the nodes restart one at a time."""
+    """Return how many seconds to allow for restarting all nodes, one at a time, before a change takes effect."""
     return _SPARE_SECONDS + _SECONDS_PER_NODE * node_count
 
 
 def estimate_delay(founding: Besu, earlier: Sequence[RuleChange], change: RuleChange) -> float:
-    """The seconds from the start of a run until its change. An idle chain reaches a block number later than a busy one."""
+    """Estimate the seconds from the start of a run until its change takes effect.
+
+    For a change that is scheduled by block number, assume an idle chain, which reaches the block later than a busy one.
+    """
     former = earlier[-1].rules if earlier else ChainRules.of(founding)
     slowdown = max((former.empty_block_period or 0) / former.block_period, 1) if change.block else 1
     return change.room * slowdown
 
 
 def build_config(founding: Besu, changes: Sequence[RuleChange]) -> dict[str, object]:
-    """The entries that these changes add to ``config`` in the genesis. None of them affects the hash of block 0."""
+    """Return the entries that the changes add to ``config`` in the genesis.
+
+    None of them affects the hash of block 0.
+    """
     config: dict[str, object] = {}
     transitions = []
     former = ChainRules.of(founding)
@@ -123,7 +135,10 @@ def build_config(founding: Besu, changes: Sequence[RuleChange]) -> dict[str, obj
 
 
 def build_node_values(founding: Besu, changes: Sequence[RuleChange]) -> dict[str, str]:
-    """The value ``chainRules`` of a node's release. It ignores the states, so that a confirmation restarts no node."""
+    """Return the ``chainRules`` Helm value for a node.
+
+    The value does not depend on the state of the changes, so confirming a change does not restart any node.
+    """
     return {
         "former": _format_entries(build_config(founding, changes[:-1])),
         "latest": _format_entries(build_config(founding, changes)),
@@ -133,11 +148,11 @@ def build_node_values(founding: Besu, changes: Sequence[RuleChange]) -> dict[str
 
 
 def _format_entries(config: dict[str, object]) -> str:
-    """Text that fits after the opening brace of an object with further entries."""
+    """Format `config` as JSON members with a trailing comma, to be inserted after an object's opening brace."""
     return "".join(f"{json.dumps(key)}:{json.dumps(value, separators=(',', ':'))}," for key, value in config.items())
 
 
 def format_call(former: str, latest: str, withdraw_at: str, data_path: str) -> str:
-    """The line of a node's start script that calls `apply_chain_rules.sh`."""
+    """Return the line of a node's start script that calls `apply_chain_rules.sh`."""
     paths = f"/etc/genesis/genesis.json {CONFIRMATION_FOLDER}/{CONFIRMED_KEY} {data_path} /tmp/genesis.json"
     return f"apply_chain_rules '{former}' '{latest}' {withdraw_at} {paths} || exit 1"

@@ -1,6 +1,7 @@
-"""What changes do to a running Besu network: those of all Ethereum ledgers, its genesis, its validators, and some versions. Pure.
+"""Work out the effects of preset changes on a running Besu network.
 
-`data_versions` judges whether a version can read the data. [besu: CHANGELOG.md]
+This module adds Besu's rules for the genesis, validators and specific versions to the rules shared by all Ethereum
+ledgers. It does no I/O. `data_versions` checks whether a version can read the existing data. [besu: CHANGELOG.md]
 """
 
 from __future__ import annotations
@@ -26,44 +27,48 @@ from bevel_tui.records.network import Network
 
 
 def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    """The effects for all Ethereum ledgers, and those of Besu's own settings."""
+    """Yield the effects of deploying `wanted`, both those common to all Ethereum ledgers and those specific to Besu."""
     yield from change_rules.list_effects(past, wanted)
     yield from list_rule_effects(past, wanted)
-    yield from _find_other_accounts(read_settings(past.founding), read_settings(wanted))
+    yield from _find_account_changes(read_settings(past.founding), read_settings(wanted))
     yield from _find_stopped_leavers(past, wanted)
     yield from _find_allowlist_change(past, wanted)
     yield from _find_size_limit(past, wanted)
     if wanted.gateway.type == "none":
-        yield from refuse_other_names(past.deployed, wanted, "the enodes of the running nodes contain these names")
+        yield from refuse_other_names(past.deployed, wanted, "the running nodes' enode URLs contain these names")
     old_tag = read_settings(past.deployed).version
     new_tag = read_settings(wanted).version
-    # a version that no node starts with is refused by the rules for all Ethereum ledgers
+    # The shared Ethereum rules already refuse a version that no node can start with.
     if old_tag != new_tag and find_refusal(wanted) is None and (reason := _find_version_obstacle(past, wanted)):
         yield Effect("platform.version", old_tag, new_tag, "never", "", reason)
 
 
 def bound(past: PermanentFacts, organization: str) -> str | None:
-    """An organization with validators cannot move, because its nodes would be removed before the new ones are voted in."""
+    """Return the reason why an organization cannot be moved, or None if it can.
+
+    An organization with validators cannot move, because its old nodes would be removed before the new ones are voted
+    in.
+    """
     return f"{organization} has validators: {VOTE_OUT_FIRST}" if organization in count_voting(past) else None
 
 
 def _find_allowlist_change(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     had_list = any(read_settings(network).node_allowlist for network in (past.deployed, past.applied))
     if had_list and not read_settings(wanted).node_allowlist:
-        sentence = "the allowlist is turned off: every node that reaches a gateway can connect and read the ledger"
+        sentence = "the allowlist will be disabled: any node that reaches a gateway can connect and read the ledger"
         yield make_effect("allowlist-ends", wanted.name, sentence, "warning")
     elif read_settings(wanted).node_allowlist and not read_settings(past.deployed).node_allowlist:
-        yield make_effect("allowlist-begins", wanted.name, "nodes that are not in the preset lose their connections")
+        yield make_effect("allowlist-begins", wanted.name, "nodes that are not in the preset will be disconnected")
 
 
 def _find_size_limit(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     had_limit = has_change(read_version(past.deployed), "transaction_size_limit")
     if has_change(read_version(wanted), "transaction_size_limit") and not had_limit:
-        sentence = "Besu then refuses transactions above 128 KiB, unless the nodes' `env` has BESU_TX_POOL_MAX_TX_BYTES"
+        sentence = "Besu will reject transactions over 128 KiB, unless the nodes' `env` sets BESU_TX_POOL_MAX_TX_BYTES"
         yield make_effect("transaction-size-limit", wanted.name, sentence)
 
 
-def _find_other_accounts(founding: Besu, wanted: Besu) -> Iterator[Effect]:
+def _find_account_changes(founding: Besu, wanted: Besu) -> Iterator[Effect]:
     old_text = _describe_accounts(founding)
     new_text = _describe_accounts(wanted)
     if old_text != new_text:
@@ -75,7 +80,10 @@ def _describe_accounts(besu: Besu) -> str:
 
 
 def _find_stopped_leavers(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    """A vote needs blocks, and the address of the validator that leaves, which only its release tells."""
+    """Report validators that must be voted out but are not running.
+
+    A vote requires new blocks and the validator's address, which is only available from its release.
+    """
     absent = [leaver for leaver in read_history(past).absent_leavers if not has_left(past, leaver.release)]
     stall = _find_stalled_vote(past, absent)
     if stall:
@@ -83,19 +91,19 @@ def _find_stopped_leavers(past: PermanentFacts, wanted: Network) -> Iterator[Eff
         return
     staying = {organization.name for organization in wanted.organizations}
     names = ", ".join(leaver.release for leaver in absent if leaver.organization in staying)
-    if names and past.is_complete:  # an incomplete run may have voted them out and uninstalled them
+    if names and past.is_complete:  # an interrupted run may already have voted them out and uninstalled them
         sentence = (
-            f"the ledger cannot vote out validators that are not running, and would count them as failed permanently: {names}. "
-            "First deploy the previous preset, which starts them, and then this one"
+            f"these validators are not running, so they cannot be voted out and would permanently count as failed: {names}. "
+            "Deploy the previous preset to start them, then deploy this one"
         )
         yield make_effect("leaver-is-stopped", names, sentence, "risk", VALIDATORS)
 
 
 def _find_stalled_vote(past: PermanentFacts, absent: list[Member]) -> Effect | None:
-    """The effect if the validators that work are too few to make the blocks for a vote."""
+    """Return an effect if too few validators are working to produce the blocks that a vote requires."""
     stopped = [leaver for leaver in read_history(past).failed_leavers if not has_left(past, leaver.release)]
     if not past.is_complete and past.completed is None and not past.listed.members:
-        stopped += absent  # the first deployment has not reached them, and no node has a block
+        stopped += absent  # the first deployment never installed them, so no node has a block
     voters = {voter.node for voter in list_voters(past, set())}
     idle = [leaver.release for leaver in stopped if leaver.node in voters]
     needed = quorum(len(voters), read_settings(past.founding).consensus)
@@ -103,14 +111,14 @@ def _find_stalled_vote(past: PermanentFacts, absent: list[Member]) -> Effect | N
         return None
     names = ", ".join(idle)
     sentence = (
-        f"a vote needs blocks, and a block needs {needed} of the {len(voters)} validators, but these do not work: {names}. "
-        "To keep the ledger, first deploy the previous preset until they run, and then this one"
+        f"voting requires new blocks, which need {needed} of the {len(voters)} validators, but these are down: {names}. "
+        "To keep the ledger, deploy the previous preset, wait until they are running, then deploy this one"
     )
     return make_effect("no-blocks-for-vote", names, sentence, "found", GENESIS)
 
 
 def _find_version_obstacle(past: PermanentFacts, wanted: Network) -> str | None:
-    """The reason why the running nodes cannot change to a version, or None."""
+    """Return the reason why the running nodes cannot switch to the Besu version of `wanted`, or None if they can."""
     # nodes that never started have no data
     started = [read_version(network) for network in (past.founding, past.deployed) if find_refusal(network) is None]
     new = read_version(wanted)
@@ -124,8 +132,8 @@ def _find_version_obstacle(past: PermanentFacts, wanted: Network) -> str | None:
             f"The earliest supported version is {format_version(read_since('besu', 'bonsai_default'))}"
         )
     has_older_validators = old is not None and not has_change(old, "new_bft_encoding")
-    lacks_legacy_encoding = has_change(new, "new_bft_encoding") and not has_change(new, "legacy_bft_encoding")
-    if has_older_validators and lacks_legacy_encoding and read_settings(wanted).consensus != "clique":
+    has_only_new_encoding = has_change(new, "new_bft_encoding") and not has_change(new, "legacy_bft_encoding")
+    if has_older_validators and has_only_new_encoding and read_settings(wanted).consensus != "clique":
         return (
             "the running validators cannot read the proposals of this version, so the ledger would stop during the upgrade. "
             f"Use {format_version(read_since('besu', 'legacy_bft_encoding'))} or later"

@@ -1,7 +1,7 @@
-"""The containers of Besu's charts with the current defaults: maintained images, any user id, and a readiness probe.
+"""Apply the current defaults to the containers in Besu's charts: maintained images, any user ID, and a readiness probe.
 
-The charts run all Jobs in an image of Bevel's former organization, which exists for amd64 only. The Jobs that make keys
-run in the image of Node.js instead, with `create_keys.js` in the place of quorum-genesis-tool. Tessera keeps its images.
+The upstream charts run all Jobs in an amd64-only image published by Bevel's former organization. The Jobs that generate
+keys use the Node.js image instead, with `create_keys.js` replacing quorum-genesis-tool. Tessera keeps its own images.
 """
 
 from __future__ import annotations
@@ -20,24 +20,25 @@ from bevel_tui.platforms.common.versions.version_facts import list_images
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.records.steps import ReleaseStep
 
-#: names of patches
+#: patch names
 OWN_KEY_TOOL = "besu-own-key-tool"
 UNREADY_ADDRESSES = "besu-unready-addresses"
 
-#: Besu's /readiness needs peers, which the first node lacks, and which a node needs ready Services to find
+#: Besu's /readiness endpoint requires peers. The first node has none, and the others only find theirs through ready
+#: Services.
 _READINESS = {
     "httpGet": {"path": "/liveness", "port": rpc_interfaces.HTTP_PORT},
     "periodSeconds": 2,
     "timeoutSeconds": 5,
     "failureThreshold": 15,
 }
-#: CRI-O refuses the chart's short names, and its busybox has no tag [besu-tessera-node/values.yaml]
+#: CRI-O rejects the chart's short image names, and the chart's busybox image has no tag [besu-tessera-node/values.yaml]
 _TESSERA = {
     "tessera": ContainerChange(image="docker.io/quorumengineering/tessera:23.4.0"),
     "mysql-db": ContainerChange(image="docker.io/mysql/mysql-server:8.0.32"),
     "mysql-init": ContainerChange(image=TOOLS_IMAGE),
 }
-#: `corrections.correct_node_js` replaces it
+#: `corrections.correct_node_js` replaces this with the current image
 _FIRST_NODE_JS = list_images("node")[0]
 
 
@@ -46,7 +47,7 @@ def _with_key_tool(folders: tuple[str, ...] = ()) -> ContainerChange:
 
 
 def change_genesis_containers(step: ReleaseStep) -> ReleaseStep:
-    """The first release of a namespace with the current containers."""
+    """Return the genesis release of a namespace with the current container defaults applied."""
     is_founder = not step.values["settings"]["secondaryGenesis"]
     changes = {
         "generate-genesis": _with_key_tool() if is_founder else WITH_TOOLS,
@@ -57,7 +58,7 @@ def change_genesis_containers(step: ReleaseStep) -> ReleaseStep:
 
 
 def change_node_containers(step: ReleaseStep, *, has_tessera: bool) -> ReleaseStep:
-    """A node's release with the current containers."""
+    """Return a node's release with the current container defaults applied."""
     name = full_name(step.chart, step.release)
     changes = {
         f"{name}-keygen": _with_key_tool(("/generated-config",)),

@@ -1,6 +1,7 @@
-"""The corrections of Besu's pods. A running release gets them with its next upgrade, a new one at once.
+"""Corrections to Besu's pods. New releases get them immediately, and running releases get them on their next upgrade.
 
-Append new ones at the end. Besu's container keeps all keys of its node, because a deleted Secret is recovered from there.
+Add new corrections at the end. The Besu container keeps all of its node's keys mounted, because a deleted Secret is
+recovered from that mount.
 """
 
 from __future__ import annotations
@@ -28,35 +29,37 @@ from bevel_tui.records.pods import Role
 from bevel_tui.records.steps import ReleaseStep
 
 RESTART_FOR_SETTINGS = Correction(
-    "besu-restart-for-settings", "A node keeps running with its old settings after a change of its config.toml."
+    "besu-restart-for-settings", "A node keeps running with its old settings after its config.toml changes."
 )
 NEEDED_KEYS = Correction(
     "besu-needed-keys",
-    "The filter for peers can read the key of the node's account, or Besu can read that of its transaction manager.",
+    "The peer filter can read the node's account key, or Besu can read the transaction manager's private key.",
     is_security=True,
 )
-PROXY_PROBE = Correction("rpc-proxy-probe", "A pod counts as ready although its proxy for JSON-RPC does not listen.")
+PROXY_PROBE = Correction("rpc-proxy-probe", "A pod is marked ready even if its JSON-RPC proxy is not listening.")
 QUICK_FAILOVER = Correction(
-    "besu-quick-failover", "A drain, or the loss of a pod of the gateway, can stop the ledger for minutes."
+    "besu-quick-failover", "A drain or the loss of a gateway pod can stop the ledger for minutes."
 )
-PATIENT_PROBES = Correction("besu-patient-probes", "Kubernetes restarts a node that starts or answers slowly.")
-KEPT_POOL = Correction("besu-kept-pool", "A node that restarts forgets its pending transactions.")
+PATIENT_PROBES = Correction("besu-patient-probes", "Kubernetes restarts a node that is slow to start or respond.")
+KEPT_POOL = Correction("besu-kept-pool", "A node loses its pending transactions when it restarts.")
 SAFE_BASE64 = Correction(
     "besu-safe-base64",
-    "Java can decode Base64 with code that has the vulnerability CVE-2026-114938.",
+    "Java may use a Base64 decoder that is vulnerable to CVE-2026-114938.",
     is_security=True,
 )
 LATE_DNS = Correction("besu-late-dns", "A node that starts while DNS is unavailable never dials its peers.")
 FREE_GAS = Correction("besu-free-gas", "Transactions from accounts without a balance are never included in a block.")
 
 _IS_ALIVE = {"httpGet": {"path": "/liveness", "port": rpc_interfaces.HTTP_PORT}, "timeoutSeconds": 10}
-#: half an hour, because a new version may convert the database first
+#: Allow half an hour, because a new version may have to migrate the database first.
 STARTUP = {**_IS_ALIVE, "periodSeconds": 2, "failureThreshold": 900}
-#: A restart costs the ledger a validator, so only five minutes of silence cause one. The delay is the chart's.
+#: A restart takes a validator out of the ledger, so only restart after five minutes without a response. The initial
+#: delay is the chart's default.
 LIVENESS = {**_IS_ALIVE, "initialDelaySeconds": 180, "periodSeconds": 30, "failureThreshold": 10}
 
-#: Seconds for which a deleted pod keeps working. A budget lets the next node go when the last one is ready, which is before it
-#: has peers and blocks. The proxy stops earlier, so that the node passes on the transactions that it has taken.
+#: How many seconds a terminating pod keeps running. A disruption budget allows the next eviction as soon as the
+#: previous node is ready, which is before that node has peers and blocks. The proxy stops earlier, so that the node can
+#: forward the transactions it has accepted.
 _NODE_DELAY = 15
 _PROXY_DELAY = 10
 
@@ -71,9 +74,9 @@ def _add_patches(correction: Correction, step: ReleaseStep, *patches: str) -> Re
 
 
 def correct_node(network: Network, step: ReleaseStep, role: Role, *, has_tessera: bool) -> ReleaseStep:
-    """Return the release of a node that bevel-tui has deployed, with its corrections."""
+    """Apply the corrections to the release of a node that was deployed by bevel-tui."""
     step = _correct_containers(network, step, role, has_tessera=has_tessera)
-    # with the former defaults a pod has no DNS name until it is ready, and Besu resolves its peers when it starts
+    # With the previous defaults, a pod has no DNS name until it is ready, and Besu resolves its peers at startup.
     probes = (PATIENT_LIVENESS, STARTUP_PROBE) if network.has_current_defaults else (PATIENT_LIVENESS,)
     step = _add_patches(PATIENT_PROBES, step, *probes)
     step = _add_patches(KEPT_POOL, step, SAVED_POOL)
@@ -86,13 +89,15 @@ def correct_node(network: Network, step: ReleaseStep, role: Role, *, has_tessera
 
 
 def correct_node_js(step: ReleaseStep) -> ReleaseStep:
-    """Return a release with the current image of Node.js. Each replacement of that image is a correction."""
+    """Update a release to the current Node.js image, recording each image update as a correction."""
     for old, new in pairwise(list_images("node")):
         changes = step.values["global"].get("containerChanges", {})
         names = [name for name, change in changes.items() if change.get("image") == old]
         names += [allowlist.CONTAINER] if allowlist.PEER_FILTER in step.patches else []
         version = new.rpartition(":")[2].partition("-")[0]
-        correction = Correction(f"node-js-{version}", "Its Node.js lacks security updates.", is_security=True)
+        correction = Correction(
+            f"node-js-{version}", "The Node.js image is missing security updates.", is_security=True
+        )
         step = mark_correction(
             correction, step, correct_containers(step, dict.fromkeys(names, ContainerChange(image=new)))
         )
@@ -106,7 +111,7 @@ def _correct_containers(network: Network, step: ReleaseStep, role: Role, *, has_
     if allowlist.PEER_FILTER in step.patches:
         with_own_keys[allowlist.CONTAINER] = _mount_one_key("besu-keys", "/keys", "nodekey")
     step = mark_correction(NEEDED_KEYS, step, correct_containers(step, with_own_keys))
-    # with the former defaults, pods have no DNS name until they are ready, and may write wherever root can
+    # With the previous defaults, pods have no DNS name until they are ready, and may write wherever root can.
     if not network.has_current_defaults:
         return step
     step = mark_correction(PROXY_PROBE, step, correct_containers(step, _probe_proxy(step)))
@@ -115,7 +120,11 @@ def _correct_containers(network: Network, step: ReleaseStep, role: Role, *, has_
 
 
 def _shorten_failover(network: Network, step: ReleaseStep, role: Role) -> ReleaseStep:
-    """The small size is for trials, in which a quick removal counts for more than a drain."""
+    """Reduce the downtime caused by losing a gateway pod or draining a Kubernetes node.
+
+    The small size gets no stop delay, because it is meant for trials, where fast removal matters more than a smooth
+    drain.
+    """
     if network.gateway.type != "none":
         step = replace(step, patches=(*step.patches, DIRECT_PEERS))
     if network.pod_settings(step.cluster, role).size == "small":

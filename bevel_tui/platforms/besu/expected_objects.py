@@ -1,7 +1,7 @@
-"""Reduced manifests of the Besu charts, and the behaviour of their pods. Expected objects, placeholder charts and the
-sandbox use them.
+"""Simplified manifests of the Besu charts, and the behaviour of their pods.
 
-Names, hooks and inputs are those in hyperledger-besu/charts of Bevel v1.3.0.
+They are used for expected objects, placeholder charts and the sandbox. Names, hooks and inputs match
+hyperledger-besu/charts in Bevel v1.3.0.
 """
 
 from __future__ import annotations
@@ -54,7 +54,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = charts(
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """The objects of a Besu release. Raises KeyError for a chart of another platform."""
+    """Return the objects of a Besu release. Raise KeyError if the chart belongs to another platform."""
     chart = Chart(step)
     render = {"besu-genesis": _make_genesis, "besu-node": _make_node}[step.chart]
     return shared_charts.with_placement(render(chart), chart)
@@ -123,7 +123,7 @@ def _make_node(chart: Chart) -> list[MutableObject]:
         node_set,
         *ethereum.routes(chart, name),
     ]
-    if DROP_WS_MAPPING not in chart.step.patches:  # rendered for every provider
+    if DROP_WS_MAPPING not in chart.step.patches:  # the chart renders it for every provider
         ws = {
             "hostname": f"{release}ws.{chart.suffix}",
             "prefix": "/",
@@ -134,7 +134,7 @@ def _make_node(chart: Chart) -> list[MutableObject]:
     return [*objects, *render_subcharts(chart, BESU)]
 
 
-#: the chart's default, which does not contain Clique's interface
+#: the chart's default, which does not include the Clique API
 _APIS = '["DEBUG","ETH", "ADMIN", "WEB3", "IBFT", "NET", "TRACE", "EEA", "PRIV", "QBFT", "PERM", "TXPOOL"]'
 
 
@@ -168,7 +168,7 @@ def _config_toml(chart: Chart, privacy: bool) -> str:
 
 
 def _hash_settings(chart: Chart, privacy: bool) -> str:
-    """A checksum that also covers the values for the lines of config.toml that `_config_toml` leaves out."""
+    """Return a checksum of config.toml, including the values behind the lines that `_config_toml` omits."""
     sections = ("logging", "p2p", "rpc", "ws", "graphql", "http", "metrics", "metricsPush", "permissions")
     settings = [chart.value(f"node.besu.{section}") for section in sections]
     text = _config_toml(chart, privacy) + json.dumps(settings, sort_keys=True, default=str)

@@ -1,8 +1,9 @@
-"""Steps that put the validators of all organizations into a new genesis, so that none has to be voted in. Pure.
+"""Plan the steps that put every organization's validators into a new genesis, so that none has to be voted in.
 
-A block carries one vote, so a large network would need hundreds of blocks. Instead, each later organization gets the keys
-of its validators first, and only their addresses go to the founder's genesis Job. Only the run that creates the genesis
-has these steps. If a validator is missing from the genesis nevertheless, `membership` votes it in.
+Each block carries only one vote, so voting in a large network would take hundreds of blocks. Instead, the other
+organizations generate their validator keys first, and send only the addresses to the founder's genesis Job. These steps
+only exist in the run that creates the genesis. If a validator is still missing from the genesis, `membership` votes it
+in. This module does no I/O.
 """
 
 from __future__ import annotations
@@ -21,13 +22,16 @@ from bevel_tui.platforms.ethereum.patch_names import ALL_VALIDATORS
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, ReleaseStep, Step
 
-#: the chart's folder with one file for each address, and the beginning of the variables that give them to the Job
+#: the chart folder that holds one file per address, and the prefix of the variables that pass the addresses to the Job
 ADDRESS_FOLDER = "files/validators"
 ADDRESS_VARIABLE = "OTHER_VALIDATOR_"
 
 
 def can_found_together(network: Network) -> bool:
-    """Whether later organizations have validators, and one run can create their keys. With Vault, the charts create them."""
+    """Return whether organizations besides the founder have validators whose keys can all be generated in this run.
+
+    This is not possible with Vault, because the charts then generate the keys themselves.
+    """
     return (
         network.has_current_defaults
         and network.vault is None
@@ -37,10 +41,11 @@ def can_found_together(network: Network) -> bool:
 
 
 def add_founding_validators(network: Network, steps: Sequence[Step]) -> list[Step]:
-    """Return the steps of a new network with those that bring all addresses to its genesis."""
+    """Return the steps of a new network, plus the steps that add all validator addresses to its genesis."""
     first = founder(network)
     genesis, *own_nodes = (identify_release(network, first, release.name) for release in releases(network, first))
-    # Validators without a quorum double their timeouts, so the founder's must not wait for another cluster's DNS records.
+    # Validators double their timeouts while they have no quorum, so the founder's validators should not start until the
+    # other clusters' DNS records exist.
     domains = tuple(dns_step_id(owner.cluster) for owner in network.organizations if besu_roles(owner).validators)
     needs = dict.fromkeys(own_nodes, domains) | {genesis: ()}
     planned: list[Step] = []
@@ -69,7 +74,7 @@ def _add_files(genesis: Step, files: Sequence[str]) -> Step:
 
 
 def _plan_handoff(node_keys: KeysStep, what: str, target: Organization) -> HandoffStep:
-    """The handoff of a validator's address, still without its place in the target's cluster."""
+    """Plan the handoff of a validator's address. The caller sets the destination within the target cluster."""
     return HandoffStep(
         id=handoff_id(what, str(node_keys.organization), target.name),
         cluster=node_keys.cluster,

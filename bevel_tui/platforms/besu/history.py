@@ -1,7 +1,8 @@
-"""The history of a running Besu network: its validators, and the changes of its chain's rules. Pure.
+"""Track the history of a running Besu network: its validators and its chain rule changes.
 
-A run stores a change as proposed before it restarts the first node. If it ends early, the next run finds out from the
-confirmations whether the change counts (`observe`). The record itself can be lost or outdated (`recover`).
+A run records a change as proposed before it restarts the first node. If the run is interrupted, the next run reads the
+confirmations to find out whether the change took effect (`observe`). If the record itself is lost or outdated,
+`recover` rebuilds it. This module does no I/O.
 """
 
 from __future__ import annotations
@@ -32,10 +33,11 @@ from bevel_tui.records.steps import ObjectRef
 
 _CHANGES_KEY = "rule-changes.json"
 _GAS_TARGET_KEY = "gas-target"
-#: Earlier versions would undo changes that they do not know. They read this entry as a number, so the remark stops them
+#: Older versions of bevel-tui would undo rule changes that they don't know about. They parse this entry as a number, so
+#: appending the remark makes them stop with an error.
 _COUNT_KEY = "validators"
 _REMARK = "; this version of bevel-tui would undo the changes of the chain's rules"
-#: seconds by which a Job's clock may be behind that of this machine, with the time for its request
+#: how many seconds a Job's clock may lag behind this machine's, including the time that its request takes
 _CLOCK_TOLERANCE = 60
 
 #: (cluster, reference) -> the object, or None if it does not exist
@@ -44,16 +46,22 @@ Read = Callable[[str, ObjectRef], Object | None]
 
 @dataclass(frozen=True, slots=True)
 class BesuHistory(MostValidators):
-    """`changes` are in the order of their times. `has_gas_target`: the gas limit has left that of the genesis."""
+    """The validator history and the chain rule changes of a Besu network.
+
+    `changes` is in chronological order. `has_gas_target` is true once the gas limit has been changed from the value in
+    the genesis.
+    """
 
     changes: tuple[RuleChange, ...] = ()
     has_gas_target: bool = False
-    #: this run creates the genesis with the validators of all organizations; not stored
+    #: whether this run creates the genesis with the validators of all organizations; not stored
     founds_together: bool = field(default=False, compare=False)
-    #: the time of a change that the chain has made, but whose rules neither a record nor a node tells; not stored
+    #: the time of a change that took effect, but whose rules are missing from both the records and the nodes; not
+    #: stored
     forgotten_change: int = field(default=0, compare=False)
-    #: The results of `observe`, which are not stored: its Unix time, the chain's newest block if a change needs it, the
-    #: seconds that a new change needs at least, and the validators to be voted out that are absent, or not ready.
+    #: The results of `observe`, which are not stored: the Unix time of the observation, the latest block number if a
+    #: change requires it, the minimum rollout time for a new change in seconds, and the departing validators that are
+    #: missing or not ready.
     observed_at: int = field(default=0, compare=False)
     newest_block: int | None = field(default=None, compare=False)
     least_room: int = field(default=0, compare=False)
@@ -62,18 +70,18 @@ class BesuHistory(MostValidators):
 
 
 def read_history(past: PermanentFacts | None) -> BesuHistory:
-    """The history in a past. Empty for a new network."""
+    """Return the Besu history recorded in `past`, or an empty history for a new network."""
     return past.ledger if past is not None and isinstance(past.ledger, BesuHistory) else BesuHistory()
 
 
 def read_rules(past: PermanentFacts) -> ChainRules:
-    """The rules that the chain has, or gets with its last change."""
+    """Return the chain's rules as of its most recent change, even if that change is still pending."""
     changes = read_history(past).changes
     return changes[-1].rules if changes else ChainRules.of(read_settings(past.founding))
 
 
 def plan_change(past: PermanentFacts, network: Network) -> RuleChange | None:
-    """The change that gives the chain the rules of `network`. None if it has them."""
+    """Return the change that switches the chain to the rules of `network`, or None if the rules already match."""
     ledger = read_history(past)
     rules = ChainRules.of(read_settings(network))
     if rules == read_rules(past):
@@ -82,7 +90,7 @@ def plan_change(past: PermanentFacts, network: Network) -> RuleChange | None:
     earliest = max([ledger.observed_at, *(change.time for change in ledger.changes)])
     if rules.evm_version != FORKS[0]:
         return RuleChange(earliest + room, rules, room)
-    # the block after the newest one may be due already
+    # the next block may already be due
     most_blocks = math.ceil((earliest + room - ledger.observed_at) / read_rules(past).block_period) + 1
     return RuleChange(earliest + room, rules, room, block=(ledger.newest_block or 0) + most_blocks)
 
@@ -96,9 +104,9 @@ def _with_validators(ledger: BesuHistory, validators: MostValidators) -> BesuHis
 
 
 def after(past: PermanentFacts, network: Network) -> BesuHistory:
-    """The ledger's history for a deployment of `network`."""
+    """Return the ledger's history as it will be after deploying `network`."""
     ledger = _with_validators(read_history(past), history.after(past, network))
-    if network.platform.type != past.founding.platform.type:  # `change_rules` refuses it
+    if network.platform.type != past.founding.platform.type:  # `change_rules` refuses a change of platform
         return ledger
     if past.ledger is None and past.applied is past.founding and can_found_together(network):
         return replace(ledger, founds_together=True, voting=None)
@@ -113,7 +121,10 @@ def after(past: PermanentFacts, network: Network) -> BesuHistory:
 
 
 def settle(past: PermanentFacts, installed: Mapping[str, Installed]) -> BesuHistory:
-    """The history with what has happened. A complete deployment has waited for the blocks of its change."""
+    """Update the history with the outcome of the last deployment.
+
+    A complete deployment has waited for blocks under the new rules, so its changes are marked as reached.
+    """
     ledger = _with_validators(read_history(past), history.settle(past, installed))
     if not past.is_complete:
         return ledger
@@ -121,9 +132,10 @@ def settle(past: PermanentFacts, installed: Mapping[str, Installed]) -> BesuHist
 
 
 def recover(past: PermanentFacts, objects: Mapping[str, Sequence[Object]]) -> PermanentFacts:
-    """The past with the rules and the restrictions that the chain really has; `past` itself if it knows them.
+    """Return `past`, corrected to match the chain's actual rules and access restrictions.
 
-    `objects` are the Secrets and StatefulSets of each organization that can be read, and the genesis if no record has it.
+    If nothing needs correcting, return the same object. `objects` holds the Secrets and StatefulSets of each readable
+    organization, plus the genesis if no record has it.
     """
     everything = [obj for own_objects in objects.values() for obj in own_objects]
     recovered = past
@@ -167,7 +179,9 @@ def _correct_changes(past: PermanentFacts, objects: Sequence[Object]) -> Permane
 
 
 def _correct_restrictions(past: PermanentFacts, objects: Sequence[Object]) -> PermanentFacts:
-    """A preset without them then announces that it opens the network."""
+    """Record the allowlist and the RPC token found on running nodes, so that a preset that removes them triggers a
+    warning.
+    """
     applied = past.applied
     known = (past.deployed, past.applied)
     if running_rules.has_allowlist(objects) and not any(read_settings(network).node_allowlist for network in known):
@@ -183,19 +197,19 @@ def _find_last_time(ledger: BesuHistory) -> int:
 
 
 def _find_last_confirmed(network: Network, objects: Mapping[str, Sequence[Object]]) -> int:
-    """The time of the latest change that the confirmations make count. 0 without one."""
+    """Return the time of the latest change that has enough confirmations to take effect, or 0 if there is none."""
     times = {name: running_rules.list_confirmed_times(own_objects) for name, own_objects in objects.items()}
     for time in sorted(set[int]().union(*times.values()), reverse=True):
         unconfirmed = [
             owner for owner in network.organizations if owner.name in times and time not in times[owner.name]
         ]
-        if not _keeps_former_rules(network, unconfirmed):
+        if not _keeps_previous_rules(network, unconfirmed):
             return time
     return 0
 
 
-def _keeps_former_rules(network: Network, unconfirmed: Sequence[Organization]) -> bool:
-    """Validators without a confirmation keep the former rules. If they are a quorum, so does the chain."""
+def _keeps_previous_rules(network: Network, unconfirmed: Sequence[Organization]) -> bool:
+    """Return whether the chain keeps its previous rules because the validators without a confirmation form a quorum."""
     needed = quorum(count_validators(network), read_settings(network).consensus)
     return sum(besu_roles(organization).validators for organization in unconfirmed) >= needed
 
@@ -203,7 +217,11 @@ def _keeps_former_rules(network: Network, unconfirmed: Sequence[Organization]) -
 def undoes_rules(
     complete: Sequence[Object], present: Sequence[Object], earlier: Sequence[Object], secrets: Sequence[Object]
 ) -> bool:
-    """Whether a release's `earlier` objects lack a change of its last `complete` ones, or a confirmed one of the `present`."""
+    """Return whether rolling a release back to its `earlier` objects would undo a rule change.
+
+    That is the case if they are missing a change from the last `complete` revision, or a confirmed change from the
+    `present` one.
+    """
     known = running_rules.find_newest_rules(earlier).time
     tried = running_rules.find_newest_rules(present).time
     return (
@@ -214,23 +232,23 @@ def undoes_rules(
 
 
 def describe_own_rules(past: PermanentFacts) -> str:
-    """What the nodes need beyond their preset and their genesis. Empty if there is nothing."""
+    """Describe what the nodes need in addition to the preset and the genesis, or return "" if they need nothing else."""
     ledger = read_history(past)
-    return "changes of the chain's rules" if ledger.changes or ledger.has_gas_target else ""
+    return "chain rule changes" if ledger.changes or ledger.has_gas_target else ""
 
 
 def describe_joint_change(past: PermanentFacts) -> str:
-    """The change of this history that all organizations must make in one run. Empty if there is none."""
+    """Describe the pending change that all organizations must deploy in the same run, or return "" if there is none."""
     is_open = any(change.state == "proposed" for change in read_history(past).changes)
-    return "the change of the chain's rules" if is_open else ""
+    return "the chain rule change" if is_open else ""
 
 
 def observe(
     past: PermanentFacts, wanted: Network, now: float, read: Read, read_height: Callable[[], int | None] = lambda: None
 ) -> BesuHistory:
-    """The history with what the clusters show at the Unix time `now`, before a deployment of `wanted`.
+    """Return the history updated with the state of the clusters at the Unix time `now`, before `wanted` is deployed.
 
-    `read_height` returns the chain's newest block, or None if no node that has it answers.
+    `read_height` returns the latest block number, or None if no node that has the block responds.
     """
     ledger = _settle_last_change(past, now, read)
     change = plan_change(replace(past, ledger=ledger), wanted)
@@ -250,27 +268,27 @@ def _settle_last_change(past: PermanentFacts, now: float, read: Read) -> BesuHis
         return ledger
     *earlier, change = ledger.changes
     network = past.applied
-    unconfirmed, has_begun = _read_confirmations(network, change, read)
-    if unconfirmed and has_begun and now < change.confirm_by + _CLOCK_TOLERANCE:
-        return ledger  # it can still be confirmed everywhere
-    if _keeps_former_rules(network, unconfirmed):
-        was_too_short = has_begun or (now >= change.confirm_by and _has_reached_all_nodes(network, change, read))
+    unconfirmed, has_started = _read_confirmations(network, change, read)
+    if unconfirmed and has_started and now < change.confirm_by + _CLOCK_TOLERANCE:
+        return ledger  # there is still time to confirm the change everywhere
+    if _keeps_previous_rules(network, unconfirmed):
+        was_too_short = has_started or (now >= change.confirm_by and _has_reached_all_nodes(network, change, read))
         return replace(ledger, changes=tuple(earlier), least_room=2 * change.room if was_too_short else 0)
     return replace(ledger, changes=(*earlier, replace(change, state="confirmed")))
 
 
 def _read_confirmations(network: Network, change: RuleChange, read: Read) -> tuple[list[Organization], bool]:
-    """The organizations that have not confirmed a change, and whether a run has begun to confirm it."""
+    """Return the organizations that have not confirmed a change, and whether any run has started to confirm it."""
     unconfirmed = []
-    has_begun = False
+    has_started = False
     for organization in network.organizations:
         job = _find_job(network, organization, change, read)
         secret = read(organization.cluster, _locate(network, organization, "v1", "Secret", change.secret))
-        if secret is None and not _is_ready(job):  # the volumes remember a confirmation whose Secret is lost
+        if secret is None and not _is_ready(job):  # if the Secret was lost, the volumes still record the confirmation
             unconfirmed.append(organization)
         if secret is not None or job:
-            has_begun = True
-    return unconfirmed, has_begun
+            has_started = True
+    return unconfirmed, has_started
 
 
 def _locate(network: Network, organization: Organization, api_version: str, kind: str, name: str) -> ObjectRef:
@@ -282,7 +300,10 @@ def _is_ready(workload: Object | None) -> bool:
 
 
 def _find_job(network: Network, organization: Organization, change: RuleChange, read: Read) -> Object | None:
-    """The Job that waits for this change. It starts after the confirmation, or writes that itself."""
+    """Return the organization's Job for this change, if any.
+
+    The Job either starts after the confirmation or writes it.
+    """
     job = read(organization.cluster, _locate(network, organization, "batch/v1", "Job", CONFIRMATION))
     variable = {"name": "SECRET", "value": change.secret}
     is_own = any(variable in container.env for container in Workload(job).pod_spec.containers)
@@ -304,7 +325,10 @@ def _has_reached_all_nodes(network: Network, change: RuleChange, read: Read) -> 
 
 
 def _find_leavers(past: PermanentFacts, wanted: Network, read: Read) -> dict[Member, Object | None]:
-    """The StatefulSet of each validator of this operator that has left the preset. No plan installs or repairs it."""
+    """Return the StatefulSet, or None, of each of this operator's validators that was removed from the preset.
+
+    No plan installs or repairs these validators.
+    """
     staying = set(list_nodes(wanted, "validator"))
     foreign_names = {organization.name for organization in wanted.organizations if not organization.managed}
     own = {owner.name: owner for owner in past.applied.organizations if owner.managed and owner.state == "new"}
@@ -316,12 +340,12 @@ def _find_leavers(past: PermanentFacts, wanted: Network, read: Read) -> dict[Mem
 
 
 def grew(past: PermanentFacts) -> bool:
-    """Whether a member needs the recorded past, because its nodes need the changes of the rules."""
+    """Return whether a member organization needs the recorded history, because its nodes must apply the rule changes."""
     return bool(read_history(past).changes)
 
 
 def to_data(ledger: BesuHistory) -> dict[str, str]:
-    """Convert the history to entries of a ConfigMap."""
+    """Serialize the history as ConfigMap data."""
     data = history.to_data(ledger)
     if ledger.changes:
         data[_CHANGES_KEY] = json.dumps([asdict(change) for change in ledger.changes], sort_keys=True)
@@ -333,7 +357,7 @@ def to_data(ledger: BesuHistory) -> dict[str, str]:
 
 
 def of_data(data: Mapping[str, str], founding: Network) -> BesuHistory:
-    """Read the history from these entries. Raises ValueError, KeyError or TypeError for invalid data."""
+    """Parse the history from ConfigMap data. Raise ValueError, KeyError or TypeError if the data is invalid."""
     changes = tuple(_read_change(JsonView(entry)) for entry in json.loads(data.get(_CHANGES_KEY) or "[]"))
     ledger = BesuHistory(changes=changes, has_gas_target=_GAS_TARGET_KEY in data)
     count = data.get(_COUNT_KEY, "").partition(";")[0]
@@ -341,8 +365,10 @@ def of_data(data: Mapping[str, str], founding: Network) -> BesuHistory:
 
 
 def _read_change(entry: JsonView) -> RuleChange:
-    """The data may come from another operator's bundle, and the values reach a shell script."""
+    """Parse a change strictly, because it may come from another operator's bundle and its values end up in a shell
+    script.
+    """
     rules = ChainRules.of(Besu.model_validate({**entry["rules"], "type": "besu"}))
     if entry["state"] not in get_args(State):
-        raise ValueError(f"a change of the rules has the unknown state {entry['state']}")
+        raise ValueError(f"a rule change has the unknown state {entry['state']}")
     return RuleChange(int(entry["time"]), rules, int(entry["room"]), entry["state"], int(entry["block"]))

@@ -1,4 +1,7 @@
-"""Create the keys of a Besu validator before the genesis. The hook of its chart then finds them, and creates none."""
+"""Generate a Besu validator's keys before the genesis is created.
+
+The chart's hook then uses them instead of creating new ones.
+"""
 
 from __future__ import annotations
 
@@ -6,17 +9,18 @@ from bevel_tui.platforms.ethereum.node_keys import make_node_keys
 
 #: the value of `KeysStep.keys`
 KIND = "besu-node"
-#: the keys that both the genesis Job and the hook write; the genesis Job misspells another one as accountAdddress
+#: the keys that both the genesis Job and the hook write; accountAddress is omitted because the genesis Job spells it
+#: accountAdddress
 NAMES = ("nodekey", "nodekey.pub", "enode", "accountPrivate.key", "accountPassword", "accountKeystore")
 PRIVATE_NAMES = ("nodekey", "accountPrivate.key", "accountPassword", "accountKeystore")
-#: the entry with the validator's address, in this Secret and in the node's ConfigMap
+#: the key that holds the validator's address, in both this Secret and the node's ConfigMap
 ADDRESS = "address"
-#: creates the same files [besu-node/templates/node-hooks-pre-install.yaml]
+#: the equivalent command in the chart [besu-node/templates/node-hooks-pre-install.yaml]
 TOOL = "npx quorum-genesis-tool --validators 0 --members 1 --bootnodes 0"
 
 
 def make(password: str) -> dict[str, str]:
-    """Create the values, under the names that the hook gives them."""
+    """Generate a node's keys, using the same entry names as the chart's hook."""
     keys = make_node_keys(password)
     keys["accountPrivate.key"] = keys.pop("accountPrivateKey")
     return {**keys, "enode": keys["nodekey.pub"]}

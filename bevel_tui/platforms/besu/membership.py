@@ -1,15 +1,16 @@
-"""Steps that make the validators and peers of a Besu ledger those of the preset, in whichever cluster they run.
+"""Plan the steps that bring a Besu ledger's validators and peers in line with the preset, across all clusters.
 
-The genesis has the founder's first validators, and those that `founding` adds. Every other node creates its keys in its
-own namespace, and two Jobs in each organization do the rest:
+The genesis contains the founder's initial validators and those added by `founding`. Every other node generates its keys
+in its own namespace, and two Jobs in each organization do the rest:
 
-1. ``announce-validators`` waits until the organization's validators have the ledger, and writes their addresses and enodes
-   into a ConfigMap. Handoffs copy it to the other organizations.
-2. ``admit-validators`` enters all validators in the organization's list of peers, so that no cluster depends on the
-   founder's. Then the organization's nodes vote, which they do only for a request from inside their cluster.
+- First, ``announce-validators`` waits until the organization's validators have synced the ledger, and writes their
+  addresses and enodes to a ConfigMap. Handoffs copy the ConfigMap to the other organizations.
+- Then ``admit-validators`` adds all validators to the organization's peer list, so that no cluster depends on the
+  founder's, and has the organization's nodes vote. Nodes only accept that request from inside their own cluster.
 
-Each Job states the whole wanted set and Besu counts the votes, so the organizations need no order and may have
-different operators. With the allowlist, ``announce-nodes`` and ``admit-nodes`` do the same for all nodes, without votes.
+Each Job votes for the complete desired set and Besu counts the votes, so the organizations can deploy in any order and
+may have different operators. If the allowlist is enabled, ``announce-nodes`` and ``admit-nodes`` do the same for all
+nodes, without voting.
 """
 
 from __future__ import annotations
@@ -48,15 +49,15 @@ _LIST_METHODS = {
     "ibft2": "ibft_getValidatorsByBlockNumber",
     "clique": "clique_getSigners",
 }
-#: the time that a later organization's validators get to download the ledger, in addition to the step's timeout
+#: extra time, on top of the step's timeout, for a joining organization's validators to sync the ledger
 _DOWNLOAD_SECONDS = 600
 
 
 def plan_membership(network: Network, most_validators: Mapping[str, int]) -> list[Step]:
-    """The steps of all organizations.
+    """Plan the announcement and admission steps of all organizations.
 
-    `most_validators` is the largest number of validators that each organization has had. It is empty while the genesis
-    has all validators.
+    `most_validators` maps each organization to the highest number of validators it has ever had. It is empty as long as
+    all validators are in the genesis.
     """
     steps: list[Step] = []
     if read_settings(network).node_allowlist:
@@ -68,7 +69,7 @@ def plan_membership(network: Network, most_validators: Mapping[str, int]) -> lis
 
 @dataclass(frozen=True)
 class _AdmissionRound:
-    """The announcements of all nodes or of the validators, and their admission."""
+    """Plans the Jobs that announce and admit either all nodes or only the validators."""
 
     network: Network
     subject: Literal["nodes", "validators"]
@@ -77,7 +78,7 @@ class _AdmissionRound:
     def plan(self) -> list[Step]:
         deployed = [organization for organization in self.network.organizations if organization.state == "new"]
         sources = [source for source in deployed if self.subject == "nodes" or source.name in self.most_validators]
-        # members know the founder's nodes already
+        # member organizations already know the founder's nodes
         organizations = deployed if len(sources) > 1 else sources
         steps: list[Step] = [self._plan_announcement(source) for source in sources]
         admissions = []
@@ -91,15 +92,16 @@ class _AdmissionRound:
     def _choose_waits(
         self, organizations: Sequence[Organization], admissions: Sequence[ReleaseStep]
     ) -> list[ReleaseStep]:
-        """The admissions of these organizations, of which only the necessary ones wait for their Jobs."""
+        """Return the admission steps, changed so that they only wait for their Jobs where necessary."""
         if all(organization.managed for organization in organizations):
-            # only the last one waits for the votes, so that tools can install them one after the other
+            # Only the last step waits for the votes, so that other tools can install the releases sequentially.
             first, *others = admissions
             last = replace(first, needs=(*first.needs, *(step.id for step in others)))
             return [*map(without_wait, others), last]
-        # Other operators vote when they deploy. But a validator must not be uninstalled before it is voted out.
+        # Other operators vote whenever they deploy, so only wait where a validator must be voted out before it is
+        # uninstalled.
         return [
-            admission if self._list_former(organization) else without_wait(admission)
+            admission if self._list_removed_validators(organization) else without_wait(admission)
             for organization, admission in zip(organizations, admissions, strict=True)
         ]
 
@@ -109,25 +111,31 @@ class _AdmissionRound:
     def _list_wanted(self, organization: Organization) -> list[NamedRelease]:
         return [node for node in self._list_nodes(organization) if self.subject == "nodes" or node.role == "validator"]
 
-    def _name_set(self, organization: Organization) -> str:
-        """A name that changes with the announced nodes. Announcements and bundles under an earlier one do not count."""
+    def _make_set_name(self, organization: Organization) -> str:
+        """Return a name that changes with the set of announced nodes, so that outdated announcements and bundles are
+        ignored.
+        """
         roles = besu_roles(organization)
         return f"{roles.validators}-validators" + (f"-{roles.members}-members" if self.subject == "nodes" else "")
 
-    def _list_former(self, organization: Organization) -> list[NamedRelease]:
-        """The validators that an organization has had beyond its present number. They run until they are voted out."""
+    def _list_removed_validators(self, organization: Organization) -> list[NamedRelease]:
+        """Return the validators that an organization has removed. They keep running until they are voted out."""
         most = list_validators(self.network, organization, self.most_validators.get(organization.name, 0))
         return list(most[besu_roles(organization).validators :])
 
-    def _name_host(self, organization: Organization, node: NamedRelease) -> str:
-        """The host in a node's enode. [besu-node/templates/_helpers.tpl]"""
+    def _get_hostname(self, organization: Organization, node: NamedRelease) -> str:
+        """Return the hostname in a node's enode URL. [besu-node/templates/_helpers.tpl]"""
         if self.network.gateway.type != "none":
             return f"{node.name}.{domain_of(self.network, organization)}"
         name = full_name(node.chart, node.name)
         return f"{name}-0.{name}.{namespace_of(self.network, organization)}.{choose_service_suffix(self.network)}"
 
     def _list_needs(self, organization: Organization) -> tuple[str, ...]:
-        """With the allowlist, a node has no peers before it is admitted, so the round for all nodes cannot wait for it."""
+        """Return the IDs of the steps that must finish before an organization's Jobs start.
+
+        With the allowlist, a node has no peers until it is admitted, so the round for all nodes cannot wait for the
+        nodes.
+        """
         genesis, *nodes = releases(self.network, organization)
         earlier = [genesis] if self.subject == "nodes" else nodes
         return (
@@ -140,16 +148,16 @@ class _AdmissionRound:
         nodes = [
             {
                 "name": node.name,
-                "host": self._name_host(organization, node),
+                "host": self._get_hostname(organization, node),
                 "addressMap": f"{full_name(node.chart, node.name)}-address",
                 "isWanted": node in wanted,
             }
-            for node in (*wanted, *self._list_former(organization))
+            for node in (*wanted, *self._list_removed_validators(organization))
         ]
         environment = {
             "ANNOUNCEMENT": f"besu-own-{self.subject}",
             "NODES": json.dumps(nodes),
-            "SET_NAME": self._name_set(organization),
+            "SET_NAME": self._make_set_name(organization),
             "SYNCED_URLS": join_urls(self.network, organization, wanted) if self.subject == "validators" else "",
         }
         about = f"publish the addresses of the {self.subject} of {organization.name}"
@@ -162,7 +170,7 @@ class _AdmissionRound:
     def _plan_handoff(self, source: Organization, target: Organization) -> HandoffStep:
         namespace = namespace_of(self.network, source)
         return HandoffStep(
-            id=handoff_id(self._name_set(source), source.name, target.name),
+            id=handoff_id(self._make_set_name(source), source.name, target.name),
             **place_handoff(self.network, source, target),
             needs=(identify_release(self.network, source, f"announce-{self.subject}"),),
             estimate=0.2,
@@ -180,13 +188,17 @@ class _AdmissionRound:
         *,
         is_source: bool,
     ) -> ReleaseStep:
-        """`handoffs` bring the announcements of the `others`. `is_source`: the organization has one, too."""
+        """Plan the Job that admits the announced nodes in one organization.
+
+        `handoffs` deliver the announcements of the `others`. `is_source` is true if this organization also has an
+        announcement.
+        """
         sources = {name_variable(index): source for index, source in enumerate(others)}
         needs = [handoff.id for handoff in handoffs]
         if is_source:
             sources[OWN_VARIABLE] = organization
             needs.insert(0, identify_release(self.network, organization, f"announce-{self.subject}"))
-        environment = self._describe_admission(organization, sources)
+        environment = self._build_admission_environment(organization, sources)
         values = {"environment": environment, "ownAnnouncement": f"besu-own-{self.subject}" if is_source else ""}
         step = self._plan_job(organization, "admit", values, environment["KNOWN"])
         step = replace(
@@ -199,10 +211,12 @@ class _AdmissionRound:
         )
         return finish_job(step)
 
-    def _describe_admission(self, organization: Organization, sources: Mapping[str, Organization]) -> dict[str, str]:
-        """The Job's environment. `sources` are by the variable with their announcement."""
+    def _build_admission_environment(
+        self, organization: Organization, sources: Mapping[str, Organization]
+    ) -> dict[str, str]:
+        """Return the admission Job's environment. `sources` maps each announcement's variable to its organization."""
         consensus = read_settings(self.network).consensus
-        nodes = [*self._list_nodes(organization), *self._list_former(organization)]
+        nodes = [*self._list_nodes(organization), *self._list_removed_validators(organization)]
         return {
             "SOURCES": json.dumps(
                 [{"variable": name, "hosts": self._map_hosts(owner)} for name, owner in sources.items()]
@@ -214,19 +228,24 @@ class _AdmissionRound:
         }
 
     def _wait_for_names(self, organization: Organization, others: Sequence[Organization]) -> tuple[StepNeed, ...]:
-        """Besu resolves the name of a peer once."""
+        """Return a wait for the DNS names of the other organizations' nodes, because Besu resolves a peer's name only
+        once.
+        """
         names = tuple(host for source in others for host in self._map_hosts(source).values())
         if self.network.gateway.type == "none" or not names:
             return ()
         return (StepNeed(dns_step_id(organization.cluster), "resolved", names=names),)
 
     def _estimate_votes(self) -> float:
-        """Seconds for the most votes that a run can need. A block has one vote, and a change needs one of each proposer."""
+        """Estimate the worst-case voting time in seconds.
+
+        Each block carries one vote, and a change needs a vote from each proposer.
+        """
         validators = sum(self.most_validators.values())
         return validators * validators / 2 * idle_period(read_settings(self.network))
 
     def _map_hosts(self, organization: Organization) -> dict[str, str]:
-        return {node.name: self._name_host(organization, node) for node in self._list_wanted(organization)}
+        return {node.name: self._get_hostname(organization, node) for node in self._list_wanted(organization)}
 
     def _plan_job(
         self, organization: Organization, action: str, values: Mapping[str, object], product: str
@@ -238,7 +257,7 @@ class _AdmissionRound:
 
 
 def join_urls(network: Network, organization: Organization, nodes: Sequence[NamedRelease]) -> str:
-    """The addresses at which a Job of the organization can call all methods of these nodes."""
+    """Return the space-separated URLs at which the organization's Jobs can call any RPC method on these nodes."""
     namespace = namespace_of(network, organization)
     port = ADMINISTRATION_PORT if organization.is_closed else HTTP_PORT
     return " ".join(f"http://{full_name(node.chart, node.name)}.{namespace}:{port}" for node in nodes)
@@ -251,7 +270,10 @@ def plan_job(
     values: Mapping[str, object],
     needs: tuple[str, ...],
 ) -> ReleaseStep:
-    """A release of `membership_chart`, whose name begins with its action. Pass the result to `finish_job`."""
+    """Plan a release of `membership_chart`.
+
+    The release name must start with the action. Pass the result to `finish_job`.
+    """
     placement = shared_chart_values.placement_values(network)
     global_values = {"serviceAccountName": name_account(network), **({"placement": placement} if placement else {})}
     action = release.partition("-")[0]
@@ -267,10 +289,10 @@ def plan_job(
 
 
 def finish_job(step: ReleaseStep) -> ReleaseStep:
-    """The step with its expected objects."""
+    """Return the step with its expected objects filled in."""
     return release_steps.finish_step(step, membership_chart.manifests(step), membership_chart.behaviours[CHART])
 
 
 def without_wait(step: ReleaseStep) -> ReleaseStep:
-    """The step ends when its Job has written its products. The Job goes on until its work is done."""
+    """Return a step that finishes as soon as its Job has written its output, leaving the Job running in the background."""
     return replace(step, waits_up_to=0, later=tuple(expected.ref for expected in step.expects))

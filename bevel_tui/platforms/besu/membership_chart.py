@@ -1,6 +1,8 @@
-"""A chart of bevel-tui with one Job, which announces an organization's nodes, admits those of the network, or confirms new rules.
+"""A built-in chart whose single Job announces an organization's nodes, admits the network's nodes, or confirms new
+rules.
 
-`membership` and `chain_rules` explain the design. The values are the Job's environment, so the Job runs again when they change.
+See `membership` and `chain_rules` for the design. The values become the Job's environment, so the Job reruns when they
+change.
 """
 
 from __future__ import annotations
@@ -18,9 +20,9 @@ from bevel_tui.records.text.shell import read_script
 
 CHART = "besu-membership"
 VERSION = "1.0.0"
-#: the data key of an announcement, and of the known nodes
+#: the ConfigMap key for announcements and for the list of known nodes
 NODES_KEY = "nodes.json"
-#: the variable with the organization's own announcement
+#: the environment variable that holds the organization's own announcement
 OWN_VARIABLE = "ANNOUNCED_OWN"
 _SCRIPTS = {"announce": "announce_nodes.sh", "admit": "admit_nodes.sh", "confirm": "confirm_rules.sh"}
 
@@ -35,12 +37,12 @@ behaviours: Mapping[str, ChartBehaviour] = {
 
 
 def name_variable(index: int) -> str:
-    """The variable with the announcement in a release's file of this index."""
+    """Return the name of the environment variable that holds the announcement from the release's file at `index`."""
     return f"ANNOUNCED_{index}"
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """All objects of the chart. Raises KeyError for another chart."""
+    """Return all objects of the release. Raise KeyError if the step uses a different chart."""
     if step.chart != CHART:
         raise KeyError(step.chart)
     chart = Chart(step)

@@ -1,4 +1,7 @@
-"""Steps for a Besu network that has changed since its genesis. The genesis or a hook stores each node's address."""
+"""Plan the steps for a Besu network that has changed since its genesis.
+
+Votes read each node's address from the ConfigMap that the genesis Job or a hook wrote.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +20,7 @@ from bevel_tui.records.steps import ObjectRef, Step
 
 
 def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
-    """All steps of a network with that past, except the gateways'."""
+    """Return all steps for a network with the given history, except the gateway steps."""
     planned = plan_with_first_genesis(partial(planner.steps, past=past), network, past, ports)
     if not list_voters(past, network):
         return planned + plan_votes(network, past, _locate_address)

@@ -1,7 +1,7 @@
-"""Create the ConfigMap with a node's address again from the node's keys.
+"""Recreate a node's address ConfigMap from the node's keys.
 
-A node's pre-delete hook deletes the ConfigMap and keeps the keys. Its pre-install hook would write the address of another
-key into a new one. [besu-node/templates/node-hooks-pre-install.yaml, node-hooks-pre-delete.yaml]
+The pre-delete hook deletes the ConfigMap but keeps the keys. On reinstall, the pre-install hook would write the address
+of a different key to the new ConfigMap. [besu-node/templates/node-hooks-pre-install.yaml, node-hooks-pre-delete.yaml]
 """
 
 from __future__ import annotations
@@ -13,14 +13,14 @@ _SUFFIX = "-address"
 
 
 def find_keys(config_map: str) -> str | None:
-    """The Secret with the keys to which the address in this ConfigMap belongs. None for other ConfigMaps."""
+    """Return the name of the key Secret that belongs to an address ConfigMap, or None for any other ConfigMap."""
     if not config_map.startswith(_NODE) or not config_map.endswith(_SUFFIX):
         return None
     return f"{config_map.removesuffix(_SUFFIX)}-keys"
 
 
 def derive_address(keys: Mapping[str, bytes]) -> dict[str, str]:
-    """The data of the ConfigMap for a node with these keys. Raises ValueError for invalid ones."""
+    """Return the data of the address ConfigMap for a node with these keys. Raise ValueError if the keys are invalid."""
     from eth_keys.datatypes import PublicKey
 
     public = bytes.fromhex(keys.get("nodekey.pub", b"").decode().strip().removeprefix("0x"))

@@ -1,4 +1,4 @@
-"""The steps of a Hyperledger Besu network. `platforms.ethereum.planner` contains the common part with GoQuorum."""
+"""Plan the steps of a Hyperledger Besu network. The logic shared with GoQuorum is in `platforms.ethereum.planner`."""
 
 from __future__ import annotations
 
@@ -36,27 +36,30 @@ from bevel_tui.records.steps import EarlierForm, Produced, ReleaseStep, Step
 
 behaviours = {**BEHAVIOURS, monitoring.BESU.chart: monitoring_chart.BEHAVIOUR}
 
-#: Besu reads tx-pool-layer-max-capacity in bytes, and with the chart's default of 12 it rejects every transaction
+#: tx-pool-layer-max-capacity is in bytes, so with the chart's default of 12, Besu rejects every transaction
 TX_POOL_BYTES = 12_500_000
-#: Besu needs 15 s of processor time to start. The chart's limit of 0.25 stretches them to a minute, even on idle nodes.
-#: Up to a limit of 1, the JVM counts one processor, so it creates the same threads and needs the same memory.
+#: Besu needs 15 s of CPU time to start, which takes a minute under the chart's limit of 0.25, even on an idle machine.
+#: With any limit up to 1, the JVM sees a single CPU, so its thread count and memory use stay the same.
 NODE_CPUS = 1
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """The reduced manifests for a release step. Raises KeyError for a chart of another platform."""
+    """Return the simplified manifests for a release step. Raise KeyError if the chart belongs to another platform."""
     if step.chart in monitoring.PROGRAMS:
         return monitoring.build_manifests(step)
     return expected_objects.manifests(step)
 
 
 def steps(network: Network, ports: Ports | None = None, past: PermanentFacts | None = None) -> tuple[Step, ...]:
-    """All steps of a Besu network except the gateways'. `ports`: p2p port by (cluster, namespace, release)."""
+    """Return all steps of a Besu network except the gateway steps.
+
+    `ports` maps (cluster, namespace, release) to a p2p port.
+    """
     planned = (*_BesuPlanner.plan(network, ports, past), *plan_membership(network, list_voters(past, network)))
     return tuple(add_confirmations(network, past, planned))
 
 
-#: the JSON-RPC interfaces in the chart's default values, and Clique's [besu-node/values.yaml]
+#: the chart's default JSON-RPC APIs, plus the Clique API [besu-node/values.yaml]
 CLIQUE_APIS = (
     '["DEBUG","ETH", "ADMIN", "WEB3", "IBFT", "NET", "TRACE", "EEA", "PRIV", "QBFT", "PERM", "TXPOOL", "CLIQUE"]'
 )
@@ -76,7 +79,7 @@ class _BesuPlanner(EthereumPlanner):
 
     @property
     def in_genesis(self) -> Besu:
-        """The settings with the rules that the chain began with."""
+        """The current settings, but with the chain rules from the original genesis."""
         founded = versions.read_settings(self.founding)
         return self.besu.model_copy(update={name: getattr(founded, name) for name in (*TIMED_SETTINGS, "gas_limit")})
 
@@ -121,13 +124,20 @@ class _BesuPlanner(EthereumPlanner):
         return containers.change_node_containers(step, has_tessera=has_tessera(self.network, release))
 
     def earlier_forms(self, values: Mapping[str, Any], step: ReleaseStep) -> tuple[EarlierForm, ...]:
-        """All earlier forms had the chart's CPU limit and Besu's interval for retries. Neither is a reason to restart a node."""
+        """Return the forms in which older versions of bevel-tui deployed this release.
+
+        They all had the chart's CPU limit and Besu's default redial interval, neither of which justifies restarting a
+        node.
+        """
         patches = tuple(patch for patch in step.patches if patch != PEER_RETRY)
         forms = (EarlierForm(step.values, patches), *super().earlier_forms(values, replace(step, patches=patches)))
         return tuple(replace(form, values=_drop_cpu_limit(form.values)) for form in forms)
 
     def genesis_products(self, organization: Organization, validators: int) -> tuple[Produced, ...]:
-        """The ConfigMaps and Secrets that the genesis Job writes. They are kept as long as the chain data."""
+        """Return the ConfigMaps and Secrets that the genesis Job writes.
+
+        They are retained along with the chain data.
+        """
         files = {"besu-genesis": "genesis.json", "besu-peers": "static-nodes.json", "besu-bootnodes": "bootnodes-json"}
         products = [
             Produced(self.locate(organization, "ConfigMap", name), (key,), keep=True) for name, key in files.items()
@@ -143,12 +153,12 @@ class _BesuPlanner(EthereumPlanner):
         bootnode = besu.bootnodes and release.name == first.name and not is_joining(self.network, organization)
         password = passwords.choose_value(self.network, organization)
         apis = self.choose_apis(organization)
-        # another spelling would restart a running node
+        # changing how the image name is written would restart running nodes
         repository = "docker.io/hyperledger/besu" if self.network.has_current_defaults else "hyperledger/besu"
         history = read_history(self.past)
         return {
             **({"chainRules": build_node_values(self.in_genesis, history.changes)} if history.changes else {}),
-            # as text, because Helm gives a large number an exponent
+            # a string, because Helm renders large numbers in scientific notation
             **({"gasTarget": str(besu.gas_limit or HIGHEST_GAS_LIMIT)} if history.has_gas_target else {}),
             "image": {"besu": {"repository": repository, "tag": besu.version}},
             "node": {
@@ -167,15 +177,18 @@ class _BesuPlanner(EthereumPlanner):
         }
 
     def choose_apis(self, organization: Organization) -> str | None:
-        """The JSON-RPC interfaces of an organization's nodes. None: the chart's default."""
+        """Return the JSON-RPC APIs to enable on an organization's nodes, or None to use the chart's default."""
         if organization.is_closed:
             is_removed = versions.has_change(versions.read_version(self.network), "no_privacy_apis")
             return json.dumps([api for api in BESU_PUBLIC_APIS if not (is_removed and api in versions.PRIVACY_APIS)])
-        # the chart does not enable Clique's interface, which is necessary for votes and for the list of signers
+        # The chart does not enable the Clique API, which is required for voting and for listing the signers.
         return CLIQUE_APIS if self.besu.consensus == "clique" else None
 
     def node_products(self, organization: Organization, node: str) -> tuple[Produced, ...]:
-        """The keys and the address. The pre-install hook writes the latter, and the pre-delete hook deletes it."""
+        """Return a node's key Secret and address ConfigMap.
+
+        The pre-install hook writes the ConfigMap, and the pre-delete hook deletes it.
+        """
         name = full_name("besu-node", node)
         return (
             Produced(self.locate(organization, "Secret", f"{name}-keys"), keys.NAMES, keys.PRIVATE_NAMES, keep=True),

@@ -1,4 +1,4 @@
-"""Rules for Besu: names that conflict in the charts' hooks, and the genesis."""
+"""Preset validation rules for Besu: names that would clash in the charts' hooks, and genesis settings."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ from bevel_tui.platforms.ethereum import rules
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 
-#: release names end with a number, and `validator-1` is part of `validator-10`
+#: release names end in a number, and `validator-1` is a substring of `validator-10`
 MOST_PER_ROLE = 9
 
 
 def check_node_counts(network: Network) -> Iterator[PresetProblem]:
-    """An organization can have at most nine nodes of a role."""
+    """Check that no organization has more than nine nodes of the same role."""
     for i, organization in enumerate(network.organizations):
         roles = ethereum.besu_roles(organization)
         path = ("organizations", i, "besu")
@@ -36,16 +36,16 @@ def check_node_counts(network: Network) -> Iterator[PresetProblem]:
 
 def _explain_limit(prefix: str) -> str:
     return (
-        f"at most {MOST_PER_ROLE}: Bevel's hooks remove peers whose names begin with the release name, so "
+        f"at most {MOST_PER_ROLE}: Bevel's hooks remove peers whose names start with the release name, so "
         f"installing or removing {prefix}-1 would also remove {prefix}-10"
     )
 
 
 def check_release_names(network: Network) -> Iterator[PresetProblem]:
-    """No release name may occur in another node's enode, because the hook would delete that node from the list of
-    peers.
+    """Check that no release name appears in another node's enode URL, because the hook would remove that node from the
+    peer list.
 
-    The chart compares every entry of static-nodes.json with the release name as a regular expression.
+    The chart uses the release name as a regular expression and matches it against every entry in static-nodes.json.
     [besu-node/templates/node-hooks-pre-install.yaml, node-hooks-pre-delete.yaml]
     """
     ports = names_and_ports.p2p_ports(network)
@@ -57,16 +57,16 @@ def check_release_names(network: Network) -> Iterator[PresetProblem]:
 
 
 def _list_enodes(network: Network, organization: Organization, ports: PortMap) -> list[tuple[NamedRelease, str]]:
-    """An organization's nodes, each with its entries in the list of peers."""
+    """Return each of an organization's nodes together with its entries in the peer list."""
     nodes = [node for node in ethereum.releases(network, organization)[1:] if node.index < MOST_PER_ROLE]
     addresses = ((node, list_addresses(network, organization, node, ports)) for node in nodes)
     return [(node, "\n".join(f"enode://@{address}" for address in own)) for node, own in addresses]
 
 
 def list_addresses(network: Network, organization: Organization, node: NamedRelease, ports: PortMap) -> Iterator[str]:
-    """The addresses after ``enode://<public key>@`` that a node has in static-nodes.json over time.
+    """Yield every address that a node can have after ``enode://<public key>@`` in static-nodes.json.
 
-    A validator of the founder first has the address that the genesis Job wrote. The node's own hook replaces it.
+    A founder's validator starts with the address that the genesis Job wrote, which the node's own hook then replaces.
     [besu-genesis/templates/genesis-job-init.yaml, besu-node/templates/_helpers.tpl besu-node.enodeURL]
     """
     namespace = organizations.namespace_of(network, organization)
@@ -83,10 +83,12 @@ def list_addresses(network: Network, organization: Organization, node: NamedRele
 def _find_conflict(
     own: Sequence[tuple[NamedRelease, str]], others: Sequence[tuple[NamedRelease, str]]
 ) -> tuple[NamedRelease, NamedRelease] | None:
-    """The first own node whose name occurs in the entries of another node, and that node."""
+    """Return the first node in `own` whose name appears in the entries of a node in `others`, along with that other
+    node.
+    """
     all_entries = "\n".join(entries for _, entries in others)
     for release, _ in own:
-        if release.name not in all_entries:  # one search is enough for most pairs of a large network
+        if release.name not in all_entries:  # in a large network, this single search rules out most pairs
             continue
         for victim, entries in others:
             if victim.name != release.name and release.name in entries:
@@ -95,7 +97,7 @@ def _find_conflict(
 
 
 def _report_substring(network: Network, i: int, j: int, release: NamedRelease, victim: NamedRelease) -> PresetProblem:
-    """The problem for a release name that occurs in an enode of another or the same organization."""
+    """Build the error for a release name that appears in another node's enode URL, in any organization."""
     organization = network.organizations[i]
     other_organization = network.organizations[j]
     namespace = organizations.namespace_of(network, other_organization)
@@ -103,40 +105,42 @@ def _report_substring(network: Network, i: int, j: int, release: NamedRelease, v
     path: YamlPath
     if release.name in namespace:
         path = ("organizations", j, "namespace" if other_organization.namespace else "name")
-        place = f"in its namespace {namespace}"
+        place = f"in the namespace {namespace}"
     elif release.name in domain:
         path = ("clusters", [c.name for c in network.clusters].index(other_organization.cluster), "domain")
-        place = f"in its domain {domain}"
+        place = f"in the domain {domain}"
     else:
         path = ("organizations", i, "name")
-        place = f"in its release name {victim.name}" if release.name in victim.name else "in its address"
+        place = f"in the release name {victim.name}" if release.name in victim.name else "in another node's address"
     return error(
         "substring-trap",
         path,
-        f"{release.name} of {organization.name} appears {place}, so Bevel's hooks, which remove peers whose entry "
-        f"contains the release name, would also remove {victim.name} of {other_organization.name}; choose another name",
+        f"the name of {organization.name}/{release.name} appears {place}. Bevel's hooks remove all peers that "
+        f"match the name, so they would also remove {other_organization.name}/{victim.name}; choose another name",
     )
 
 
 def check_fork(network: Network) -> Iterator[PresetProblem]:
-    """The version must have the fork."""
+    """Check that the Besu version supports the configured EVM fork."""
     besu = versions.read_settings(network)
     version = versions.read_version(network)
-    # an omitted version is known only when the network is planned
+    # if the preset omits the version, it is only known at planning time
     is_known = version is not None and "version" in besu.model_fields_set
     forks = versions.list_forks(version, besu.consensus)
     if besu.evm_version not in forks and (is_known or besu.consensus == "clique"):
-        message = f"Besu {besu.version} with {besu.consensus} has no fork after {forks[-1]}"
+        message = f"Besu {besu.version} with {besu.consensus} supports no fork newer than {forks[-1]}"
         if besu.consensus != "clique" and besu.transaction_manager != "tessera":
             message += f". Use platform.version {read_current('besu')}; a running network must be upgraded first"
         yield error("fork-unsupported", ("platform", "evm_version"), message)
     elif is_known and (corrected := versions.find_fork_correction(version, besu.evm_version)):
         message = f"Besu {besu.version} cannot run {besu.evm_version}; use {format_version(corrected)} or later"
-        yield error(CANNOT_START, ("platform", "evm_version"), message)  # a chain that has it already may keep it
+        yield error(
+            CANNOT_START, ("platform", "evm_version"), message
+        )  # a chain that already uses this fork may keep it
 
 
 def check_accounts(network: Network) -> Iterator[PresetProblem]:
-    """An account has one balance, and its address a valid checksum."""
+    """Check that no account is listed twice, and that each address has a valid checksum."""
     besu = versions.read_settings(network)
     addresses = [account.address.lower() for account in besu.accounts]
     for index, address in enumerate(addresses):
@@ -145,12 +149,12 @@ def check_accounts(network: Network) -> Iterator[PresetProblem]:
         if address in addresses[:index]:
             yield error("account-twice", path, f"{address} is listed twice")
         elif _has_wrong_checksum(stated):
-            message = f"the capital letters of {stated} do not match its checksum, so the address is probably mistyped"
+            message = f"the capitalization of {stated} does not match its checksum, so the address is probably mistyped"
             yield warning("account-checksum", path, message)
 
 
 def _has_wrong_checksum(address: str) -> bool:
-    """Only an address with both small and capital letters has a checksum (EIP-55)."""
+    """Return whether an address fails its EIP-55 checksum. Only mixed-case addresses have a checksum."""
     digits = address.removeprefix("0x")
     if digits in (digits.lower(), digits.upper()):
         return False
@@ -160,7 +164,9 @@ def _has_wrong_checksum(address: str) -> bool:
 
 
 def check_allowlist(network: Network) -> Iterator[PresetProblem]:
-    """The allowlist needs the Jobs and containers of bevel-tui in every organization, and a fixed list of peers."""
+    """Check that the allowlist can be enforced, which requires a static peer list and bevel-tui's Jobs and containers
+    in every organization.
+    """
     besu = versions.read_settings(network)
     path = ("platform", "node_allowlist")
     if not besu.node_allowlist:
@@ -174,7 +180,7 @@ def check_allowlist(network: Network) -> Iterator[PresetProblem]:
         yield error(
             "allowlist-conflict",
             path,
-            f"bevel-tui does not change the pods of {', '.join(adopted)}, which it has adopted",
+            f"bevel-tui does not modify the pods of adopted organizations: {', '.join(adopted)}",
         )
 
 

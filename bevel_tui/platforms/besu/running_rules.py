@@ -1,7 +1,8 @@
-"""A chain's rules as its objects show them: the genesis, the start scripts of the nodes, and the confirmations. Pure.
+"""Read a chain's actual rules from its Kubernetes objects: the genesis, the nodes' start scripts and the confirmations.
 
-The founding record can be lost or come from an older backup, but the nodes cannot run without their rules. So these objects
-outweigh the record. The functions take objects of any kind, and pick those that they need.
+The founding record can be lost or restored from an older backup, but the nodes cannot run without their rules, so these
+objects take precedence over the record. The functions accept objects of any kind and ignore those they don't need. They
+do no I/O.
 """
 
 from __future__ import annotations
@@ -21,14 +22,14 @@ from bevel_tui.records.objects import ContainerSpec, JsonView, KubeObject, Objec
 _CALL = re.compile(r"^ *apply_chain_rules '([^']*)' '([^']*)' (\d+) ", re.MULTILINE)
 _GAS_TARGET = re.compile(r"export BESU_TARGET_GAS_LIMIT=(\d+)")
 _CONFIRMATION = re.compile(r"besu-rules-(\d+)")
-#: the `block` of a transition is a Unix time from here on
+#: from this value up, the `block` of a transition is a Unix time
 _FIRST_TIME = 10**9
 _PERIODS = {"blockperiodseconds": "block_period", "emptyblockperiodseconds": "empty_block_period"}
 _MALFORMED = (ValueError, LookupError, TypeError, AttributeError, StopIteration)
 
 
 class NodeRules(NamedTuple):
-    """What a node adds to the genesis, without and with its latest change, and the Unix time of that change."""
+    """A node's additions to the genesis before and after its latest change, and the Unix time of that change."""
 
     time: int = 0
     former: str = ""
@@ -45,37 +46,39 @@ def _join_scripts(objects: Iterable[Object]) -> str:
 
 
 def has_allowlist(objects: Iterable[Object]) -> bool:
-    """Whether a StatefulSet admits only the nodes of the preset."""
+    """Return whether any of the StatefulSets enforces the node allowlist."""
     return any(container.name == allowlist.CONTAINER for container in _list_containers(objects))
 
 
 def has_token(objects: Iterable[Object]) -> bool:
-    """Whether a StatefulSet asks its clients for the token."""
+    """Return whether any of the StatefulSets requires a token from RPC clients."""
     ports = (port for container in _list_containers(objects) for port in container.ports)
     return any(port.get("containerPort") == TOKEN_PORT for port in ports)
 
 
 def find_newest_rules(objects: Iterable[Object]) -> NodeRules:
-    """The rules of the StatefulSet with the latest change. The time is 0 if none has a change."""
+    """Return the rules of the StatefulSet with the most recent change. The time is 0 if there are no changes."""
     calls = _CALL.findall(_join_scripts(objects))
     rules = (NodeRules(find_change_time(int(withdrawal)), former, latest) for former, latest, withdrawal in calls)
     return max(rules, default=NodeRules())
 
 
 def find_gas_target(objects: Iterable[Object]) -> int | None:
-    """The gas limit towards which a StatefulSet moves the chain."""
+    """Return the target gas limit that the StatefulSets set, or None if they set none."""
     match = _GAS_TARGET.search(_join_scripts(objects))
     return None if match is None else int(match[1])
 
 
 def list_confirmed_times(objects: Iterable[Object]) -> set[int]:
-    """The times of the changes that these Secrets confirm."""
+    """Return the times of the changes that are confirmed by Secrets among `objects`."""
     matches = (_CONFIRMATION.fullmatch(obj.name) for obj in map(KubeObject, objects) if obj.kind == "Secret")
     return {int(match[1]) for match in matches if match}
 
 
 def read_genesis(objects: Iterable[Object], presumed: Besu) -> Besu:
-    """The `presumed` settings with what the genesis states. They stay as they are without a readable genesis."""
+    """Return the `presumed` settings updated with the values in the genesis, or unchanged if the genesis cannot be
+    read.
+    """
     try:
         config_map = next(
             obj for obj in map(KubeObject, objects) if (obj.kind, obj.name) == ("ConfigMap", "besu-genesis")
@@ -98,7 +101,10 @@ def read_genesis(objects: Iterable[Object], presumed: Besu) -> Besu:
 
 
 def with_gas_limit(besu: Besu, limit: int) -> Besu:
-    """The settings with this limit. A preset can state the highest one in two ways, and keeps its own."""
+    """Return the settings with the given gas limit.
+
+    The maximum can be written in two ways, and the preset's form is preserved.
+    """
     if limit == (besu.gas_limit or HIGHEST_GAS_LIMIT):
         return besu
     return besu.model_copy(update={"gas_limit": None if limit == HIGHEST_GAS_LIMIT else limit})
@@ -109,9 +115,9 @@ def _find_last_fork(config: Mapping[str, object], time: int) -> str | None:
 
 
 def rebuild_changes(founded: Besu, node: NodeRules, confirmed: Collection[int], room: int) -> tuple[RuleChange, ...]:
-    """The changes that give a node exactly these rules. Empty if there are none.
+    """Reconstruct the changes that produce exactly this node's rules, or return an empty tuple if that is not possible.
 
-    The latest one is only proposed, because the confirmations decide whether it counts.
+    The latest change is marked as proposed, because the confirmations determine whether it takes effect.
     """
     try:
         config = JsonView(json.loads("{" + node.latest.removesuffix(",") + "}"))
@@ -124,7 +130,10 @@ def rebuild_changes(founded: Besu, node: NodeRules, confirmed: Collection[int], 
 
 
 def _list_changes(founded: Besu, config: JsonView, confirmed: list[int], room: int) -> list[RuleChange]:
-    """A chain uses block numbers only before its first fork, so they sort before the times."""
+    """Return the changes in `config` in chronological order.
+
+    A chain only uses block numbers before its first fork, so sorting them ahead of the timestamps is correct.
+    """
     transitions = {int(entry["block"]): entry.json for entry in config.parts("transitions", founded.consensus)}
     points = sorted({*transitions, *(int(config[key]) for key in config if key.endswith("Time"))})
     times_of_blocks = (time for time in confirmed if time not in points)
@@ -137,6 +146,6 @@ def _list_changes(founded: Besu, config: JsonView, confirmed: list[int], room: i
         rules = ChainRules.of(Besu.model_validate({**settings, "type": "besu"}))
         if point >= _FIRST_TIME:
             changes.append(RuleChange(point, rules, room, "reached"))
-        else:  # its time only names its confirmation
+        else:  # here the time only identifies the confirmation Secret
             changes.append(RuleChange(next(times_of_blocks, point), rules, room, "reached", block=point))
     return changes

@@ -1,6 +1,8 @@
-"""What follows from the version of Besu: the settings of a new network, and the patches with which Bevel's chart starts it.
+"""Version-dependent behaviour of Besu: the defaults for a new network, and the patches that Bevel's chart needs for
+each version.
 
-Bevel's chart was written for 23.10.2. A version that it starts by itself gets no patch, so that its release stays unchanged.
+Bevel's chart was written for 23.10.2. Versions that the chart can start as is get no patch, so their releases stay
+unchanged.
 """
 
 from __future__ import annotations
@@ -14,7 +16,7 @@ from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 from bevel_tui.platforms.ethereum.node_versions import NEWEST_TAGS
 from bevel_tui.records.network import Network
 
-#: names of patches
+#: patch names
 CURRENT_OPTIONS = f"{VERSION_PATCH}besu-options"
 NO_PRIVACY_APIS = f"{VERSION_PATCH}besu-apis"
 FOREST = f"{VERSION_PATCH}besu-forest"
@@ -24,14 +26,14 @@ PRIVACY_APIS = ("EEA", "PRIV")
 
 
 def read_settings(network: Network) -> Besu:
-    """The platform's settings."""
+    """Return the network's Besu settings."""
     return cast("Besu", network.platform)
 
 
 def read_version(network: Network) -> Version | None:
-    """The version of a resolved network. None for a tag about which nothing is known.
+    """Return the Besu version of a resolved network, or None if the image tag is not recognized.
 
-    A tag of the user's own counts as current if the network has the current defaults.
+    A custom tag is treated as the current version if the network uses the current defaults.
     """
     tag = read_settings(network).version
     version = parse_version(tag)
@@ -41,22 +43,24 @@ def read_version(network: Network) -> Version | None:
 
 
 def has_change(version: Version | None, change: str) -> bool:
-    """Whether a version is known to have a change in `versions.toml`."""
+    """Return whether a version is known to include the named change from `versions.toml`."""
     return version is not None and version >= version_facts.read_since("besu", change)
 
 
 def requires_balance(version: Version | None) -> bool:
-    """Whether a version, by default, never includes a transaction of an account without a balance, although gas is free."""
+    """Return whether a version, by default, never includes transactions from accounts with no balance, even though gas
+    is free.
+    """
     return has_change(version, "balance_check") and not has_change(version, "free_gas_without_balance")
 
 
 def list_forks(version: Version | None, consensus: str) -> list[str]:
-    """The forks that a genesis for this version can have, the oldest first. Clique ends with London."""
+    """Return the forks that this version supports in a genesis, oldest first. Clique supports nothing after London."""
     return [FORKS[0], *(fork for fork in FORKS[1:] if consensus != "clique" and has_change(version, fork))]
 
 
 def find_fork_correction(version: Version | None, fork: str) -> Version | None:
-    """The release to use instead, if this version has the fork but cannot run it as bevel-tui configures it."""
+    """Return the version to use instead if this one supports the fork but cannot run it with bevel-tui's configuration."""
     for faulty_fork, first, corrected in version_facts.list_fork_faults("besu"):
         if version is not None and first <= version < corrected and FORKS.index(fork) >= FORKS.index(faulty_fork):
             return corrected
@@ -64,36 +68,40 @@ def find_fork_correction(version: Version | None, fork: str) -> Version | None:
 
 
 def list_working_forks(version: Version | None, consensus: str) -> list[str]:
-    """The forks that a new chain or a new fork can have with this version, the oldest first."""
+    """Return the forks that this version can actually run, for a new chain or an upgrade, oldest first."""
     return [fork for fork in list_forks(version, consensus) if find_fork_correction(version, fork) is None]
 
 
 def choose_new_settings(network: Network) -> dict[str, object]:
-    """The newest version that has the network's features, the newest fork that its version has, and short names."""
+    """Return the defaults for a new network.
+
+    These are the newest version that supports the network's features, the newest fork that the chosen version can run,
+    and short Service names.
+    """
     besu = read_settings(network)
     choices = (besu.consensus, besu.transaction_manager)
     limits = [limit for limit in version_facts.read_limits("besu") if limit.only_with in choices]
     last = min((limit.version for limit in limits if limit.side == "last"), default=None)
     newest = version_facts.read_current("besu") if last is None else format_version(last)
     version = (parse_version(besu.version) if "version" in besu.model_fields_set else None) or parse_version(newest)
-    # private transactions were not tried with later forks
+    # private transactions have not been tested with later forks
     fork = FORKS[0] if besu.transaction_manager == "tessera" else list_working_forks(version, besu.consensus)[-1]
     return {"version": newest, "evm_version": fork, "service_names": "short"}
 
 
 def list_patches(network: Network, founding: Network, *, has_tessera: bool) -> tuple[str, ...]:
-    """The patches that a node needs for its version. `founding` created the ledger."""
+    """Return the patches that a node needs for its Besu version. `founding` is the network as it was first deployed."""
     version = read_version(network)
     founded = read_version(founding)
-    # Besu refuses Bonsai with Tessera
+    # Besu does not allow Bonsai with Tessera
     needs_forest = has_change(version, "bonsai_default") and (
         has_tessera or (founded is not None and not has_change(founded, "bonsai_default"))
     )
-    lacks_options = has_change(version, "no_onchain_groups" if has_tessera else "no_kubernetes_nat")
+    has_removed_options = has_change(version, "no_onchain_groups" if has_tessera else "no_kubernetes_nat")
     # an export does not know the founding version
     may_meet_older_validators = not (has_change(founded, "new_bft_encoding") and network.founded_with_current_defaults)
     patch_conditions = (
-        (CURRENT_OPTIONS, lacks_options),
+        (CURRENT_OPTIONS, has_removed_options),
         (NO_PRIVACY_APIS, has_change(version, "no_privacy_apis")),
         (FOREST, needs_forest),
         (LEGACY_ENCODING, has_change(version, "legacy_bft_encoding") and may_meet_older_validators),

@@ -1,4 +1,4 @@
-"""GoQuorum."""
+"""The platform definition for GoQuorum."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _CODE_SIZE = range(24, 129)
 
 
 def _refuse_genesis(data: Mapping[str, str]) -> str | None:
-    """The reason why no node can start with the genesis in this ConfigMap's data. None: there is none."""
+    """Return the reason why nodes cannot start with the genesis in this ConfigMap data, or None if they can."""
     try:
         config = json.loads(data["genesis.json"])["config"]
         sizes = [entry["size"] for entry in config.get("maxCodeSizeConfig") or ()]

@@ -1,4 +1,4 @@
-"""Describe a running GoQuorum network from its releases. Pure."""
+"""Describe a running GoQuorum network from its Helm releases, so that it can be adopted. This module does no I/O."""
 
 from __future__ import annotations
 
@@ -20,8 +20,9 @@ shared = _CHAIN.shared
 
 
 def endpoints(step: ReleaseStep) -> tuple[Endpoint, ...]:
-    """See `Adoption.endpoints`. There is no WebSocket, and the certificates of all Tesseras have the same name.
+    """Return the endpoints of an adopted release. See `Adoption.endpoints`.
 
+    The upstream chart has no working WebSocket route, and issues every Tessera certificate for the same name.
     [quorum-node/templates/node-service.yaml, quorum-tlscert-gen/templates/job.yaml]
     """
     return tuple(
@@ -34,7 +35,7 @@ def endpoints(step: ReleaseStep) -> tuple[Endpoint, ...]:
 
 
 def describe(places: Sequence[AdoptedNamespace]) -> Description:
-    """See `Adoption.describe`."""
+    """Describe the running network, including a non-default network ID. See `Adoption.describe`."""
     description = _CHAIN.describe(places)
     numbers = {node.value("node.quorum.networkId", _NETWORK_ID) for place in places for node in place.of("quorum-node")}
     network_id = next(iter(numbers - {_NETWORK_ID}), None)

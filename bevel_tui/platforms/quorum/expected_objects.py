@@ -1,7 +1,7 @@
-"""Reduced manifests of the GoQuorum charts, and the behaviour of their pods. Expected objects, placeholder charts and
-the sandbox use them.
+"""Simplified manifests of the GoQuorum charts, and the behaviour of their pods.
 
-Names, hooks and inputs are those in quorum/charts of Bevel v1.3.0, with the patches of bevel-tui.
+They are used for expected objects, placeholder charts and the sandbox. Names, hooks and inputs match quorum/charts in
+Bevel v1.3.0, with bevel-tui's patches applied.
 """
 
 from __future__ import annotations
@@ -34,12 +34,12 @@ PTM_URL = "quorum-ptm-url"
 DATA_VOLUME = "quorum-data-volume"
 GENESIS_FUNCTION = "quorum-genesis-function"
 KEPT_GENESIS = "quorum-kept-genesis"
-#: the genesis Job's message if it changes nothing
+#: what the genesis Job prints when it has nothing to do
 KEPT = "The genesis and the keys of its validators are there already."
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """The objects of a GoQuorum release. Raises KeyError for a chart of another platform."""
+    """Return the objects of a GoQuorum release. Raise KeyError if the chart belongs to another platform."""
     chart = Chart(step)
     render = {"quorum-genesis": _make_genesis, "quorum-node": _make_node}[step.chart]
     return shared_charts.with_placement(render(chart), chart)
@@ -80,7 +80,7 @@ def _genesis_script(chart: Chart) -> list[str]:
 
 
 def keys_name(release: str, namespace: str) -> str:
-    """The Secret that a node's StatefulSet mounts."""
+    """Return the name of the key Secret that a node's StatefulSet mounts."""
     return f"{whole_name('quorum-node', release)}-{namespace}-keys"
 
 
@@ -94,7 +94,7 @@ def _make_node(chart: Chart) -> list[MutableObject]:
         _node_set(chart, name),
         *ethereum.routes(chart, name),
     ]
-    if DROP_WS_MAPPING not in chart.step.patches:  # rendered for every provider
+    if DROP_WS_MAPPING not in chart.step.patches:  # the chart renders it for every provider
         ws = {
             "hostname": f"{chart.release}ws.{chart.suffix}",
             **({"allow_upgrade": ["websocket"]} if WS_UPGRADE in chart.step.patches else {}),

@@ -1,7 +1,7 @@
-"""Create the keys of a GoQuorum node.
+"""Generate the keys of a GoQuorum node.
 
-If the Secret does not exist, the pre-install hook of quorum-node writes one with seven empty values, and adds a node
-without a public key to the list of peers. If it exists, the hook only reads the public key.
+If the Secret does not exist, the pre-install hook of quorum-node creates one with seven empty values, and adds a node
+with no public key to the peer list. If the Secret exists, the hook only reads the public key from it.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from bevel_tui.platforms.ethereum.node_keys import make_node_keys
 #: the value of `KeysStep.keys`
 KIND = "quorum-node"
 NAMES = QUORUM_KEYS
-#: creates the same files [quorum-node/templates/node-hooks-pre-install.yaml]
+#: the equivalent command in the chart [quorum-node/templates/node-hooks-pre-install.yaml]
 TOOL = "npx quorum-genesis-tool --validators 0 --members 1 --bootnodes 0"
 
 make = make_node_keys

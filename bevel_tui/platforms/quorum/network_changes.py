@@ -1,4 +1,7 @@
-"""Steps for a GoQuorum network that has changed since its genesis. Its chart makes no keys for a later validator."""
+"""Plan the steps for a GoQuorum network that has changed since its genesis.
+
+The chart does not generate keys for validators that are added later, so they get a separate key step.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +22,7 @@ from bevel_tui.records.steps import ObjectRef, Step
 
 
 def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
-    """All steps of a network with that past, except the gateways'."""
+    """Return all steps for a network with the given history, except the gateway steps."""
     first = founder(network)
     founding_count = validators_of(past.founding)
     namespace = namespace_of(network, first)
@@ -29,7 +32,7 @@ def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
     for step in plan_with_first_genesis(planner.steps, network, past, ports):
         node = nodes_by_step.get(step.id)
         if node:
-            # the hook of a node outside the genesis would create empty keys
+            # for a node that is not in the genesis, the hook would create empty keys
             keys = plan_keys(network, first, node, keys_name(node, namespace))
             keys = replace(keys, id=secret_id(first.cluster, namespace, keys.name))
             planned += [keys, replace(step, needs=(*step.needs, keys.id))]

@@ -1,6 +1,6 @@
-"""The steps of a GoQuorum network. `platforms.ethereum.planner` contains the common part with Besu.
+"""Plan the steps of a GoQuorum network. The logic shared with Besu is in `platforms.ethereum.planner`.
 
-Nodes outside the genesis need their own step for keys, because the chart's hook creates empty ones.
+Nodes that are not in the genesis need a separate key step, because the chart's hook would create empty keys.
 """
 
 from __future__ import annotations
@@ -24,17 +24,17 @@ from bevel_tui.records.steps import Produced, ReleaseStep, Step
 
 behaviours = {**BEHAVIOURS, monitoring.QUORUM.chart: monitoring_chart.BEHAVIOUR}
 
-#: In KiB. GoQuorum refuses a genesis with a value outside 24 to 128 (params/config.go). The chart's default is
-#: Besu's, in bytes.
+#: In KiB. GoQuorum rejects a genesis with a value outside 24 to 128 (params/config.go). The chart's default is Besu's
+#: value, which is in bytes.
 CONTRACT_SIZE = "128"
-#: Host and TLSContext use Secret tls-tls-certs, but the subchart's default is ambassador-tls-gen-tls-certs
+#: The Host and TLSContext use the Secret tls-tls-certs, but the subchart's default is ambassador-tls-gen-tls-certs.
 TLS_NAME = "tls"
 
 PRIVATE_NODE_KEYS = ("nodekey", "accountPrivateKey", "accountPassword", "accountKeystore")
 
 
 def manifests(step: ReleaseStep) -> tuple[Object, ...]:
-    """The reduced manifests for a release step. Raises KeyError for a chart of another platform."""
+    """Return the simplified manifests for a release step. Raise KeyError if the chart belongs to another platform."""
     if step.chart in monitoring.PROGRAMS:
         return monitoring.build_manifests(step)
     return expected_objects.manifests(step)
@@ -53,7 +53,7 @@ class _QuorumPlanner(EthereumPlanner):
         return {**super().raw_genesis(), "contractSizeLimit": CONTRACT_SIZE}
 
     def genesis_products(self, organization: Organization, validators: int) -> tuple[Produced, ...]:
-        """The genesis and the validators' keys, which are kept as long as the chain data."""
+        """Return the genesis ConfigMap and the validators' key Secrets, which are retained along with the chain data."""
         namespace = namespace_of(self.network, organization)
         genesis = self.locate(organization, "ConfigMap", "quorum-genesis")
         keys = (self.locate(organization, "Secret", keys_name(f"validator-{i}", namespace)) for i in range(validators))
@@ -63,7 +63,8 @@ class _QuorumPlanner(EthereumPlanner):
         )
 
     def before(self, organization: Organization, release: NamedRelease) -> tuple[Step, ...]:
-        """Create the keys of a member. Without them, the hook would write an empty Secret and a peer without a key.
+        """Plan the key step for a member node. Without it, the hook would write an empty Secret and a peer entry with
+        no key.
 
         Validators use the keys that the genesis Job created in their namespace.
         """
@@ -96,8 +97,10 @@ class _QuorumPlanner(EthereumPlanner):
         return ((),) if self.network.vault is not None else ((GENESIS_FUNCTION,), ())
 
     def node_products(self, organization: Organization, node: str) -> tuple[Produced, ...]:
-        """The list of peers, which the hook of the founder's first node creates. Other organizations get it with
-        their genesis release."""
+        """Return the peer list ConfigMap, which is created by the hook of the founder's first node.
+
+        Other organizations receive it with their genesis release.
+        """
         if is_joining(self.network, organization):
             return ()
         return (Produced(self.locate(organization, "ConfigMap", "quorum-peers"), ("static-nodes.json",), keep=True),)

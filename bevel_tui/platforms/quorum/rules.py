@@ -1,4 +1,4 @@
-"""Rules for GoQuorum: unsupported settings, and conflicts in the charts' hooks."""
+"""Preset validation rules for GoQuorum: unsupported settings, and names that would clash in the charts' hooks."""
 
 from __future__ import annotations
 
@@ -10,16 +10,16 @@ from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
-#: members are numbered from 0, and `member-x-1` is part of `member-x-10`
+#: members are numbered from 0, and `member-x-1` is a substring of `member-x-10`
 MOST_WITH_TESSERA = 10
 
 
 def check_consensus(network: Network) -> Iterator[PresetProblem]:
-    """The genesis chart supports raft, but the node chart does not.
+    """Refuse raft, which the genesis chart supports but the node chart does not.
 
-    It starts geth without ``--raft``, and its hook adds nodes to the list of peers without a raft port. Each node
-    starts with the peers that are known at that time, but raft needs the same list of first members at all nodes.
-    [quorum-node/templates/node-statefulset.yaml, node-hooks-pre-install.yaml]
+    The node chart starts geth without ``--raft``, and its hook adds nodes to the peer list without a raft port. Each
+    node also starts with whichever peers are known at the time, but raft requires the same initial member list on all
+    nodes. [quorum-node/templates/node-statefulset.yaml, node-hooks-pre-install.yaml]
     """
     if read_settings(network).consensus == "raft":
         yield error(
@@ -31,9 +31,10 @@ def check_consensus(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_tessera_members(network: Network) -> Iterator[PresetProblem]:
-    """The removal of a Tessera deletes every URL that contains its release name.
+    """Limit the number of members with Tessera, because uninstalling one deletes every Tessera URL that contains its
+    release name.
 
-    The list of node peers is not affected, because GoQuorum's hooks add and delete whole entries.
+    The nodes' peer list is not affected, because GoQuorum's hooks add and delete exact entries.
     """
     if read_settings(network).transaction_manager == "none":
         return
@@ -49,7 +50,7 @@ def check_tessera_members(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_version(network: Network) -> Iterator[PresetProblem]:
-    """With the tag `latest`, the nodes of a network can run different versions."""
+    """Warn about the `latest` tag, with which the nodes of a network can end up running different versions."""
     if read_settings(network).version == "latest":
         yield warning(
             "quorum-version",
@@ -60,8 +61,10 @@ def check_version(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_vault_leftovers(network: Network) -> Iterator[PresetProblem]:
-    """Warn about old keys in Vault. A new network with the same name would restore them with empty fields, and its
-    genesis does not contain them."""
+    """Warn about leftover keys in Vault.
+
+    A new network with the same name would restore them with empty fields, and its genesis would not contain them.
+    """
     if network.vault is not None:
         place = f"{network.vault.secret_engine}/{network.name}-{organizations.founder(network).name}"
         yield warning(

@@ -1,1 +1,1 @@
-"""The patches of Bevel's charts for Besu, by chart. `platforms.patch_catalogue` finds them."""
+"""Patches for Bevel's Besu charts, grouped by chart. They are discovered by `platforms.patch_catalogue`."""

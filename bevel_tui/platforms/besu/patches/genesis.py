@@ -1,4 +1,4 @@
-"""Patches of besu-genesis. That of the key tool also fits the hook of besu-node."""
+"""Patches for the besu-genesis chart. The key tool patch also applies to the hook in besu-node."""
 
 from __future__ import annotations
 
@@ -19,13 +19,13 @@ from bevel_tui.records.patches import define_patch
 
 @define_patch(GENESIS_ADDITIONS, "besu-genesis")
 def merge_genesis_additions(tree: Tree) -> Tree:
-    """Merge the value `ADDITIONS_VALUE` into the genesis. [besu-genesis/templates/genesis-job-init.yaml]"""
+    """Merge the Helm value `ADDITIONS_VALUE` into the genesis. [besu-genesis/templates/genesis-job-init.yaml]"""
     additions = f"{{{{ toJson .Values.{ADDITIONS_VALUE} | squote }}}}"
     return replace_in_templates(
         tree,
         r"^( +)cp /tmp/genesis\.json\.raw (\S+)$",
         rf"\1jq --argjson additions {additions} '. * $additions' /tmp/genesis.json.raw > \2 || exit 1",
-        what="the last change of the genesis",
+        what="the command that writes the genesis",
     )
 
 

@@ -1,4 +1,4 @@
-"""Patches of besu-node. Those that also fit GoQuorum stand in `ethereum.patches`."""
+"""Patches for the besu-node chart. Patches that also apply to GoQuorum are in `ethereum.patches`."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ _NODE = "templates/node-statefulset.yaml"
 #: the line that starts Besu
 _START = r"^( +)exec(?= /opt/besu/|$)"
 _CONFIG = "templates/besu-config-configmap.yaml"
-#: Metadata before 24.5.1 have only a number, which is 1 for Forest [besu: DatabaseMetadata.java]
+#: Before 24.5.1, the metadata only holds a version number, which is 1 for Forest [besu: DatabaseMetadata.java]
 _KEEP_FOREST = (
     """if grep -Eqs 'FOREST|^[{]"version":1[,}]' {{ .Values.node.besu.dataPath }}/DATABASE_METADATA.json; """
     "then export BESU_DATA_STORAGE_FORMAT=FOREST; fi"
@@ -62,7 +62,10 @@ _KEEP_FOREST = (
 
 
 def _replace_if_found(tree: Tree, path: str, pattern: str, new: str) -> Tree:
-    """The user's own chart may be corrected already."""
+    """Replace `pattern` if it is present.
+
+    A missing match is not an error, because a custom chart may already have the fix.
+    """
     if path not in tree:
         return tree
     return {**tree, path: re.sub(pattern, new, tree[path].decode(), flags=re.MULTILINE).encode()}
@@ -70,15 +73,15 @@ def _replace_if_found(tree: Tree, path: str, pattern: str, new: str) -> Tree:
 
 @define_patch(KEYS_ONCE, "besu-node")
 def keys_once(tree: Tree) -> Tree:
-    """Let a Besu node's hook create keys only if the node has none.
+    """Make a Besu node's hook generate keys only if the node has none.
 
-    The genesis creates the validators' keys. The chart's hook created others nevertheless, for many seconds, and did not
-    use them. [besu-node/templates/node-hooks-pre-install.yaml]
+    The genesis Job generates the validators' keys. The upstream hook still spends many seconds generating another set,
+    which it then discards. [besu-node/templates/node-hooks-pre-install.yaml]
     """
     path = "templates/node-hooks-pre-install.yaml"
     text = tree.get(path, b"").decode()
     matches = list(_KEY_TOOL.finditer(text))
-    if len(matches) != 1:  # a chart that differs works without this patch, only more slowly
+    if len(matches) != 1:  # a modified chart still works without this patch, just more slowly
         return tree
     (match,) = matches
     block = indent(_KEYS_EXIST, match[1]) + indent(match[0], "  ") + f"{match[1]}fi\n"
@@ -87,23 +90,23 @@ def keys_once(tree: Tree) -> Tree:
 
 @define_patch(PEER_RETRY, "besu-node")
 def shorten_peer_retry(tree: Tree) -> Tree:
-    """Let a Besu node dial its missing static peers every 5 seconds instead of every 60.
+    """Make a Besu node redial its disconnected static peers every 5 seconds instead of every 60.
 
-    Validators do not know the members of other organizations. A member that starts before them, or whose gateway
-    restarts, has no peers until its next attempt. [besu-node/templates/node-statefulset.yaml]
+    Validators do not know the member nodes of other organizations. So if a member starts before the validators, or its
+    gateway restarts, it has no peers until it redials. [besu-node/templates/node-statefulset.yaml]
     """
     path = "templates/node-statefulset.yaml"
     variable = r'\1- name: BESU_XP2P_CHECK_MAINTAINED_CONNECTIONS_FREQUENCY\n\1  value: "5"\n\g<0>'
     text, count = re.subn(r"^( +)- name: POD_IP$", variable, tree.get(path, b"").decode(), flags=re.MULTILINE)
-    # a chart that differs works without this patch, only more slowly
+    # a modified chart still works without this patch, just more slowly
     return {**tree, path: text.encode()} if count == 1 else tree
 
 
 @define_patch(CURRENT_OPTIONS, "besu-node", after=(STOP_SIGNAL,))
 def drop_removed_options(tree: Tree) -> Tree:
-    """Remove the options that later versions refuse, and let a node open data in the Forest format.
+    """Remove the options that newer Besu versions reject, and let a node open existing data in the Forest format.
 
-    An export does not know the format of a running node, so the node looks at its volume.
+    An export cannot know a running node's storage format, so the node detects it from its volume.
     [besu-node/templates/node-statefulset.yaml, besu-config-configmap.yaml]
     """
     tree = _replace_if_found(tree, _NODE, r" --miner-enabled=false| --Xnat-kube-service-name=\{\{[^}]*\}\}", "")
@@ -120,8 +123,7 @@ def drop_removed_options(tree: Tree) -> Tree:
     ),
 )
 def drop_privacy_apis(tree: Tree) -> Tree:
-    """Remove the APIs for private transactions from the lists in the values, also from those of an adopted release.
-
+    """Remove the private transaction APIs from the API lists in the values, including those of an adopted release.
     [besu-node/templates/besu-config-configmap.yaml]
     """
     removed = " ".join(f'"{api}"' for api in PRIVACY_APIS)
@@ -142,10 +144,10 @@ def keep_forest(tree: Tree) -> Tree:
 
 @define_patch(LEGACY_ENCODING, "besu-node")
 def use_legacy_encoding(tree: Tree) -> Tree:
-    """Let a validator write proposals that versions before 26.1.0 can read, so that an upgrade keeps the quorum.
+    """Make a validator send proposals that versions before 26.1.0 can read, so that the quorum survives an upgrade.
 
-    Later versions read both encodings. The option will be removed, and Besu ignores a variable that it does not know.
-    [besu-node/templates/node-statefulset.yaml]
+    Newer versions read both encodings. The option will eventually be removed, so it is set as an environment variable,
+    which Besu ignores if it is unknown. [besu-node/templates/node-statefulset.yaml]
     """
     variable = r'\1- name: BESU_XBFT_LEGACY_PROTOCOL_ENCODING\n\1  value: "true"\n\g<0>'
     return replace_in(tree, _NODE, r"^( +)- name: POD_IP$", variable, what="the variable POD_IP")
@@ -153,22 +155,22 @@ def use_legacy_encoding(tree: Tree) -> Tree:
 
 @define_patch(UNREADY_ADDRESSES, "besu-node")
 def publish_unready_addresses(tree: Tree) -> Tree:
-    """Give a node's pod its DNS name before it is ready.
+    """Publish the DNS name of a node's pod before the pod is ready.
 
-    Besu resolves its peers once, before it is ready itself. So nodes that start together would never connect.
-    [besu-node/templates/node-service.yaml]
+    Besu resolves its peers only once, before it becomes ready, so nodes that start together would otherwise never
+    connect. [besu-node/templates/node-service.yaml]
     """
     service = "templates/node-service.yaml"
     field = r"\g<0>  publishNotReadyAddresses: true\n"
-    return replace_in(tree, service, r"^  type: ClusterIP\n", field, what="the type of the Service")
+    return replace_in(tree, service, r"^  type: ClusterIP\n", field, what="the Service type")
 
 
 @define_patch(SHORT_ENODE, "besu-node")
 def shorten_enode(tree: Tree) -> Tree:
-    """Omit the cluster domain from the enode of a node without a gateway, so that it resolves in any cluster.
+    """Omit the cluster domain from the enode URL when there is no gateway, so that the name resolves in any cluster.
 
-    The name keeps ``.svc``, because Java rejects a host whose last label starts with a digit, as a namespace may.
-    [besu-node/templates/_helpers.tpl]
+    The name keeps ``.svc``, because Java rejects a hostname whose last label starts with a digit, which a namespace
+    can. [besu-node/templates/_helpers.tpl]
     """
     return _replace_if_found(tree, "templates/_helpers.tpl", r"\.svc\.cluster\.local\b", ".svc")
 
@@ -181,23 +183,27 @@ def add_peer_filter(tree: Tree) -> Tree:
     container = json.dumps(allowlist.build_filter("SCRIPT")).replace(
         '"SCRIPT"', '{{ .Files.Get "files/peer_filter.js" | toJson }}'
     )
-    tree = replace_in(tree, _NODE, r"^( +)volumes:\n", rf"\1- {container}\n\g<0>", what="the volumes of the pod")
+    tree = replace_in(tree, _NODE, r"^( +)volumes:\n", rf"\1- {container}\n\g<0>", what="the pod's volumes")
     return with_script(tree, besu.__file__, "peer_filter.js")
 
 
 @define_patch(SETTINGS_CHECKSUM, "besu-node")
 def add_settings_checksum(tree: Tree) -> Tree:
-    """Replace the pod when its config.toml changes, which Besu reads only at its start. [besu-node/templates/node-statefulset.yaml]"""
+    """Restart the pod when config.toml changes, because Besu only reads it at startup.
+    [besu-node/templates/node-statefulset.yaml]
+    """
     checksum = f'{{{{ include (print $.Template.BasePath "/{Path(_CONFIG).name}") . | sha256sum }}}}'
     annotation = rf"\1checksum/config: {checksum}\n\g<0>"
-    return replace_in(tree, _NODE, r"^( +)prometheus\.io/scrape: ", annotation, what="the annotations of the pod")
+    return replace_in(tree, _NODE, r"^( +)prometheus\.io/scrape: ", annotation, what="the pod's annotations")
 
 
 @define_patch(DIRECT_PEERS, "besu-node", after=(STOP_SIGNAL, CURRENT_OPTIONS))
 def dial_own_nodes_directly(tree: Tree) -> Tree:
-    """Keep the links within a namespace off the gateway, whose lost pod would stop the consensus for a minute or two.
+    """Connect nodes in the same namespace directly, because losing a gateway pod would stall consensus for a minute or
+    two.
 
-    The ConfigMap keeps the public names, because other organizations copy it. [besu-node/templates/node-statefulset.yaml]
+    The ConfigMap keeps the public hostnames, because other organizations copy it.
+    [besu-node/templates/node-statefulset.yaml]
     """
     script = read_script(besu.__file__, "direct_peers.sh") + (
         'list_direct_peers /config/static/static-nodes.json "{{ .Values.global.proxy.externalUrlSuffix }}" '
@@ -209,7 +215,9 @@ def dial_own_nodes_directly(tree: Tree) -> Tree:
 
 @define_patch(PATIENT_LIVENESS, "besu-node")
 def tolerate_slow_answers(tree: Tree) -> Tree:
-    """Replace the chart's liveness probe, which allows one second for an answer. [besu-node/templates/node-statefulset.yaml]"""
+    """Replace the chart's liveness probe, which times out after only one second.
+    [besu-node/templates/node-statefulset.yaml]
+    """
     return _replace_if_found(
         tree, _NODE, r"^( +)livenessProbe:\n(?:\1 .*\n)+", rf"\1livenessProbe: {json.dumps(LIVENESS)}\n"
     )
@@ -217,29 +225,30 @@ def tolerate_slow_answers(tree: Tree) -> Tree:
 
 @define_patch(STARTUP_PROBE, "besu-node", after=(PATIENT_LIVENESS,))
 def add_startup_probe(tree: Tree) -> Tree:
-    """Keep the liveness probe away from a node that still starts. [besu-node/templates/node-statefulset.yaml]"""
+    """Add a startup probe, so that the liveness probe does not kill a node that is still starting.
+    [besu-node/templates/node-statefulset.yaml]
+    """
     return _replace_if_found(tree, _NODE, r"^( +)livenessProbe:", rf"\1startupProbe: {json.dumps(STARTUP)}\n\g<0>")
 
 
 @define_patch(SAVED_POOL, "besu-node", after=(STOP_SIGNAL,))
 def save_pending_transactions(tree: Tree) -> Tree:
-    """Let a node store its pending transactions in its volume when it stops. [besu-node/templates/node-statefulset.yaml]"""
+    """Make a node save its pending transactions to its volume on shutdown. [besu-node/templates/node-statefulset.yaml]"""
     return _replace_if_found(tree, _NODE, _START, r"\1export BESU_TX_POOL_ENABLE_SAVE_RESTORE=true\n\g<0>")
 
 
 @define_patch(JAVA_BASE64, "besu-node", after=(STOP_SIGNAL, SAVED_POOL))
 def avoid_native_base64(tree: Tree) -> Tree:
-    """Turn off Java's machine code for Base64. The chart bypasses the entry point of the image, which may do the same.
+    """Disable the JVM's Base64 intrinsics.
 
-    [besu-node/templates/node-statefulset.yaml]
+    The image's entrypoint may do this too, but the chart bypasses it. [besu-node/templates/node-statefulset.yaml]
     """
     return _replace_if_found(tree, _NODE, _START, r'\1export JAVA_OPTS="-XX:-UseBASE64Intrinsics $JAVA_OPTS"\n\g<0>')
 
 
 @define_patch(NO_BALANCE_CHECK, "besu-node", after=(STOP_SIGNAL,))
 def disable_balance_check(tree: Tree) -> Tree:
-    """Let the pool include free transactions of accounts without a balance, unless the preset's `env` decides otherwise.
-
+    """Allow free transactions from accounts with no balance, unless the preset's `env` overrides the setting.
     [besu-node/templates/node-statefulset.yaml]
     """
     line = rf'\1export {BALANCE_CHECK_VARIABLE}="${{{BALANCE_CHECK_VARIABLE}:-false}}"\n\g<0>'
@@ -248,9 +257,9 @@ def disable_balance_check(tree: Tree) -> Tree:
 
 @define_patch(PEER_NAMES, "besu-node", after=(STOP_SIGNAL, CURRENT_OPTIONS, DIRECT_PEERS))
 def wait_for_peer_names(tree: Tree) -> Tree:
-    """Start Besu when its peers' names resolve, or after a minute. After an outage, the cluster's DNS may start later.
+    """Wait up to a minute for the peers' names to resolve before starting Besu.
 
-    [besu-node/templates/node-statefulset.yaml]
+    After an outage, the cluster's DNS may come up later than the node. [besu-node/templates/node-statefulset.yaml]
     """
     script = read_script(besu.__file__, "wait_for_peer_names.sh")
     call = f'wait_for_peer_names "${{{PEERS_VARIABLE}:-/config/static/static-nodes.json}}" 60\n'
@@ -261,21 +270,21 @@ def wait_for_peer_names(tree: Tree) -> Tree:
     CHAIN_RULES, "besu-node", after=(STOP_SIGNAL, CURRENT_OPTIONS, rpc_interfaces.RPC_PROXY, rpc_interfaces.TOKEN_PROXY)
 )
 def apply_chain_rules(tree: Tree) -> Tree:
-    """Start Besu with the changes of the chain's rules in the value ``chainRules``. [besu-node/templates/node-statefulset.yaml]"""
+    """Start Besu with the rule changes from the Helm value ``chainRules``. [besu-node/templates/node-statefulset.yaml]"""
     former, latest, withdraw_at, secret = (
         f"{{{{ .Values.chainRules.{name} }}}}" for name in ("former", "latest", "withdrawAt", "secret")
     )
     call = chain_rules.format_call(former, latest, withdraw_at, "{{ .Values.node.besu.dataPath }}")
     script = f"{read_script(besu.__file__, 'apply_chain_rules.sh')}{call}\n".replace("\\", "\\\\")
-    tree = replace_in(tree, _NODE, _START, indent(script, r"\g<1>") + r"\g<0>", what="the start of Besu")
+    tree = replace_in(tree, _NODE, _START, indent(script, r"\g<1>") + r"\g<0>", what="the command that starts Besu")
     mount = rf"\1- {{name: chain-rules, mountPath: {chain_rules.CONFIRMATION_FOLDER}, readOnly: true}}\n\g<0>"
-    tree = replace_in(tree, _NODE, r"^( +)- name: genesis\n +mountPath:", mount, what="the mount of the genesis")
+    tree = replace_in(tree, _NODE, r"^( +)- name: genesis\n +mountPath:", mount, what="the genesis mount")
     volume = rf"\1- name: chain-rules\n\1  secret:\n\1    secretName: {secret}\n\1    optional: true\n\g<0>"
-    return replace_in(tree, _NODE, r"^( +)- name: genesis\n +configMap:", volume, what="the volume of the genesis")
+    return replace_in(tree, _NODE, r"^( +)- name: genesis\n +configMap:", volume, what="the genesis volume")
 
 
 @define_patch(GAS_TARGET, "besu-node", after=(STOP_SIGNAL,))
 def set_gas_target(tree: Tree) -> Tree:
-    """Let the node's blocks move the gas limit towards the value ``gasTarget``. [besu-node/templates/node-statefulset.yaml]"""
+    """Set the node's target gas limit from the Helm value ``gasTarget``. [besu-node/templates/node-statefulset.yaml]"""
     line = r"\1export BESU_TARGET_GAS_LIMIT={{ .Values.gasTarget }}\n\g<0>"
-    return replace_in(tree, _NODE, _START, line, what="the start of Besu")
+    return replace_in(tree, _NODE, _START, line, what="the command that starts Besu")

@@ -1,4 +1,7 @@
-"""Which Besu release gets which patch. `versions.list_patches` chooses those that its version needs."""
+"""The conditions under which each patch is applied to a Besu release.
+
+`versions.list_patches` selects the version-specific ones.
+"""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""The patches of Bevel's charts for GoQuorum, by chart. `platforms.patch_catalogue` finds them."""
+"""Patches for Bevel's GoQuorum charts, grouped by chart. They are discovered by `platforms.patch_catalogue`."""

@@ -1,4 +1,4 @@
-"""Patches of quorum-genesis."""
+"""Patches for the quorum-genesis chart."""
 
 from __future__ import annotations
 
@@ -13,8 +13,7 @@ from bevel_tui.records.patches import define_patch
 
 @define_patch(GENESIS_FUNCTION, "quorum-genesis")
 def genesis_function(tree: Tree) -> Tree:
-    """Define the function that writes the genesis into Vault, because the Job also calls it without Vault.
-
+    """Define a no-op `safeWriteGenesis`, because the Job calls this Vault function even when Vault is not used.
     [quorum-genesis/templates/genesis-job-init.yaml]
     """
     return replace_in_templates(
@@ -27,10 +26,10 @@ def genesis_function(tree: Tree) -> Tree:
 
 @define_patch(KEPT_GENESIS, "quorum-genesis")
 def kept_genesis(tree: Tree) -> Tree:
-    """Keep an existing genesis, like besu-genesis.
+    """Preserve an existing genesis, as besu-genesis does.
 
-    The Job replaces the genesis at every run, but keeps the validators' keys. If a network was removed without its
-    data and deployed again, its genesis would not match its keys and volumes.
+    The upstream Job replaces the genesis on every run, but keeps the validators' keys. If a network were removed with
+    its data retained and then redeployed, the new genesis would not match its keys and volumes.
     [quorum-genesis/templates/genesis-job-init.yaml]
     """
     return replace_in_templates(
@@ -43,5 +42,5 @@ def kept_genesis(tree: Tree) -> Tree:
         r"\1  exit 0\n"
         r"\1fi\n"
         r"\g<0>",
-        what="the place where a genesis is created",
+        what="the command that creates the genesis",
     )

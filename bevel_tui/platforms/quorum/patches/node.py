@@ -1,4 +1,4 @@
-"""Patches of quorum-node. Those that also fit Besu stand in `ethereum.patches`."""
+"""Patches for the quorum-node chart. Patches that also apply to Besu are in `ethereum.patches`."""
 
 from __future__ import annotations
 
@@ -16,22 +16,22 @@ _NODE = "templates/node-statefulset.yaml"
 
 @define_patch(WS_UPGRADE, "quorum-node")
 def ws_upgrade(tree: Tree) -> Tree:
-    """Let the Mapping for WebSockets upgrade connections, like that of besu-node."""
+    """Allow connection upgrades on the WebSocket Mapping, as besu-node does."""
     return replace_in_templates(
         tree,
         r"^( *)(hostname: .*\.Release\.Name \}\}ws\..*)\n",
         r"\1\2\n\1allow_upgrade:\n\1- websocket\n",
-        what="a host for WebSockets",
+        what="a WebSocket hostname",
     )
 
 
 @define_patch(PTM_URL, "quorum-node")
 def ptm_url(tree: Tree) -> Tree:
-    """Set the transaction manager's address for geth, and start geth when the manager answers. The chart installs
-    Tessera with a node that never uses it.
+    """Pass the transaction manager's URL to geth, and wait for the manager to respond before starting geth.
 
-    geth ends if the manager does not answer, which takes up to a minute after its start. ``--ptm.url`` is from the
-    documentation of GoQuorum's command line. The image contains curl. [quorum-node/templates/node-statefulset.yaml]
+    The upstream chart installs Tessera, but never configures the node to use it. geth exits if the manager is not
+    responding, and the manager takes up to a minute to start. ``--ptm.url`` comes from GoQuorum's command line
+    reference. The image includes curl. [quorum-node/templates/node-statefulset.yaml]
     """
     url = (
         'http://{{ ternary .Release.Name (printf "tessera-%s" .Release.Name) (contains "tessera" .Release.Name) }}'
@@ -64,9 +64,11 @@ def ptm_url(tree: Tree) -> Tree:
 
 @define_patch(DATA_VOLUME, "quorum-node")
 def data_volume(tree: Tree) -> Tree:
-    """Mount the volume that the chart claims but does not use. Without it, every restart begins an empty chain.
+    """Mount the volume that the chart claims but never uses. Without it, a node starts with an empty chain after every
+    restart.
 
-    The script stores keys, peers and chain under ``/<release>/data``. [quorum-node/templates/node-statefulset.yaml]
+    The start script stores the keys, the peers and the chain under ``/<release>/data``.
+    [quorum-node/templates/node-statefulset.yaml]
     """
     return replace_in_templates(
         tree,
@@ -78,11 +80,11 @@ def data_volume(tree: Tree) -> Tree:
 
 @define_patch(rpc_interfaces.LOCKED_ACCOUNT, "quorum-node")
 def lock_account(tree: Tree) -> Tree:
-    """Keep GoQuorum from signing transactions for its callers. Validators seal blocks with their node key instead.
+    """Prevent GoQuorum from signing transactions on behalf of RPC clients. Validators still seal blocks with their node
+    key.
 
-    The chart's switch is a value that must be null, which Flux does not pass on. [quorum-node/templates/node-statefulset.yaml]
+    The chart can only disable this through a null value, which Flux does not pass on.
+    [quorum-node/templates/node-statefulset.yaml]
     """
-    unlock = (
-        r'\s*\{\{- if hasKey .* "unlock" \}\}\n *--unlock .*\n *\{\{- end \}\}'  # with the blanks after a backslash
-    )
+    unlock = r'\s*\{\{- if hasKey .* "unlock" \}\}\n *--unlock .*\n *\{\{- end \}\}'  # includes the whitespace after a backslash
     return replace_in(tree, _NODE, unlock, "", what="--unlock")

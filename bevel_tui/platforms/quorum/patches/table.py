@@ -1,4 +1,4 @@
-"""Which GoQuorum release gets which patch."""
+"""The conditions under which each patch is applied to a GoQuorum release."""
 
 from __future__ import annotations
 

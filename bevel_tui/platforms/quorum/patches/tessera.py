@@ -1,4 +1,4 @@
-"""Patches of GoQuorum's subcharts for the transaction manager, mostly with lines that Besu's have."""
+"""Patches for GoQuorum's transaction manager subcharts. Most of them port lines from the equivalent Besu charts."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ from bevel_tui.records.patches import define_patch
 
 @define_patch(TLS_HOST, "quorum-node")
 def tls_host(tree: Tree) -> Tree:
-    """Create the certificate for the release's host, like besu-tlscert-gen.
+    """Issue the certificate for the release's hostname, as besu-tlscert-gen does.
 
-    The chart uses its own name instead, which tls.nameOverride sets to ``tls``. The Host and clients would get a
-    certificate for ``tls.<suffix>``. [quorum-tlscert-gen/templates/job.yaml, EXTERNAL_URL]
+    The upstream chart uses its own name instead, which tls.nameOverride sets to ``tls``, so the Host would serve
+    clients a certificate for ``tls.<suffix>``. [quorum-tlscert-gen/templates/job.yaml, EXTERNAL_URL]
     """
     return replace_in_templates(
         tree,
@@ -29,10 +29,10 @@ def tls_host(tree: Tree) -> Tree:
 
 @define_patch(TESSERA_SCRIPT, "quorum-node")
 def tessera_script(tree: Tree) -> Tree:
-    """Mount the Vault script and set its environment also without Vault, like besu-tessera-node.
+    """Mount the Vault script and set its environment even when Vault is not used, as besu-tessera-node does.
 
-    certificates-init always loads the script and fails if the file does not exist. With a Vault type other than
-    hashicorp, the script's functions do nothing. [quorum-tessera-node/templates/statefulset.yaml]
+    certificates-init always loads the script, and fails if the file is missing. The script's functions do nothing
+    unless the Vault type is hashicorp. [quorum-tessera-node/templates/statefulset.yaml]
     """
     return replace_in(
         tree,
@@ -46,10 +46,10 @@ def tessera_script(tree: Tree) -> Tree:
 
 @define_patch(TESSERA_TABLES, "quorum-node")
 def tessera_tables(tree: Tree) -> Tree:
-    """Create the tables that Tessera needs since 22.1.0, like besu-tessera-node.
+    """Create the tables that Tessera 22.1.0 and later require, as besu-tessera-node does.
 
-    Two of them lack the column PAYLOAD_CODEC, and MySQL does not support ``CREATE INDEX IF NOT EXISTS``.
-    [quorum-tessera-node/templates/statefulset.yaml]
+    In the upstream chart, two tables are missing the PAYLOAD_CODEC column, and MySQL does not support ``CREATE INDEX IF
+    NOT EXISTS``. [quorum-tessera-node/templates/statefulset.yaml]
     """
     tree = replace_in_templates(
         tree,
@@ -63,8 +63,7 @@ def tessera_tables(tree: Tree) -> Tree:
 
 @define_patch(TESSERA_MODE, "quorum-node")
 def tessera_mode(tree: Tree) -> Tree:
-    """Remove ``"mode": "orion"``, with which Tessera answers Besu but not GoQuorum.
-
+    """Remove ``"mode": "orion"``, which makes Tessera compatible with Besu but not with GoQuorum.
     [quorum-tessera-node/templates/configmap.yaml]
     """
     return replace_in_templates(tree, r'^ *"mode": "orion",\n', "", what='"mode": "orion"')
