@@ -1,7 +1,7 @@
-"""The check `tcp-choice`: which address a client uses if a host name has several.
+"""The `tcp-choice` check, which shows which address a client uses when a hostname has several.
 
-It runs the connection race of Happy Eyeballs (RFC 8305). Separate checks of each address show which ones fail. This
-check shows how much time the failures cost a client. The caller passes the function that connects.
+It races connections as Happy Eyeballs does (RFC 8305). Each address has its own check that shows whether it fails; this
+check shows how much time those failures cost a client. The caller supplies the function that connects.
 """
 
 from __future__ import annotations
@@ -18,13 +18,16 @@ from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.protocols.streams import Target, connected
 from bevel_tui.tasks import stop_tasks
 
-#: seconds between two attempts (RFC 8305 5, recommended)
+#: the recommended delay between attempts, in seconds (RFC 8305 5)
 DELAY = 0.25
 
 
 @dataclass(frozen=True, slots=True)
 class Attempt:
-    """One address in the race. Times are seconds from its start. `overtaken`: another address had connected before."""
+    """A connection attempt to one address.
+
+    Times are in seconds since the start of the race. The outcome is `overtaken` if another address connected first.
+    """
 
     address: str
     began: float
@@ -33,12 +36,12 @@ class Attempt:
 
     @property
     def words(self) -> str:
-        """``2001:db8::1: tried at 0 ms, failed after 3 ms``."""
+        """A description of the attempt, such as ``2001:db8::1: tried at 0 ms, failed at 3 ms``."""
         return f"{self.address}: tried at {1000 * self.began:.0f} ms, {self.outcome} at {1000 * self.ended:.0f} ms"
 
 
 def order_attempts(addresses: Iterable[str]) -> tuple[str, ...]:
-    """The order of attempts: IPv6 and IPv4 alternate, IPv6 first (RFC 8305 4). Host names count as IPv4."""
+    """Order the addresses so that IPv6 and IPv4 alternate, starting with IPv6 (RFC 8305 4). Hostnames count as IPv4."""
     all_addresses = list(addresses)
     ipv6_addresses = [a for a in all_addresses if is_ip(a) and ipaddress.ip_address(a).version == 6]
     ipv4_addresses = [a for a in all_addresses if a not in ipv6_addresses]
@@ -46,10 +49,10 @@ def order_attempts(addresses: Iterable[str]) -> tuple[str, ...]:
 
 
 async def race(addresses: Iterable[str], connect: Callable[[str], Awaitable[None]]) -> tuple[Attempt, ...]:
-    """Connect to the addresses in turn until one succeeds. The next attempt starts after `DELAY`, or as soon as one
-    fails.
+    """Try the addresses in turn until one connects, and return the attempts in order.
 
-    Returns the attempts in order, without unused addresses. `connect` raises an exception if it fails.
+    Each attempt starts `DELAY` after the previous one, or as soon as an attempt fails. Addresses that were never tried
+    are omitted. `connect` must raise an exception on failure.
     """
     loop = asyncio.get_running_loop()
     start = loop.time()
@@ -81,12 +84,12 @@ async def race(addresses: Iterable[str], connect: Callable[[str], Awaitable[None
 
 
 def find_winner(attempts: Sequence[Attempt]) -> Attempt | None:
-    """The attempt that connected."""
+    """Return the attempt that connected, or None if all of them failed."""
     return next((attempt for attempt in attempts if attempt.outcome == "connected"), None)
 
 
 async def choice(targets: Sequence[Target]) -> CheckOutcome:
-    """The result for several addresses. Failed addresses have their own checks."""
+    """Race connections to the targets and report the winner. Failed addresses are reported by their own checks."""
     by_address = {target.via: target for target in targets}
 
     async def connect(address: str) -> None:

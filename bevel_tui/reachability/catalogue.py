@@ -1,6 +1,7 @@
-"""All kinds of check, from `check_kinds.toml`. Only `explain` and the manual need them, so a check never loads this module.
+"""The catalogue of check kinds, loaded from `check_kinds.toml`.
 
-This module generates docs/reference/checks.md (``python -m bevel_tui.reachability.catalogue``). A test compares the two.
+Only `explain` and the manual need it, so running a check never imports this module. ``python -m
+bevel_tui.reachability.catalogue`` generates docs/reference/checks.md, and a test verifies that the file is up to date.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ class Failure:
 
 @dataclass(frozen=True, slots=True)
 class CheckKind:
-    """A kind of check. The head of `check_kinds.toml` describes the fields."""
+    """A kind of check. The fields are described at the top of `check_kinds.toml`."""
 
     id: str
     question: str
@@ -48,7 +49,7 @@ BY_ID = {kind.id: kind for kind in KINDS}
 
 
 def page() -> str:
-    """The text of docs/reference/checks.md."""
+    """Return the text of docs/reference/checks.md."""
     lines = [
         "# Reachability checks",
         "",

@@ -1,4 +1,7 @@
-"""What all checks share: their categories, and the verdict of one attempt. `check_kinds.toml` describes each check."""
+"""Definitions shared by all checks: their categories and the outcome of an attempt.
+
+`check_kinds.toml` describes each check.
+"""
 
 from __future__ import annotations
 
@@ -6,8 +9,8 @@ from dataclasses import dataclass, field
 
 from bevel_tui.records.checks import Category, CheckStatus
 
-#: The checks of what a network offers to strangers. Those of `check` try no login, which can issue a certificate or
-#: lock an identity.
+#: The checks for what a network exposes to outsiders. When run by `check`, they never try to log in, because a login
+#: can issue a certificate or lock an identity.
 EXPOSURE_ROUTE = "exposure-route"
 EXPOSURE_OBJECTS = "exposure-objects"
 EXPOSURE_CERTIFICATES = "exposure-certificates"
@@ -28,19 +31,20 @@ _BY_PREFIX: tuple[tuple[str, Category], ...] = (
 
 
 def category_of(check: str) -> Category:
-    """The category of a check, by its id. Checks of ledgers have no entry and use the default."""
+    """Return the category for a check ID. Any ID without a known prefix is a ledger check."""
     return next((category for prefix, category in _BY_PREFIX if check.startswith(prefix)), "ledger")
 
 
 @dataclass(frozen=True, slots=True)
 class CheckOutcome:
-    """The verdict of one attempt. If it fails, `words` is also the reason for skipping dependent checks.
+    """The outcome of one attempt at a check.
 
-    `code` is one of the failure codes of the check's kind, or None if there is no problem. `facts` are compared
-    between clusters. `command` is the command for the remedy.
+    `words` is the summary. If the check failed, it is also shown as the reason for skipping dependent checks. `code` is
+    one of the failure codes of the check's kind, or None if there is no problem. `facts` are compared across clusters,
+    and `command` is the command that applies the remedy.
 
-    This is the released `CheckResult` before its id and target are known, so it has the same fields and holds no `Problem`.
-    An attempt that passes has words, evidence and sometimes a code, too.
+    This is the public `CheckResult` without its ID and target, so it has the same fields and does not hold a `Problem`.
+    A successful attempt also has a summary, evidence and sometimes a code.
     """
 
     status: CheckStatus

@@ -1,8 +1,9 @@
 """Check the path from a cluster's DNS name to its gateway, and from the gateway to the ledger.
 
-The path consists of edges: address, port, record, connection, certificate, protocol. Each edge is checked once, even
-if several endpoints share it. Checks behind a failed edge are skipped with the reason, so `failed` marks the edge to
-repair. This module reads no cluster: the caller passes the objects. `catalogue` lists the kinds of check.
+The path is a chain of edges: address, port, DNS record, connection, certificate and protocol. Each edge is checked
+once, even if several endpoints share it. Checks that depend on a failed edge are skipped and show the reason, so
+`failed` marks the edge that needs fixing. This module never reads from a cluster; the caller passes in the objects.
+`catalogue` lists the check kinds.
 """
 
 from __future__ import annotations
@@ -33,20 +34,21 @@ from bevel_tui.records.steps import AddressStep, Endpoint
 from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_or_stop, run_tasks, stop_tasks
 
-#: returns when an endpoint's component has started; None: when all components of the cluster have
+#: waits until an endpoint's component has started or, given None, until all components in the cluster have started
 Ready = Callable[[Endpoint | None], Awaitable[None]]
-#: gets the result of an attempt that is not final, and the seconds for which the check is repeated
+#: receives the result of an attempt that is not final, and the number of seconds left for retries
 ReportRetry = Callable[[CheckResult, float], None]
 
-#: checks of objects that the caller has read once, so a retry gives the same result
+#: These checks use objects that the caller read only once, so a retry would give the same result.
 _READ_ONCE = frozenset({"lb-address", "port-on-service"})
-#: failures that the component itself reports; after this many seconds with the same one, a retry is useless
-_ANSWERED = ("-answer", "-trust", "-wrong-name", "-expired")
-_LASTING = 10.0
+#: Failures that the component itself reports, and the number of seconds after which an unchanged one is no longer
+#: retried.
+_REPORTED_BY_COMPONENT = ("-answer", "-trust", "-wrong-name", "-expired")
+_STABLE_FAILURE_SECONDS = 10.0
 _OUTSIDE = "tcp-only-inside"
 _NUMBERS = re.compile(r"\d+")
 
-#: default limit for simultaneous connections of one caller's checks
+#: the default limit on concurrent connections across one caller's checks
 SOCKETS = 256
 
 
@@ -77,22 +79,26 @@ async def check_cluster(
     ready: Ready | None = None,
     report_retry: ReportRetry | None = None,
 ) -> AsyncIterator[CheckResult]:
-    """Run all checks of one cluster in parallel, and yield the results as they arrive.
+    """Run all checks for one cluster concurrently, and yield the results as they arrive.
 
-    - `addresses`, `service_ports`: those of the gateway's Service. `service_ports` None: the Service does not exist.
-    - `trust`: CA certificates (PEM) by endpoint id, and `tokens`: bearer tokens. `ready` may add to both.
-    - `retry`: failed checks are repeated until this many seconds after the last component was `ready`. The time is
-      shorter if the component itself reports the same failure again.
-    - `sockets`: limits connections over several clusters.
-    - `service` (``namespace/name``), `context`, `ttl`: used only in remedies.
-    - `gateway`: the gateway's step, which has its public address and its node ports.
-    - `foreign`: another operator manages the cluster. Its gateway is unknown, so only names and endpoints are
-      checked, and failures are warnings.
-    - `probes`: the platform's probes, by `Endpoint.probe`. `nodes`: the questions for its nodes about each other.
-    - `exposure_probes`: the platform's requests for administration that a route should refuse, by `Endpoint.probe`.
-    - `edge`: reads the cluster's routes; None: no access. An object that differs from the plan is reported instead of
-      the failures that it causes.
-    - `others`: gateways of other clusters, address -> cluster, to recognize a name that leads to the wrong one.
+    - `addresses` and `service_ports` come from the gateway's Service. `service_ports` is None if the Service does not
+      exist.
+    - `trust` holds CA certificates (PEM) and `tokens` holds bearer tokens, both by endpoint ID. `ready` may add to
+      both.
+    - Failed checks are retried until `retry` seconds after the last component became `ready`. Retries stop earlier if
+      the component itself keeps reporting the same failure.
+    - `sockets` limits concurrent connections across several clusters.
+    - `service` (``namespace/name``), `context` and `ttl` are only used in remedies.
+    - `gateway` is the gateway's step, which has its public address and its node ports.
+    - `foreign` means that another operator manages the cluster. Its gateway is unknown, so only names and endpoints are
+      checked, and failures are reported as warnings.
+    - `probes` holds the platform's probes by `Endpoint.probe`, and `nodes` holds the queries that ask its nodes about
+      each other.
+    - `exposure_probes` holds the admin requests that a route should reject, by `Endpoint.probe`.
+    - `edge` reads the cluster's routes, and is None without cluster access. An object that differs from the plan is
+      reported instead of the failures that it causes.
+    - `others` maps the gateway addresses of other clusters to their cluster, to detect a name that points to the wrong
+      one.
     """
     remedies = Remedies(domain, tuple(addresses), ttl, service, context, gateway)
     run = _ClusterChecks(
@@ -145,7 +151,7 @@ class _ClusterChecks:
     _edges: dict[tuple[str, str], asyncio.Future[CheckOutcome]] = field(default_factory=dict)
 
     async def all(self, endpoints: Sequence[Endpoint]) -> None:
-        """Check every endpoint. The queue ends with None, also after an unexpected exception."""
+        """Check every endpoint, then put None on the queue, even if an unexpected exception was raised."""
         try:
             await gather_or_stop(*map(self._check_endpoint, endpoints))
         finally:
@@ -155,7 +161,7 @@ class _ClusterChecks:
     # ------------------------------------------------------------ the edges of one endpoint
 
     async def _wait_for_start(self, endpoint: Endpoint | None) -> None:
-        """Wait for a component, or for all. The time for retries starts then."""
+        """Wait for one component to start, or for all of them if `endpoint` is None, then reset the retry deadline."""
         if self.ready is not None:
             await self.ready(endpoint)
             self.deadline = asyncio.get_running_loop().time() + self.retry
@@ -168,14 +174,18 @@ class _ClusterChecks:
         path, cause = await self._check_path(endpoint)
         if not path.passed:
             await self._report_skipped("tcp-connect", f"{endpoint.host}:{endpoint.port}", path.words)
-            await self._behind_connection(endpoint, path.words)
+            await self._skip_after_connection(endpoint, path.words)
             return
         target = await self._choose_open_target(endpoint, path.addresses)
         if target is not None:
             await self._check_component(endpoint, target, cause)
 
     async def _check_path(self, endpoint: Endpoint) -> tuple[CheckOutcome, CheckOutcome | None]:
-        """The endpoint's addresses or the first broken edge before them, and the object that differs from the plan."""
+        """Check the path up to the endpoint's addresses.
+
+        Return the outcome with the addresses, or that of the first broken edge, along with the outcome for any route
+        object that differs from the plan.
+        """
         host = endpoint.host
         port = endpoint.port
         if self.foreign:
@@ -184,19 +194,22 @@ class _ClusterChecks:
             return await self.edge("dns-address", host, lambda: self._check_node_address(endpoint)), None
         gateway = await self.edge("lb-address", self.remedies.service, self._check_address)
         no_service = CheckOutcome("skipped", gateway.words) if self.ports is None else None
-        cause, on_service, leads = await gather_or_stop(
+        cause, on_service, resolved = await gather_or_stop(
             self.objects.cause(endpoint),
             self.edge("port-on-service", f"{self.remedies.service}:{port}", lambda: self._check_port(port), no_service),
             self._check_name(endpoint, gateway),
         )
-        return leads if on_service.passed else on_service, cause
+        return resolved if on_service.passed else on_service, cause
 
     async def _choose_open_target(self, endpoint: Endpoint, addresses: Sequence[str]) -> Target | None:
-        """The address that a client would use. If none accepts connections, the later checks are reported as skipped."""
+        """Return the address that a client would use.
+
+        If no address accepts connections, report the remaining checks as skipped and return None.
+        """
         targets = self._targets(endpoint, addresses)
 
         async def check_all_targets() -> tuple[CheckOutcome, ...]:
-            """Creates its coroutines only once it runs, so that an early cancellation leaves none unawaited."""
+            """Create the coroutines lazily, so that an early cancellation does not leave any of them unawaited."""
             return await gather_or_stop(*(self._check_connection(endpoint, target) for target in targets))
 
         async with run_tasks(check_all_targets()) as (connections,):
@@ -208,12 +221,12 @@ class _ClusterChecks:
         # the state of an address can change between the race and the probe
         open_targets = [target for target, verdict in zip(targets, verdicts, strict=True) if verdict.passed]
         if not open_targets:
-            await self._behind_connection(endpoint, verdicts[0].words)
+            await self._skip_after_connection(endpoint, verdicts[0].words)
             return None
         return next((target for target in open_targets if target.via == chosen), open_targets[0])
 
     async def _check_component(self, endpoint: Endpoint, target: Target, cause: CheckOutcome | None) -> None:
-        """The edges behind an open connection: handshake, protocol, exposure and ledger."""
+        """Run the checks that need an open connection: handshake, protocol, exposure and ledger."""
         if endpoint.over_tls:
             address = f"{endpoint.host}:{endpoint.port}"
             served = await self.edge(
@@ -221,23 +234,23 @@ class _ClusterChecks:
             )
             await self.objects.served(endpoint, served)
             if not served.passed:
-                await self._behind_handshake(endpoint, served.words)
+                await self._skip_after_handshake(endpoint, served.words)
                 return
         if endpoint.probe == "tls":
             return
-        spoke = await self.edge(
+        protocol_outcome = await self.edge(
             "protocol", endpoint.url, lambda: report_as_consequence(self._check_protocol(endpoint, target), cause)
         )
-        if endpoint.probe in self.exposure_probes and spoke.passed:
+        if endpoint.probe in self.exposure_probes and protocol_outcome.passed:
             await self.edge(EXPOSURE_ROUTE, endpoint.url, lambda: self._check_exposure(endpoint, target))
         if endpoint.probe == self.nodes.probe:
-            await self._check_ledger(endpoint, target, spoke)
+            await self._check_ledger(endpoint, target, protocol_outcome)
 
-    async def _check_ledger(self, endpoint: Endpoint, target: Target, spoke: CheckOutcome) -> None:
-        """A node's answers about its peers, and whether its chain grows."""
-        await self._wait_for_start(None)  # its peers
+    async def _check_ledger(self, endpoint: Endpoint, target: Target, protocol_outcome: CheckOutcome) -> None:
+        """Query a node about its peers, and check that its chain is growing."""
+        await self._wait_for_start(None)  # the node's peers must be up too
 
-        async def knows(check: str, ask: Ask) -> CheckOutcome:
+        async def query_node(check: str, ask: Ask) -> CheckOutcome:
             verdict = await self._run_probe(check, endpoint, ask(endpoint, target, self._trust(endpoint)))
             if verdict.status != "warning":
                 return verdict
@@ -247,11 +260,14 @@ class _ClusterChecks:
 
         asks = self.nodes.asks.items()
         await gather_or_stop(
-            *(self.edge(check, endpoint.url, partial(knows, check, ask), spoke) for check, ask in asks)
+            *(self.edge(check, endpoint.url, partial(query_node, check, ask), protocol_outcome) for check, ask in asks)
         )
 
     async def _check_exposure(self, endpoint: Endpoint, target: Target) -> CheckOutcome:
-        """Whether a route answers administration. No answer proves nothing, and the check of the protocol reports it."""
+        """Check whether a route accepts admin requests.
+
+        A failed request proves nothing and is already reported by the protocol check, so this check is then skipped.
+        """
         ask = self.exposure_probes[endpoint.probe]
         verdict = await self._run_probe(EXPOSURE_ROUTE, endpoint, ask(endpoint, target, self._trust(endpoint)))
         if verdict.status == "failed":
@@ -269,13 +285,13 @@ class _ClusterChecks:
             verdict = await self._run_probe("tcp-connect", endpoint, connection_probes.tcp(target))
             if verdict.passed or endpoint.host not in self.names.only_inside:
                 return verdict
-            summary = "this machine is outside the clusters' network, so only their pods can test the connection"
+            summary = "this machine is outside the clusters' network, so the connection is only tested from pods"
             return CheckOutcome("skipped", summary, (verdict.words,), code=_OUTSIDE)
 
         return await self.edge("tcp-connect", address, connect)
 
     async def _check_name(self, endpoint: Endpoint, gateway: CheckOutcome) -> CheckOutcome:
-        """Whether the host leads to the gateway. An IP address needs no DNS."""
+        """Check that the host points to the gateway. IP addresses are compared without a DNS lookup."""
         host = endpoint.host
         if is_ip(host) or endpoint.address is not None:
             return await self.edge("dns-address", host, lambda: self.names.literal(endpoint), gateway)
@@ -284,32 +300,34 @@ class _ClusterChecks:
         return await self.edge("dns-address", host, lambda: self.names.leads(host, resolution), resolution)
 
     async def _zone(self, host: str) -> CheckOutcome:
-        """The zone of a host. Hosts of the same zone share the check."""
+        """Check the host's DNS zone. Hosts in the same zone share one check."""
         zone = await self.names.zone_of(host)
         if zone is None:
             return CheckOutcome("ok", "")
         return await self.edge("dns-zone", zone.name or self.names.domain or host, lambda: self.names.zone(host))
 
     async def _check_foreign_name(self, endpoint: Endpoint) -> CheckOutcome:
-        """The addresses of a host in another operator's cluster. The gateway's addresses are unknown, so they are not
-        compared."""
+        """Resolve a host in another operator's cluster.
+
+        That gateway's addresses are unknown, so nothing is compared.
+        """
         host = endpoint.host
         if is_ip(host):
             return CheckOutcome("ok", host, addresses=(host,))
         zone = await self._zone(host)
         return await self.edge("dns-resolves", host, lambda: self.names.resolves(host), zone)
 
-    async def _behind_connection(self, endpoint: Endpoint, reason: str) -> None:
+    async def _skip_after_connection(self, endpoint: Endpoint, reason: str) -> None:
         if endpoint.over_tls:
             await self._report_skipped("tls-handshake", f"{endpoint.host}:{endpoint.port}", reason)
-        await self._behind_handshake(endpoint, reason)
+        await self._skip_after_handshake(endpoint, reason)
 
-    async def _behind_handshake(self, endpoint: Endpoint, reason: str) -> None:
+    async def _skip_after_handshake(self, endpoint: Endpoint, reason: str) -> None:
         if endpoint.probe != "tls":
             await self._report_skipped("protocol", endpoint.url, reason)
 
     def _targets(self, endpoint: Endpoint, addresses: Sequence[str]) -> tuple[Target, ...]:
-        """Each address, or the host itself if the connection map contains it."""
+        """Return one target per address, or a single target for the hostname if the dialer has a route for it."""
         mapped = f"{endpoint.host}:{endpoint.port}" in self.dialer.routes
         vias = (endpoint.host,) if mapped else tuple(addresses)
         return tuple(Target(endpoint.host, endpoint.port, via, self.dialer, self.timeout, self.sockets) for via in vias)
@@ -319,8 +337,11 @@ class _ClusterChecks:
     async def edge(
         self, check: str, target: str, attempt: Callable[[], Awaitable[CheckOutcome]], needs: CheckOutcome | None = None
     ) -> CheckOutcome:
-        """The verdict for an edge. The first caller runs the check, all callers get the verdict, and one result is
-        reported. The check is skipped if the edge that it `needs` has not passed."""
+        """Run the check for an edge once, and return its outcome.
+
+        The first caller runs the check, all callers share the outcome, and a single result is reported. The check is
+        skipped if the outcome in `needs` did not pass.
+        """
         if needs is not None and not needs.passed:
             return await self._report_skipped(check, target, needs.words)
         return await self._run_once(check, target, lambda: self._check_until_settled(check, target, attempt))
@@ -342,32 +363,33 @@ class _ClusterChecks:
         self, check: str, target: str, attempt: Callable[[], Awaitable[CheckOutcome]]
     ) -> CheckOutcome:
         loop = asyncio.get_running_loop()
-        began = loop.time()
+        first_started = loop.time()
         tries = 0
         pause = 0.5
         last_verdict = ""
-        since = began
+        since = first_started
         while True:
             tries += 1
-            # connections acquire `Target.sockets` themselves, so a check that waits for a block holds none
+            # Connections acquire `Target.sockets` themselves, so a check does not hold a slot while it waits for a
+            # block.
             async with self.sockets if check.startswith("dns-") else contextlib.nullcontext():
                 started = time.perf_counter()
                 verdict = await attempt()
                 verdict = replace(verdict, duration=time.perf_counter() - started)
             current_verdict = f"{verdict.code} {_NUMBERS.sub('', verdict.words)}"
-            is_news = current_verdict != last_verdict
-            if is_news:
+            has_changed = current_verdict != last_verdict
+            if has_changed:
                 last_verdict = current_verdict
                 since = loop.time()
             is_last = _is_settled(check, verdict, loop.time() - since) or loop.time() + pause > self.deadline
-            if self.report_retry is not None and is_news and not (is_last and tries == 1):
+            if self.report_retry is not None and has_changed and not (is_last and tries == 1):
                 self.report_retry(self._make_result(check, target, verdict), max(0.0, self.deadline - loop.time()))
             if is_last:
                 break
             await asyncio.sleep(pause)
             pause = min(pause * 1.5, 2.0)
         if tries > 1 and not verdict.passed:
-            retries = f"tried {tries} times in {loop.time() - began:.0f} s"
+            retries = f"tried {tries} times in {loop.time() - first_started:.0f} s"
             verdict = replace(verdict, evidence=(*verdict.evidence, retries))
         self._report_verdict(check, target, verdict)
         return verdict
@@ -387,7 +409,7 @@ class _ClusterChecks:
             evidence=verdict.evidence,
             remedy=verdict.remedy,
             code=verdict.code,
-            facts=_facts_of(verdict),
+            facts=_collect_facts(verdict),
             command=verdict.command,
             duration=round(verdict.duration, 6),
             phases={name: round(seconds, 6) for name, seconds in verdict.phases.items()},
@@ -399,7 +421,7 @@ class _ClusterChecks:
         evidence = (f"Service {self.remedies.service}",)
         if self.names.addresses:
             facts = {FORWARDED_FACT: "true"} if self.remedies.is_forwarded else {}
-            return CheckOutcome("ok", f"the gateway has {' '.join(self.names.addresses)}", evidence, facts=facts)
+            return CheckOutcome("ok", f"the gateway is at {' '.join(self.names.addresses)}", evidence, facts=facts)
         summary = "the gateway has no address" if self.ports is not None else "the gateway's Service does not exist"
         code = "lb-no-address" if self.ports is not None else "lb-no-service"
         facts = {SERVICE_TYPE_FACT: "NodePort"} if self.remedies.uses_node_ports else {}
@@ -414,12 +436,12 @@ class _ClusterChecks:
         return CheckOutcome("failed", summary, evidence, self.remedies.port(port), code="port-missing")
 
     async def _check_node_address(self, endpoint: Endpoint) -> CheckOutcome:
-        """Whether an address in the ledger still belongs to one of the cluster's nodes."""
+        """Check that an address recorded in the ledger still belongs to one of the cluster's Kubernetes nodes."""
         host = endpoint.host
         evidence = (f"nodes: {' '.join(self.names.addresses) or 'no read permission'}",)
         if normalize_address(host) in normalize_addresses(self.names.addresses):
-            return CheckOutcome("ok", f"{host} is a node's address", evidence, addresses=(host,))
-        summary = f"{host} is not a node's address ({' '.join(self.names.addresses)})"
+            return CheckOutcome("ok", f"{host} belongs to a Kubernetes node", evidence, addresses=(host,))
+        summary = f"{host} matches no Kubernetes node ({' '.join(self.names.addresses)})"
         if is_ip(host) and (endpoint.address is None or not self.names.addresses):
             return CheckOutcome("warning", summary, evidence, self.remedies.stated(host), addresses=(host,))
         return CheckOutcome("failed", summary, evidence, self.remedies.recorded(host))
@@ -455,14 +477,14 @@ class _ClusterChecks:
 
 
 def _is_settled(check: str, verdict: CheckOutcome, unchanged_seconds: float) -> bool:
-    """Whether another attempt is useless."""
+    """Return whether an outcome is final, so that retrying would be pointless."""
     if check in _READ_ONCE or verdict.code == _OUTSIDE:
         return True
-    # Nodes reconnect to their peers within a minute after a gateway's restart.
+    # Too few peers is worth retrying, because nodes reconnect within a minute after a gateway restart.
     if verdict.passed and verdict.code != "ledger-few-peers":
         return True
-    return (verdict.code or "").endswith(_ANSWERED) and unchanged_seconds >= _LASTING
+    return (verdict.code or "").endswith(_REPORTED_BY_COMPONENT) and unchanged_seconds >= _STABLE_FAILURE_SECONDS
 
 
-def _facts_of(verdict: CheckOutcome) -> dict[str, str]:
+def _collect_facts(verdict: CheckOutcome) -> dict[str, str]:
     return {**verdict.facts, **({"addresses": " ".join(verdict.addresses)} if verdict.addresses else {})}

@@ -1,7 +1,7 @@
-"""Probes for plain connections. Probes in a component's own protocol are in its platform's folder.
+"""Probes for plain TCP connections. Protocol-specific probes are in each platform's package.
 
-A probe returns its findings or raises `ProbeError` with the kind of failure: no listener, no route, no backend, a
-wrong certificate or a wrong answer.
+A probe returns a `ProbeResult`, or raises `ProbeError` with the kind of failure: no listener, no route, no backend, a
+wrong certificate or an unexpected response.
 """
 
 from __future__ import annotations
@@ -13,8 +13,8 @@ from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Ta
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.steps import Endpoint
 
-#: seconds for which a raw TCP connection must stay open; a gateway without a backend closes it at once
-_STAYS = 0.5
+#: How many seconds a raw TCP connection must stay open. A gateway with no backend closes it immediately.
+_MIN_OPEN_SECONDS = 0.5
 
 
 async def tcp(target: Target) -> ProbeResult:
@@ -26,12 +26,14 @@ async def tcp(target: Target) -> ProbeResult:
 
 
 async def stays_open(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    """Open a connection and verify that the other side keeps it open. Without its protocol, raw TCP (RLPx) shows no
-    more."""
+    """Open a connection and verify that the server keeps it open.
+
+    Nothing more can be checked on a raw TCP port (RLPx) without speaking its protocol.
+    """
     phases: dict[str, float] = {}
     async with connected(target, phases) as (reader, _):
         try:
-            first = await asyncio.wait_for(reader.read(1), min(_STAYS, target.timeout))
+            first = await asyncio.wait_for(reader.read(1), min(_MIN_OPEN_SECONDS, target.timeout))
         except TimeoutError:
             first = b"\0"
         except OSError:
@@ -42,5 +44,5 @@ async def stays_open(endpoint: Endpoint, target: Target, trust: Trust | None) ->
     return ProbeResult(f"port {target.port} accepts the connection and keeps it open", target.route, phases)
 
 
-#: the probes of all platforms, by `Endpoint.probe`
+#: the probes shared by all platforms, by `Endpoint.probe`
 CONNECTIONS = {"tls": ProtocolProbe(stays_open), "tcp": ProtocolProbe(stays_open)}

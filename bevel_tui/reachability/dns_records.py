@@ -1,7 +1,7 @@
-"""The DNS records that lead a cluster's domain to its gateway, and the comparison with answers.
+"""Build the DNS records that point a cluster's domain to its gateway, and compare DNS answers with them.
 
-Pure. The DNS gate shows these records, and the checks use them in remedies. Bevel requires `*.<external_url_suffix>`.
-A wildcard also covers the two labels of Fabric's hosts (RFC 4592).
+The DNS gate shows these records, and the checks use them in remedies. Bevel requires `*.<external_url_suffix>`, and
+that wildcard also matches Fabric's two-label hostnames (RFC 4592). This module does no I/O.
 """
 
 from __future__ import annotations
@@ -18,35 +18,37 @@ from bevel_tui.records.gateways.external_dns_annotations import list_names
 
 @lru_cache(maxsize=4096)
 def normalize_address(address: str) -> str:
-    """The canonical form of an address or host name, for comparison."""
+    """Return the canonical form of an IP address or hostname, for comparison."""
     return str(ipaddress.ip_address(address)) if is_ip(address) else address.rstrip(".").lower()
 
 
 def normalize_addresses(addresses: Iterable[str]) -> set[str]:
-    """The canonical forms of addresses or host names."""
+    """Return the canonical forms of IP addresses or hostnames."""
     return set(map(normalize_address, addresses))
 
 
 def is_in_domain(name: str, domain: str | None) -> bool:
-    """Whether a name is the domain itself or lies below it."""
+    """Return whether a name is the domain itself or one of its subdomains."""
     return domain is not None and f".{name}".endswith(f".{domain}")
 
 
 def find_parent_domain(host: str, domain: str | None) -> str:
-    """The domain whose wildcard record covers a host: `domain`, or for hosts outside of it the host without its first
-    label."""
+    """Return the domain whose wildcard record covers a host: `domain` if the host is under it, otherwise the host's
+    parent.
+    """
     return domain if domain and host.endswith(f".{domain}") else host.partition(".")[2]
 
 
 def records(
     domain: str, addresses: Sequence[str], ttl: int, hosts: Sequence[str] = (), mode: str = "manual"
 ) -> tuple[DnsRecord, ...]:
-    """The records for `domain` with a gateway at `addresses` (IP addresses, or the load balancer's host name).
+    """Return the records for `domain`, given the gateway's IP addresses or its load balancer's hostname.
 
-    The wildcard comes first, because the ledger needs it. The record of the domain itself is for users who type it.
-    Then come wildcards for those `hosts` that are outside of the domain, because an organization can have its own. A host
-    name gives a CNAME. Without a publishable address there is no record. In the mode external-dns, only the names on the gateway's
-    Service get a record.
+    The wildcard comes first, because the ledger needs it. The bare domain follows as a convenience for users. Last come
+    wildcards for any `hosts` outside the domain, because an organization can have its own domain.
+
+    A hostname produces a CNAME, and there are no records if no address is publishable. In external-dns mode, only the
+    names on the gateway's Service get a record.
     """
     if mode == "external-dns":
         names = list(list_names(domain, hosts))
@@ -55,7 +57,7 @@ def records(
         names = [f"*.{domain}", domain, *(f"*.{other}" for other in other_domains if other != domain)]
     targets = choose_addresses(addresses)
     built = (_build_record(name, target, ttl) for name in names for target in targets)
-    # the gateway's own name has its record
+    # the gateway's own hostname already has a record
     return tuple(record for record in built if (record.type, record.value) != ("CNAME", record.name))
 
 
@@ -67,23 +69,24 @@ def _build_record(name: str, target: str, ttl: int) -> DnsRecord:
 
 
 def zone_line(record: DnsRecord) -> str:
-    """A record as a line of a zone file (RFC 1035)."""
+    """Format a record as a zone file line (RFC 1035)."""
     value = f'"{record.value}"' if record.type == "TXT" else record.value
     return f"{record.name}. {record.ttl} IN {record.type} {value}{'.' if record.type == 'CNAME' else ''}"
 
 
 def zone_lines(wanted: Sequence[DnsRecord]) -> tuple[str, ...]:
-    """Records as lines of a zone file."""
+    """Format records as zone file lines."""
     return tuple(map(zone_line, wanted))
 
 
 def leads_there(addresses: Sequence[str], chain: Sequence[str], expected: Sequence[str], behind: Sequence[str]) -> bool:
-    """Whether an answer leads to the gateway.
+    """Return whether a DNS answer points to the gateway.
 
-    `addresses` and `chain` (aliases) are the answer. `expected` are the gateway's addresses or its host name,
-    `behind` the addresses of that host name. The answer is correct if an alias is the load balancer's name, because
-    its addresses can change, or if every address belongs to the gateway. One old address is an error, because clients
-    use any of them.
+    The answer consists of `addresses` and the aliases in `chain`. `expected` holds the gateway's addresses or hostname,
+    and `behind` the addresses of that hostname.
+
+    The answer is correct if one of the aliases is the load balancer's hostname, whose addresses can change, or if every
+    address belongs to the gateway. Even one stale address is an error, because clients may use any of them.
     """
     names = {normalize_address(name) for name in expected if not is_ip(name)}
     if names & normalize_addresses(chain):

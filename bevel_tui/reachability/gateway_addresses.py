@@ -1,7 +1,7 @@
-"""Which of a gateway's addresses may become DNS records and host names. Pure.
+"""Decide which of a gateway's addresses can be used in DNS records and hostnames.
 
-A load balancer or a Gateway can list several addresses, and not all are meant for clients. Every one of them still counts as
-the gateway's when an answer is judged, because a private zone may name the private one.
+A load balancer or Gateway can list several addresses, and not all of them are meant for clients. All of them still
+count as the gateway's when an answer is checked, because a private zone may return the private address.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ import ipaddress
 from collections.abc import Sequence
 from functools import lru_cache
 
-#: RFC 1918, 4193 and 6598, link-local and loopback. Python's `is_private` also has the ranges for documentation.
+#: RFC 1918, 4193 and 6598, link-local and loopback. Python's `is_private` would also include the documentation ranges.
 _PRIVATE_NETWORKS = tuple(
     ipaddress.ip_network(text)
     for text in (
@@ -21,9 +21,9 @@ _PRIVATE_NETWORKS = tuple(
 _PRIVATE_SUFFIXES = (".internal", ".local", ".lan", ".corp", ".home.arpa")
 
 
-@lru_cache(maxsize=4096)  # the matrix of a large network compares each host for every pair of clusters
+@lru_cache(maxsize=4096)  # in a large network, each host is compared once for every pair of clusters
 def is_ip(text: str) -> bool:
-    """Whether `text` is an IPv4 or IPv6 address."""
+    """Return whether `text` is an IPv4 or IPv6 address."""
     try:
         ipaddress.ip_address(text)
     except ValueError:
@@ -32,7 +32,10 @@ def is_ip(text: str) -> bool:
 
 
 def is_private(address: str) -> bool:
-    """Whether an address or a host name is meant for one network only. AWS begins such a name with ``internal-``."""
+    """Return whether an IP address or hostname is only valid in a private network.
+
+    AWS prefixes such names with ``internal-``.
+    """
     if not is_ip(address):
         name = address.rstrip(".").lower()
         return name.endswith(_PRIVATE_SUFFIXES) or name.startswith("internal-")
@@ -40,12 +43,12 @@ def is_private(address: str) -> bool:
 
 
 def is_aws_name(address: str) -> bool:
-    """Whether an address is the host name of a load balancer of AWS."""
+    """Return whether an address is the hostname of an AWS load balancer."""
     return address.rstrip(".").endswith((".amazonaws.com", ".amazonaws.com.cn"))
 
 
 def is_publishable(address: str) -> bool:
-    """Whether a record with this target can work outside the cluster."""
+    """Return whether a DNS record that points to this address could work outside the cluster."""
     if is_ip(address):
         parsed = ipaddress.ip_address(address)
         return not (parsed.is_unspecified or parsed.is_link_local or parsed.is_multicast)
@@ -56,9 +59,10 @@ def is_publishable(address: str) -> bool:
 
 
 def choose_addresses(addresses: Sequence[str]) -> tuple[str, ...]:
-    """Return the targets for records: one host name, or IP addresses. Public ones come before private ones.
+    """Choose the targets for DNS records: either one hostname or a list of IP addresses, preferring public ones.
 
-    A private IPv4 address stays beside a public IPv6 address, because many clusters have no IPv6. Empty if none is publishable.
+    A private IPv4 address is kept alongside a public IPv6 address, because many clusters have no IPv6. Return an empty
+    tuple if no address is publishable.
     """
     usable = [address for address in dict.fromkeys(addresses) if is_publishable(address)]
     usable = [address for address in usable if not _is_loopback(address)] or usable
@@ -77,7 +81,10 @@ def _prefer_public(addresses: list[str]) -> list[str]:
 
 
 def describe_unpublishable(addresses: Sequence[str]) -> str:
-    """Return why no record can lead to a gateway with these addresses. Empty if one can, or if there is no address."""
+    """Explain why no DNS record can point to a gateway with these addresses.
+
+    Return "" if one can, or if there are no addresses.
+    """
     if not addresses or choose_addresses(addresses):
         return ""
     return f"the gateway has only {', '.join(addresses)}, which cannot be reached from outside its cluster"

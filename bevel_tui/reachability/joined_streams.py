@@ -1,4 +1,4 @@
-"""Several asynchronous generators as one."""
+"""Merge several asynchronous generators into one."""
 
 from __future__ import annotations
 
@@ -15,15 +15,16 @@ Item = TypeVar("Item")
 
 @dataclass(frozen=True, slots=True)
 class _End:
-    """The end of one generator."""
+    """Signals that one generator has finished, possibly with an error."""
 
     error: Exception | None = None
 
 
 async def join_streams(streams: Iterable[AsyncGenerator[Item]]) -> AsyncGenerator[Item]:
-    """Yield the items of all generators as they arrive, until all have ended.
+    """Yield the items of all generators as they arrive, until all of them are exhausted.
 
-    The first error of a generator ends the others and is raised. All are closed when this one is closed.
+    If one generator raises, the others are stopped and the error is re-raised. Closing this generator closes all of
+    them.
     """
     queue: asyncio.Queue[Item | _End] = asyncio.Queue(maxsize=100)
 
@@ -32,7 +33,7 @@ async def join_streams(streams: Iterable[AsyncGenerator[Item]]) -> AsyncGenerato
             async with aclosing(stream):
                 async for item in stream:
                     await queue.put(item)
-        except Exception as error:  # raised by the reader of the queue
+        except Exception as error:  # re-raised by the queue's consumer
             await queue.put(_End(error))
         else:
             await queue.put(_End())

@@ -1,4 +1,4 @@
-"""Do all nodes speak of one ledger? Chain id and genesis block, compared between the clusters. Pure."""
+"""Check that all nodes are on the same ledger, by comparing chain IDs and genesis blocks across clusters."""
 
 from __future__ import annotations
 
@@ -9,18 +9,21 @@ from functools import partial
 from bevel_tui.records.checks import CheckResult
 
 AGREES = "ledger-agrees"
-#: The majority does not prove which ledger is the old one: its founder may have been deployed anew.
+#: The majority does not prove which ledger is the original, because the founder may have been redeployed.
 TWO_LEDGERS = (
     "Two ledgers exist, and each may have the only copy of its data: do not delete anything yet. The ledger in use contains "
     "the transactions that you recognize, and usually has more blocks (see the evidence). Restore the other organizations from "
     "their backups."
 )
-#: what is compared: fact, its words, the code of a difference
-_COMPARED = (("genesis", "genesis block", "ledger-other-genesis"), ("chain-id", "chain id", "ledger-other-chain"))
+#: the values to compare, as (fact, label, code reported on a mismatch)
+_COMPARED = (("genesis", "genesis block", "ledger-other-genesis"), ("chain-id", "chain ID", "ledger-other-chain"))
 
 
 def compare_ledgers(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
-    """The verdict on one cluster's nodes among all clusters' `results`; nothing where no nodes can be compared."""
+    """Compare one cluster's nodes with the nodes of all clusters in `results`.
+
+    Return an empty list if there is nothing to compare.
+    """
     answers = [result for result in list_node_answers(results) if "chain-id" in result.facts]
     own_answers = [answer for answer in answers if answer.cluster == cluster]
     if not own_answers or len(answers) < 2:
@@ -36,7 +39,7 @@ def compare_ledgers(results: Iterable[CheckResult], cluster: str) -> list[CheckR
             )
             evidence = _quote_fact(answers, fact, label)
             return [result(status="failed", summary=summary, code=code, evidence=evidence, remedy=TWO_LEDGERS)]
-        if odd:  # told as a failure of the clusters that they are in
+        if odd:  # the mismatching nodes are reported as failures in their own clusters
             summary = f"the nodes in {cluster} have the same ledger as most nodes"
     facts = own_answers[0].facts
     evidence = tuple(f"{label} {facts[fact]}" for fact, label, _ in _COMPARED if fact in facts)
@@ -44,13 +47,13 @@ def compare_ledgers(results: Iterable[CheckResult], cluster: str) -> list[CheckR
 
 
 def list_node_answers(results: Iterable[CheckResult]) -> list[CheckResult]:
-    """What the nodes have answered this machine, by cluster and address."""
+    """Return the results of the protocol checks that ran from this machine, sorted by cluster and target."""
     answers = (result for result in results if (result.id, result.vantage) == ("protocol", "here"))
     return sorted(answers, key=lambda answer: (answer.cluster, answer.target))
 
 
 def _find_minority(answers: Sequence[CheckResult], fact: str) -> tuple[str, list[CheckResult]]:
-    """The value of most nodes, or among equals that of the first one, and the answers with another value."""
+    """Return the most common value of a fact (the first one on a tie), and the results that have a different value."""
     counts = Counter(answer.facts[fact] for answer in answers if fact in answer.facts)
     usual = max(counts, key=lambda value: counts[value], default="")
     return usual, [answer for answer in answers if answer.facts.get(fact, usual) != usual]

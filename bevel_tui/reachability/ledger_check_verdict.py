@@ -1,6 +1,7 @@
-"""What the checks of a network's nodes add up to. Pure.
+"""Combine the checks of a network's nodes into a single result.
 
-The summary follows the answer in the Ledger line (`diagnosis.health.ledger_line`). That of a problem is a clause that fits after "but".
+The summary is appended to the Ledger line (`diagnosis.health.ledger_line`), so a problem's summary must be a clause
+that can follow "but".
 """
 
 from __future__ import annotations
@@ -12,9 +13,9 @@ from bevel_tui.records.checks import CheckResult
 
 WORKS = "ledger-works"
 _NOT_EVERYWHERE = "ledger-not-everywhere"
-#: what a platform says of results that are all well, as parts of a sentence
+#: a platform's function that describes healthy results, as clauses of a sentence
 Words = Callable[[Iterable[CheckResult]], Iterable[str]]
-#: what explains the others comes first; codes that are not here come last
+#: Root causes come before their symptoms. Codes that are not listed come last.
 CAUSES = (
     "ledger-other-genesis",
     "ledger-other-chain",
@@ -37,8 +38,11 @@ CAUSES = (
 
 
 def summarize_proof(results: Iterable[CheckResult], cluster: str, network: str, common: Words) -> CheckResult | None:
-    """The line about a network; None where no node was asked. `cluster` is the one whose step tells it, `common` the
-    platform's words for what its nodes have in common."""
+    """Summarize a network's ledger checks in one result, or return None if no node was queried.
+
+    `cluster` is the cluster whose step reports the result. `common` is the platform's function for describing the state
+    that its nodes share.
+    """
     ledger = [result for result in results if result.category == "ledger" and result.id != WORKS]
     if all(result.status == "skipped" for result in ledger):
         return None
@@ -62,14 +66,15 @@ def _list_transactions(results: Iterable[CheckResult], status: str) -> list[str]
 def _describe_problems(problems: Sequence[CheckResult], nodes: Sequence[CheckResult]) -> dict[str, object]:
     first = problems[0]
     cause = f"{first.target}: {first.summary}"
-    silent = sorted(node.target for node in nodes if node.status != "ok" and node.target.startswith("http"))
-    if first.code == "ledger-halted" and silent:
-        more = f" and {len(silent) - 3} more" if len(silent) > 3 else ""
-        verb = "is" if len(silent) == 1 else "are"
-        cause = f"no blocks are being created, and {', '.join(silent[:3])}{more} {verb} not responding"
+    unresponsive = sorted(node.target for node in nodes if node.status != "ok" and node.target.startswith("http"))
+    if first.code == "ledger-halted" and unresponsive:
+        more = f" and {len(unresponsive) - 3} more" if len(unresponsive) > 3 else ""
+        verb = "is" if len(unresponsive) == 1 else "are"
+        cause = f"no blocks are being created, and {', '.join(unresponsive[:3])}{more} {verb} not responding"
+    summary = f"a check failed: {cause}" if first.status == "failed" else f"a check has a warning: {cause}"
     return {
         "status": first.status,
-        "summary": f"{'a check has failed' if first.status == 'failed' else 'a check warns'}: {cause}",
+        "summary": summary,
         "code": _NOT_EVERYWHERE,
         "evidence": tuple(map(_quote, problems)),
         "remedy": first.remedy,
@@ -78,23 +83,25 @@ def _describe_problems(problems: Sequence[CheckResult], nodes: Sequence[CheckRes
 
 
 def _describe_proofs(proofs: list[str], omissions: list[str], nodes: Sequence[CheckResult]) -> dict[str, object]:
-    asked = [node for node in nodes if node.status != "skipped"]
-    answered = {node.target for node in asked if node.status == "ok"}  # here, or in a pod of any cluster
-    unasked = {node.target for node in nodes if node.status == "skipped"} - answered
-    if unasked and not proofs:
+    queried = [node for node in nodes if node.status != "skipped"]
+    answered = {
+        node.target for node in queried if node.status == "ok"
+    }  # from this machine or from a pod in any cluster
+    unqueried = {node.target for node in nodes if node.status == "skipped"} - answered
+    if unqueried and not proofs:
         return {
             "status": "warning",
-            "summary": f"only {len(answered)} of {len(answered | unasked)} addresses could be tested from this machine",
+            "summary": f"only {len(answered)} of {len(answered | unqueried)} addresses could be tested from this machine",
             "code": _NOT_EVERYWHERE,
             "evidence": tuple(sorted(map(_quote, nodes))),
             "remedy": "Fix the problems reported by the failed checks, then run the check again.",
         }
     count = len(answered)
-    responding = f"{count} of {count} addresses are responding; bevel-tui cannot test whether their nodes agree"
+    responding = f"{count} of {count} addresses are responding; bevel-tui cannot test whether the nodes are in sync"
     summary = "; ".join([*(proofs or [responding]), *omissions])
-    if unasked:
-        summary += f" ({len(unasked)} not checked)"
-    return {"summary": summary, "evidence": tuple(sorted(map(_quote, asked)))}
+    if unqueried:
+        summary += f" ({len(unqueried)} not checked)"
+    return {"summary": summary, "evidence": tuple(sorted(map(_quote, queried)))}
 
 
 def _quote(result: CheckResult) -> str:

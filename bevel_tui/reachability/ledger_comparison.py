@@ -1,6 +1,7 @@
-"""The checks ``ledger-channels`` and ``ledger-blocks``: the result of `ledger_judge` in words. Nothing is judged here. Pure.
+"""Turn the evaluation from `ledger_judge` into results for the ``ledger-channels`` and ``ledger-blocks`` checks.
 
-The readings are those of the check ``protocol``, so their field `node` is its target.
+This module only formats results and makes no decisions. The readings come from the ``protocol`` check, so their `node`
+field holds that check's target.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from bevel_tui.records.snapshot import LedgerFigures
 
 _CHANNELS = "ledger-channels"
 _BLOCKS = "ledger-blocks"
-#: problems with which a ledger still works
+#: problems that do not stop the ledger from working
 _WARNINGS = frozenset({"ledger-behind", "ledger-missing-peers", "ledger-stopped-consenter"})
 _PEER_BEHIND = (
     "Check the peer's log to see whether it can reach the orderers and the other peers in its organization. A peer that has just "
@@ -28,12 +29,12 @@ _NODE_BEHIND = (
 )
 _FORK = (
     "Some validators continued without the others, and this node may have the only copy of its blocks. Back up its "
-    "volume before you restart or reconnect it (bevel-tui backup --volumes copy). If its blocks are the right ones, stop "
-    "the other validators and restore their volumes. Only if they are not, delete its chain data (not its keys)."
+    "volume before you restart or reconnect it (bevel-tui backup --volumes copy). If its blocks are the correct ones, stop "
+    "the other validators and restore their volumes. Otherwise, and only then, delete its chain data (not its keys)."
 )
 _MISSING_PEERS = (
-    "Peers that have just started find each other within a minute. If the peer's log says that a certificate "
-    "contains no IP SANs, the peers announce their pods' addresses. This command corrects that: bevel-tui close --preset FILE"
+    "Peers that have just started find each other within a minute. If the peer's log reports that a certificate "
+    "contains no IP SANs, the peers are advertising their pod IPs. To fix this, run: bevel-tui close --preset FILE"
 )
 _CONSENTERS = (
     "Check which orderers are running. Then check their logs to see whether they can reach each other at the addresses in "
@@ -44,22 +45,25 @@ _CONSENTERS = (
 def _list_readings(results: Iterable[CheckResult]) -> list[LedgerFigures]:
     readings = []
     for answer in list_node_answers(results):
-        # the peers of one organization share the rest of their host
+        # Peers of the same organization share everything after the first label of their hostname.
         readings += read_facts(
             answer.facts, LedgerFigures(answer.cluster, answer.target.partition(".")[2], answer.target)
         )
     return readings
 
 
-def _judge_answers(results: Iterable[CheckResult]) -> list[ChannelHealth]:
-    """The check ``ledger-agrees`` reports the nodes with another genesis block."""
+def _evaluate_channels(results: Iterable[CheckResult]) -> list[ChannelHealth]:
+    """Evaluate each channel, ignoring nodes with a different genesis block, which ``ledger-agrees`` reports."""
     readings = [reading for reading in _list_readings(results) if reading.channel or reading.hashes]
     return list(judge_channels(select_usual_ledger(readings)).values())
 
 
 def compare_nodes(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
-    """The problems at the nodes of a cluster, or else one result for all of them. Empty if there is nothing to compare."""
-    channels = _judge_answers(results)
+    """Return the problems of a cluster's nodes, or one passing result if there are none.
+
+    Return [] if there is nothing to compare.
+    """
+    channels = _evaluate_channels(results)
     problems = [problem for channel in channels for problem in _report_problems(channel) if problem.cluster == cluster]
     own = [channel for channel in channels if any(node.cluster == cluster for node in channel.peers + channel.voters)]
     if problems or not own:
@@ -68,8 +72,8 @@ def compare_nodes(results: Iterable[CheckResult], cluster: str) -> list[CheckRes
 
 
 def is_synchronized(results: Sequence[CheckResult]) -> bool:
-    """Whether every channel has all its voters, and the same height at all its peers."""
-    channels = _judge_answers(results)
+    """Return whether every channel has all its voters active and all its peers at the same height."""
+    channels = _evaluate_channels(results)
     return not any(one.find_voter_problem() or any(map(one.count_missing_blocks, one.peers)) for one in channels)
 
 
@@ -78,14 +82,14 @@ def _report_problems(channel: ChannelHealth) -> Iterator[CheckResult]:
         fork = channel.find_fork(peer)
         if fork:
             number, usual_hash = fork
-            summary = f"its block {number} does not match the block on most other nodes"
-            evidence = (f"its block {number}: {peer.hashes[number]}", f"most nodes: {usual_hash}")
+            summary = f"block {number} on this node differs from most other nodes"
+            evidence = (f"block {number} on this node: {peer.hashes[number]}", f"most nodes: {usual_hash}")
             yield _report_at(peer, "ledger-fork", summary, evidence, _FORK)
         elif lag := channel.find_lag(peer):
             yield _report_lag(peer, lag.front)
         elif siblings := channel.list_split_organization(peer):
-            summary = f"it is not connected to all peers of its organization in channel {channel.name}, so it can miss private data"
-            counts = (f"{other.node} knows {_count_peers(other.peers or 0)}" for other in siblings)
+            summary = f"the peer is not connected to all its organization's peers in channel {channel.name}, so it may miss private data"
+            counts = (f"{other.node} is connected to {_count_peers(other.peers or 0)}" for other in siblings)
             yield _report_at(peer, "ledger-missing-peers", summary, counts, _MISSING_PEERS)
     code = channel.find_voter_problem()
     if code:
@@ -96,15 +100,18 @@ def _report_lag(node: LedgerFigures, front: LedgerFigures) -> CheckResult:
     if node.channel:
         own = _count_blocks(node)
         most = _count_blocks(front)
-        summary = f"it is behind in channel {node.channel}: it has {own} blocks, but {front.node} has {most}"
+        summary = f"the peer is behind in channel {node.channel} ({own} of {most} blocks)"
         return _report_at(node, "ledger-behind", summary, [f"{front.node}: {most} blocks"], _PEER_BEHIND)
-    summary = f"it is behind: its latest block is {node.height}, but {front.node} is at block {front.height}"
-    ages = f"its latest block is {node.block_age:.0f} s old, but the latest block on {front.node} is only {front.block_age:.0f} s old"
+    summary = f"the node is behind (at block {node.height} of {front.height})"
+    ages = f"this node's latest block is {node.block_age:.0f} s old, but block {front.height} on {front.node} is only {front.block_age:.0f} s old"
     return _report_at(node, "ledger-behind", summary, [ages], _NODE_BEHIND)
 
 
 def _report_voters(channel: ChannelHealth, code: str) -> CheckResult:
-    """The result belongs to the first voter, so that only one cluster reports it."""
+    """Report a problem with a channel's orderers.
+
+    It is attributed to the first voter, so that only one cluster reports it.
+    """
     active, size = channel.count_voters()
     stopped = f"{size - (active or len(channel.voters))} of {size} orderers are not participating"
     state = {
@@ -150,8 +157,8 @@ def _confirm_blocks(nodes: Sequence[LedgerFigures], cluster: str) -> list[CheckR
 
 
 def describe_channels(results: Iterable[CheckResult]) -> Iterator[str]:
-    """The state of each channel at the peers that report it, for the line about the ledger. Empty if none does."""
-    channels = [channel for channel in _judge_answers(results) if channel.peers]
+    """Describe each channel's state for the Ledger line. Yield nothing if no peer reports a channel."""
+    channels = [channel for channel in _evaluate_channels(results) if channel.peers]
     if channels:
         yield "; ".join(f"channel {_describe_channel(channel)}" for channel in channels)
 
@@ -161,16 +168,16 @@ def _describe_channel(channel: ChannelHealth) -> str:
     lengths = sorted(map(_count_blocks, channel.peers))
     if lengths:
         span = " to ".join(map(str, dict.fromkeys((lengths[0], lengths[-1]))))
-        text = f"{channel.name}: {span} blocks at {_count_peers(len(lengths))}"
+        text = f"{channel.name}: {span} blocks on {_count_peers(len(lengths))}"
     active, size = channel.count_voters()
     return f"{text}, {active} of {size} orderers active" if channel.voters else text
 
 
 def describe_blocks(results: Sequence[CheckResult]) -> Iterator[str]:
-    """The common state of all nodes, for the line about the ledger. Empty if no node reports its blocks.
+    """Describe the state that all nodes share, for the Ledger line. Yield nothing if no node reports its blocks.
 
-    A transaction has created a later block, which the line names already. So the number is left out then. Some nodes of a
-    new network may have only the genesis block when they are asked.
+    After a test transaction, the block number is omitted, because the line already shows the transaction's later block.
+    In a new network, some nodes may only have the genesis block when they are queried.
     """
     readings = _list_readings(results)
     heights = [max(reading.hashes) for reading in readings if reading.hashes]

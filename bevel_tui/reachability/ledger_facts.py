@@ -1,6 +1,6 @@
-"""The stored form of a node's reading: facts of the check `protocol`. Pure.
+"""Serialize a node's ledger figures as facts of the `protocol` check, and parse them back.
 
-Facts are texts, in released events and in stored snapshots. Only this module packs and unpacks them.
+Facts are strings that appear in public events and stored snapshots. Only this module encodes and decodes them.
 """
 
 from __future__ import annotations
@@ -10,28 +10,33 @@ from dataclasses import replace
 
 from bevel_tui.records.snapshot import LedgerFigures
 
-#: a reading whose node the caller knows
+#: a blank node identity, for callers that already know which node a reading belongs to
 UNNAMED = LedgerFigures("", "", "")
-#: facts: "channel:length" of a peer, read twice, and the times of these readings on this machine's clock
+#: facts with two readings of a peer's "channel:length", and the time of each reading on this machine's clock
 _FIRST = "first-heights"
 _LAST = "last-heights"
 _FIRST_AT = "first-read-at"
 _LAST_AT = "last-read-at"
-#: facts: "channel:number" of the other peers that a peer knows, and "channel:leader/active/all" of an orderer
+#: facts with a peer's count of other known peers as "channel:number", and an orderer's "channel:leader/active/all"
 _KNOWN_PEERS = "known-peers"
 _CONSENTERS = "consenters"
-#: facts of a chain without channels: "number:hash" of recent blocks, and seconds since the newest one and between two
+#: Facts for a chain without channels: recent blocks as "number:hash", the age of the latest block, and the longest
+#: interval between two blocks, both in seconds.
 _RECENT = "blocks"
 _AGE = "newest-age"
 _INTERVAL = "longest-interval"
-#: the fact that the newest block does not list the node's key among its validators
+#: the fact that is set if the latest block does not list the node's key among its validators
 _UNLISTED = "unlisted"
 
 
 def make_figures(
     node: LedgerFigures, channel: str, length: int | None, peers: int | None, raft: Sequence[int]
 ) -> LedgerFigures:
-    """`length` counts the genesis block. `raft` has, for a voter, whether it leads, the active voters and all voters."""
+    """Return a node's figures for one channel.
+
+    `length` includes the genesis block. For a voter, `raft` holds whether it is the leader, the number of active
+    voters, and the total number of voters.
+    """
     figures = replace(node, channel=channel, height=None if length is None else length - 1, peers=peers)
     if len(raft) != 3:
         return figures
@@ -42,7 +47,7 @@ def make_figures(
 
 
 def write_channel_facts(first: Sequence[LedgerFigures], last: Sequence[LedgerFigures]) -> dict[str, str]:
-    """The facts for two readings of a node. Those of a voter have no heights."""
+    """Encode two readings of a node as facts. A voter's facts do not include heights."""
     voting = [one for one in last if one.voters is not None]
     if voting:
         return {_CONSENTERS: " ".join(f"{f.channel}:{f.is_leader:d}/{f.active_voters}/{f.voters}" for f in voting)}
@@ -61,14 +66,17 @@ def _write_lengths(reading: Sequence[LedgerFigures]) -> str:
 
 
 def write_chain_facts(reading: LedgerFigures) -> dict[str, str]:
-    """The facts about the recent blocks of a node without channels."""
+    """Encode the recent blocks of a node as facts, for a chain without channels."""
     hashes = " ".join(f"{number}:{block}" for number, block in sorted(reading.hashes.items(), reverse=True))
     facts = {_RECENT: hashes, _AGE: f"{reading.block_age:.0f}", _INTERVAL: f"{reading.longest_interval:.0f}"}
     return facts | {_UNLISTED: "yes"} if reading.is_unlisted else facts
 
 
 def read_facts(facts: Mapping[str, str], node: LedgerFigures = UNNAMED) -> list[LedgerFigures]:
-    """The reading in the facts of a node's checks: copies of `node` for each channel, one for a chain without any, or none."""
+    """Decode the facts of a node's checks into copies of `node`.
+
+    Return one copy per channel, a single copy for a chain without channels, or an empty list if there are no figures.
+    """
     if facts.keys().isdisjoint({"block", "peer-count", "genesis"}):
         return _read_channels(facts, node)
     hashes = {int(number): block for number, block in (entry.split(":") for entry in facts.get(_RECENT, "").split())}

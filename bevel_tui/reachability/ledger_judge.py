@@ -1,8 +1,10 @@
-"""The one judge of what nodes say about their ledger: who lacks blocks, who has other ones, and whether the voters work. Pure.
+"""Evaluate what the nodes report about their ledger: which are behind, which have forked, and whether the voters are
+working.
 
-`Health` holds its result, and the checks ``ledger-channels`` and ``ledger-blocks`` only word it. It is below both, because the
-checks also run where no snapshot exists. Nodes are read at different moments, so a gap alone proves nothing: the node must also
-have had time to get the blocks.
+This is the only place where that is decided. `Health` stores the result, and the ``ledger-channels`` and
+``ledger-blocks`` checks only format it. The module sits below both, because the checks also run when there is no
+snapshot. Nodes are read at different moments, so a gap alone proves nothing: the node must also have had time to
+receive the blocks.
 """
 
 from __future__ import annotations
@@ -14,21 +16,24 @@ from typing import Literal, NamedTuple
 
 from bevel_tui.records.snapshot import LedgerFigures
 
-#: seconds that a block may be late, for slow nodes and clocks that differ
+#: how many seconds a block may be late, to allow for slow nodes and clock skew
 LATENESS = 10.0
-#: seconds within which a peer gets a block that others have. A full block can take two
+#: How many seconds a peer may take to receive a block that others have. A full block can take two seconds.
 STUCK = 3.0
-#: gaps that need less time to count, and none at all
+#: a gap of `_WIDE` blocks counts as lag sooner, and a gap above `_HUGE` counts immediately
 _WIDE = 3
 _HUGE = 50
-#: seconds within which two readings count as simultaneous
-_TOGETHER = 1.0
+#: two readings within this many seconds count as simultaneous
+_SIMULTANEOUS_SECONDS = 1.0
 
 VoterProblem = Literal["ledger-no-quorum", "ledger-no-leader", "ledger-stopped-consenter"]
 
 
 class BlockLag(NamedTuple):
-    """A node lacks `blocks` that `front` has. `is_stuck`: it gets no new ones. Otherwise it may be catching up."""
+    """How many `blocks` a node is behind the `front` node.
+
+    `is_stuck` is true if the node is not receiving new blocks. Otherwise it may be catching up.
+    """
 
     blocks: int
     front: LedgerFigures
@@ -37,9 +42,10 @@ class BlockLag(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class ChannelHealth:
-    """One channel, or a whole ledger without channels, which has no `name`.
+    """The health of one channel, or of a whole ledger without channels, in which case `name` is empty.
 
-    `voters` elect a leader, and `peers` are all other nodes. `pause` is the longest time in seconds between two blocks.
+    `voters` are the nodes that elect a leader, and `peers` are all other nodes. `pause` is the longest expected
+    interval between two blocks, in seconds.
     """
 
     name: str
@@ -48,11 +54,11 @@ class ChannelHealth:
     pause: float
 
     def count_missing_blocks(self, peer: LedgerFigures) -> int:
-        """The blocks that a peer lacks, whether or not it had time to get them."""
+        """Return how many blocks a peer is missing, regardless of whether it has had time to receive them."""
         return max(_count_gap(peer, other) for other in (*self.peers, *self.voters))
 
     def find_lag(self, node: LedgerFigures) -> BlockLag | None:
-        """None if the node is in step."""
+        """Return how far a node is behind, or None if it is keeping up."""
         ahead = [other for other in (*self.peers, *self.voters) if _is_overdue(node, other, self.pause)]
         if not ahead:
             return None
@@ -60,7 +66,9 @@ class ChannelHealth:
         return BlockLag(_count_gap(node, front), front, node.since > 0 if node.block_age is None else node.peers == 0)
 
     def find_fork(self, peer: LedgerFigures) -> tuple[int, str] | None:
-        """The newest block in which a peer differs from the majority, with the majority's hash."""
+        """Return the number of the latest block on which a peer differs from the majority, and the majority's hash, or
+        None.
+        """
         for number, own_hash in sorted(peer.hashes.items(), reverse=True):
             hash_counts = Counter(other.hashes[number] for other in self.peers if number in other.hashes)
             usual_hash, count = hash_counts.most_common(1)[0]
@@ -69,21 +77,31 @@ class ChannelHealth:
         return None
 
     def list_split_organization(self, peer: LedgerFigures) -> list[LedgerFigures]:
-        """The peers of its organization, if it does not know them all. Those of others are found later, through anchor peers."""
+        """Return all peers in a peer's organization if it is not connected to all of them, and otherwise an empty list.
+
+        Other organizations' peers are ignored, because they are discovered later, through anchor peers.
+        """
         siblings = [one for one in self.peers if one.organization == peer.organization and one.peers is not None]
         return siblings if self.name and peer.peers is not None and peer.peers < len(siblings) - 1 else []
 
     def count_voters(self) -> tuple[int, int]:
-        """The active voters, and all that the channel lists. The readings of earlier snapshots have no counts."""
+        """Return the number of active voters and the total number in the channel.
+
+        Older snapshots have no counts, which gives zeros.
+        """
         active = max((voter.active_voters or 0 for voter in self.voters), default=0)
         return active, max((voter.voters or 0 for voter in self.voters), default=0)
 
     def find_voter_problem(self) -> VoterProblem | None:
-        """A follower only repeats its leader's count of active voters, so one voter that claims a leader proves nothing."""
+        """Return the code for a problem with the channel's voters, or None if there is none.
+
+        A follower only repeats its leader's count of active voters, so a single voter that reports a leader proves
+        nothing.
+        """
         active, size = self.count_voters()
         if not size:
             return None
-        active = active or len(self.voters)  # without a leader, voters count nobody as active
+        active = active or len(self.voters)  # without a leader, every voter reports zero active voters
         if 2 * active <= size:
             return "ledger-no-quorum"
         if len(self.voters) == size and not any(voter.is_leader for voter in self.voters):
@@ -92,24 +110,25 @@ class ChannelHealth:
 
     @property
     def has_leader(self) -> bool:
-        """Whether a voter knows a leader, and the counts do not contradict it."""
+        """Whether any voter reports a leader, and the voter counts are consistent with that."""
         is_ordering = self.find_voter_problem() in {None, "ledger-stopped-consenter"}
         return is_ordering and any(voter.has_leader for voter in self.voters)
 
     def list_contradictors(self, voter: LedgerFigures) -> list[LedgerFigures]:
-        """The voters without a leader, if `voter` counts some of them as active.
+        """Return the voters that have no leader, if `voter` counts some of them as active.
 
-        A voter that has left a channel keeps its last figures. A new leader needs a moment to reach its followers, too.
+        This happens because a voter that has left a channel keeps its last figures, and because a new leader takes a
+        moment to reach its followers.
         """
         leaderless = [other for other in self.voters if not other.has_leader]
-        # with more voters than the channel lists, those without a leader may be the ones that it has dropped
+        # If there are more voters than the channel lists, the leaderless ones may simply have been removed from it.
         return (
             leaderless if len(self.voters) <= (voter.voters or 0) < (voter.active_voters or 0) + len(leaderless) else []
         )
 
 
 def judge_channels(readings: Iterable[LedgerFigures], pause: float = 0.0) -> dict[str, ChannelHealth]:
-    """The health of each channel, by its name. Without a `pause`, the recent blocks of the nodes tell it."""
+    """Return the health of each channel, by name. If `pause` is 0, it is estimated from the nodes' recent blocks."""
     by_channel: dict[str, list[LedgerFigures]] = {}
     for reading in readings:
         by_channel.setdefault(reading.channel, []).append(reading)
@@ -122,14 +141,17 @@ def judge_channels(readings: Iterable[LedgerFigures], pause: float = 0.0) -> dic
 
 
 def select_usual_ledger(readings: Sequence[LedgerFigures]) -> list[LedgerFigures]:
-    """The readings with the genesis block of most nodes, or among equals with that of the first one."""
+    """Return the readings that have the most common genesis block. On a tie, the one that appears first wins."""
     counts = Counter(reading.genesis for reading in readings)
     usual = max(counts, key=lambda genesis: counts[genesis], default=None)
     return [reading for reading in readings if reading.genesis == usual]
 
 
 def _count_gap(node: LedgerFigures, other: LedgerFigures) -> int:
-    """0 for a voter, which clients do not ask."""
+    """Return how many blocks `node` is behind `other`.
+
+    Voters always return 0, because clients do not read from them.
+    """
     if node.height is None or other.height is None or node.has_leader is not None:
         return 0
     return max(other.height - node.height, 0)
@@ -144,4 +166,4 @@ def _is_overdue(node: LedgerFigures, other: LedgerFigures, pause: float) -> bool
     head_start = node.asked - (other.asked - other.since)
     if min(head_start, node.since) >= STUCK:
         return True
-    return gap > _HUGE or (gap >= _WIDE and node.since > 0 and head_start > -_TOGETHER)
+    return gap > _HUGE or (gap >= _WIDE and node.since > 0 and head_start > -_SIMULTANEOUS_SECONDS)

@@ -1,4 +1,4 @@
-"""What platforms let `reachability` ask: the components in their own language, and nodes about the ledger around them."""
+"""The types through which a platform supplies its probes: protocol checks for components, and ledger queries for nodes."""
 
 from __future__ import annotations
 
@@ -12,14 +12,17 @@ from bevel_tui.records.steps import Endpoint
 
 #: the check that sends a transaction
 TRANSACTION = "ledger-transaction"
-#: the check that sends a transaction which only some organizations can read
+#: the check that sends a transaction that only some organizations can read
 PRIVATE_TRANSACTION = "ledger-private-transaction"
-#: asks an endpoint over one connection or several. Raises ProbeError, which says what kind of no it was
+#: Queries an endpoint over one or more connections. Raises ProbeError with the kind of failure.
 Ask = Callable[[Endpoint, Target, Trust | None], Coroutine[object, object, ProbeResult]]
 
 
 class ProtocolProbe(NamedTuple):
-    """How a component is asked whether it is well. `alpn` is what a client offers in the TLS handshake before."""
+    """A health probe for one kind of component.
+
+    `alpn` lists the protocols that the client offers in the TLS handshake.
+    """
 
     ask: Ask
     alpn: tuple[str, ...] = ("http/1.1",)
@@ -27,9 +30,10 @@ class ProtocolProbe(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class NodeQuestions:
-    """What endpoints with this `probe` are asked about the other nodes, by check id, once all of the cluster have started.
+    """Queries about the other nodes, by check ID, for endpoints that use this `probe`.
 
-    What a node knows too little of (a warning) is remedied by its restart.
+    They run once all components in the cluster have started. A warning means that the node is missing information about
+    the others, and its remedy is to restart the node.
     """
 
     probe: str = ""
@@ -41,7 +45,10 @@ NO_QUESTIONS = NodeQuestions()
 
 @dataclass(frozen=True, slots=True)
 class NodeInterface:
-    """A node's interface behind a gateway, for the one check that writes. Without `trust` it has no TLS."""
+    """A node's API behind a gateway, used by the only check that writes to the ledger.
+
+    It uses TLS only if `trust` is set.
+    """
 
     cluster: str
     url: str

@@ -1,4 +1,4 @@
-"""Remedies for failed checks: the exact DNS record, or the next command."""
+"""Build the remedies for failed checks, such as the exact DNS record to create or the next command to run."""
 
 from __future__ import annotations
 
@@ -20,12 +20,14 @@ NO_AUTHORITY_REMEDY = (
 def _advise_forwarding(gateway: AddressStep, port: int) -> str:
     node_port = gateway.node_ports.get(port)
     if node_port:
-        return f"Check that {gateway.public_address} forwards port {port} to port {node_port} of {gateway.forwarding_targets}"
+        return f"Check that {gateway.public_address} forwards port {port} to port {node_port} on {gateway.forwarding_targets}"
     return f"Check that {gateway.public_address} forwards port {port} to the address of the gateway's Service"
 
 
 def advise_nat(gateway: AddressStep | None, addresses: Sequence[str], answered: Sequence[str]) -> str:
-    """Return the hint for a record that may be right, because the gateway's own `addresses` are private. Empty otherwise."""
+    """Return a hint that a mismatching record may be correct because of NAT, if the gateway's `addresses` are private,
+    or else "".
+    """
     if gateway is None or gateway.address or gateway.public_address or not answered or not addresses:
         return ""
     if not all(map(is_private, addresses)):
@@ -39,8 +41,10 @@ def advise_nat(gateway: AddressStep | None, addresses: Sequence[str], answered: 
 
 @dataclass(frozen=True, slots=True)
 class Remedies:
-    """Builds remedies. `service` is the gateway's Service as ``namespace/name``; `context` is the kubeconfig context,
-    if known."""
+    """Builds the remedies for one cluster.
+
+    `service` is the gateway's Service as ``namespace/name``, and `context` is the kubeconfig context, if known.
+    """
 
     domain: str | None
     addresses: tuple[str, ...]
@@ -56,7 +60,7 @@ class Remedies:
 
     @property
     def uses_node_ports(self) -> bool:
-        """Whether the gateway should have node ports instead of a load balancer."""
+        """Whether the gateway is configured to use node ports instead of a load balancer."""
         return self.gateway is not None and bool(self.gateway.node_ports)
 
     @property
@@ -69,7 +73,7 @@ class Remedies:
         return f"-n {namespace} service {name}" if namespace else f"service {name}"
 
     def address(self) -> str:
-        """The load balancer has no address."""
+        """Return the remedy for a gateway that has no address."""
         if self.uses_node_ports:
             return f"Check that the gateway's Service has the type NodePort: {self._kubectl} get {self._service}."
         return (
@@ -79,21 +83,23 @@ class Remedies:
         )
 
     def port(self, port: int) -> str:
-        """The port is not on the Service."""
+        """Return the remedy for a port that is missing from the gateway's Service."""
         return f"Deploy again to add port {port} to the gateway, or check the Service's ports: {self._kubectl} get {self._service}."
 
     def create(self, host: str) -> str:
-        """A DNS record is missing."""
+        """Return the remedy for a missing DNS record."""
         return UNPUBLISHABLE_REMEDY if describe_unpublishable(self.addresses) else f"Create: {self.records(host)}"
 
     def replace(self, host: str, answered: Sequence[str]) -> str:
-        """A DNS record leads to another target."""
+        """Return the remedy for a DNS record that points to the wrong target."""
         remedy = f"Replace the record {' '.join(answered)} with: {self.records(host)}"
         hint = advise_nat(self.gateway, self.addresses, answered)
         return f"{hint} Otherwise: {remedy}" if hint else remedy
 
     def records(self, host: str, addresses: Sequence[str] | None = None) -> str:
-        """The records for a host as lines of a zone file, for all addresses of the gateway or for these."""
+        """Format a host's records as zone file lines, pointing to `addresses` or, by default, to all of the gateway's
+        addresses.
+        """
         name = f"*.{self.domain}" if self.domain and host.endswith(f".{self.domain}") else host
         wanted_records = records(self.domain or host, self.addresses if addresses is None else addresses, self.ttl)
         if name.startswith("*."):
@@ -103,14 +109,14 @@ class Remedies:
         )
 
     def stated(self, host: str) -> str:
-        """The cluster does not have the address that the preset gives."""
+        """Return the remedy for an address in the preset that the cluster does not have."""
         return (
             f"No action is needed if address translation or your own load balancer forwards traffic for {host} to "
             "the gateway. Otherwise, correct clusters[].public_ip."
         )
 
     def recorded(self, host: str) -> str:
-        """An address in the ledger's genesis no longer belongs to this cluster."""
+        """Return the remedy for an address in the ledger's genesis that no longer belongs to this cluster."""
         return (
             f"The ledger's genesis permanently contains {host}: assign that address to {self._service} again "
             "(reserve it with your provider), or route it to that Service. "
@@ -118,7 +124,7 @@ class Remedies:
         )
 
     def probe(self, kind: FailureKind, endpoint: Endpoint, *, is_host_rejected: bool = False) -> str:
-        """A probe through the gateway failed. The sentence contains `command`."""
+        """Return the remedy for a failed probe through the gateway. It includes the command from `command`."""
         run = self.command(kind, endpoint)
         if kind in ("refused", "timeout", "unreachable") and self.gateway is not None and self.is_forwarded:
             return f"{_advise_forwarding(self.gateway, endpoint.port)}, and that the gateway's pods are running: {run}."
@@ -140,12 +146,12 @@ class Remedies:
             case "route":
                 return (
                     f"Check the gateway's routes: {run}. If none matches the host {endpoint.host}, deploy again: release "
-                    f"{endpoint.release} creates it. If one does, another server answers: check the load balancer's "
+                    f"{endpoint.release} creates it. If one does, another server is responding: check the load balancer's "
                     "targets, and the EndpointSlices of the node's Service."
                 )
             case "backend" | "closed":
                 return (
-                    "The component is not ready, or the route has a wrong port or TLS setting. "
+                    "The component is not ready, or the route has the wrong port or TLS setting. "
                     f"Check whether the component behind the route is ready: {run}."
                 )
             case "other-ca" | "wrong-name" | "expired" | "trust" | "tls":
@@ -156,7 +162,7 @@ class Remedies:
                 return f"Enable TLS 1.2 or 1.3 on the component, or on the proxy in front of it. To check which server responds: {run}."
             case "answer" if is_host_rejected:
                 return (
-                    f"Add {endpoint.host} to the host names that the node accepts (host-allowlist or "
+                    f"Add {endpoint.host} to the hostnames that the node accepts (host-allowlist or "
                     "http.vhosts). If it is already listed, check the gateway's access rules and the node's log: "
                     f"{run}."
                 )
@@ -177,19 +183,22 @@ class Remedies:
                 return f"Check whether these nodes are running, and whether their logs show that they can reach the network map: {run}."
 
     def restart(self, endpoint: Endpoint) -> str:
-        """An Ethereum node resolves the names of its static peers only when it starts, so it needs a restart."""
+        """Return the advice to restart an Ethereum node, which only resolves the names of its static peers at startup."""
         return (
             "If the other nodes' names resolve and their p2p ports are open, this node started before the DNS "
             f"records existed. Restart the nodes one at a time: {self.restart_command(endpoint)}."
         )
 
     def restart_command(self, endpoint: Endpoint) -> str:
-        """The command that deletes a node's pod. Its StatefulSet, which has the Service's name, creates a new one."""
+        """Return the command that restarts a node by deleting its pod.
+
+        The node's StatefulSet has the same name as its Service.
+        """
         name, _, namespace_and_port = endpoint.service.partition(".")
         return f"{self._kubectl} -n {namespace_and_port.partition(':')[0]} delete pod {name}-0"
 
     def command(self, kind: FailureKind, endpoint: Endpoint) -> str:
-        """The command that shows more details."""
+        """Return the kubectl command that shows more details about this kind of failure."""
         name, _, namespace_and_port = endpoint.service.partition(".")
         namespace = namespace_and_port.partition(":")[0]
         match kind:
@@ -203,7 +212,7 @@ class Remedies:
                 if endpoint.trust is None:
                     return f"{self._kubectl} -n {namespace} get secrets"
                 ref, key = endpoint.trust
-                # only the certificate, because a Secret has its private key beside it
+                # Print only the certificate, because a Secret also contains the private key.
                 field = f'index .data "{key}"'
                 template = f"base64decode ({field})" if ref.kind == "Secret" else field
                 get = f"{self._kubectl} -n {ref.namespace or namespace} get {ref.kind.lower()} {ref.name}"

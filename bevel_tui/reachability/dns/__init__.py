@@ -1,1 +1,1 @@
-"""DNS checks: whether a name leads to its gateway, and the cause if it does not."""
+"""DNS checks that verify whether a name points to its gateway, and find the cause if it does not."""

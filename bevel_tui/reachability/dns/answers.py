@@ -1,4 +1,4 @@
-"""Answers of name servers: one server's answer, and the combined answer of all authoritative servers."""
+"""Data types for DNS answers: the answer from one server, and the combined answer from all authoritative servers."""
 
 from __future__ import annotations
 
@@ -7,8 +7,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Literal
 
-#: `referral`: the server referred to others (an authoritative server that does so is lame); `invalid`: the reply was
-#: no DNS message; `disagree`: the authoritative servers differ; `no-authority`: none was found or reached.
+#: `referral`: the server referred the query elsewhere (a lame delegation if it should be authoritative). `invalid`: the
+#: reply was not a DNS message. `disagree`: the authoritative servers gave different answers. `no-authority`: no
+#: authoritative server was found or reached.
 Outcome = Literal[
     "answer",
     "nxdomain",
@@ -27,16 +28,16 @@ _WORDS: dict[str, str] = {
     "nodata": "the name exists, but has no address",
     "servfail": "server failure",
     "refused": "refused",
-    "timeout": "no answer in time",
-    "referral": "refers to other servers",
-    "invalid": "no valid DNS answer",
+    "timeout": "timed out",
+    "referral": "referral to other servers",
+    "invalid": "invalid DNS response",
     "disagree": "the authoritative servers disagree",
     "no-authority": "no authoritative server can be reached",
 }
 
 
 def words_of(outcome: Outcome) -> str:
-    """An outcome as text."""
+    """Return a human-readable description of a query outcome."""
     return _WORDS.get(outcome, outcome)
 
 
@@ -46,7 +47,7 @@ def _describe_chain(chain: Sequence[str]) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Server:
-    """A name server. `name` is its host name, if known."""
+    """A name server. `name` is its hostname, if known."""
 
     address: str
     port: int = 53
@@ -54,7 +55,7 @@ class Server:
 
     @classmethod
     def parse(cls, text: str) -> Server:
-        """Parse ``address``, ``address:port`` or ``[v6]:port``. Raises ValueError."""
+        """Parse ``address``, ``address:port`` or ``[v6]:port``. Raise ValueError if the text is invalid."""
         host = text
         port = 53
         if text.startswith("["):
@@ -64,12 +65,12 @@ class Server:
             host, _, port_text = text.partition(":")
             port = int(port_text)
         if not 0 < port < 65536:
-            raise ValueError(f"{text}: no such port")
+            raise ValueError(f"{text}: invalid port")
         return cls(str(ipaddress.ip_address(host)), port)
 
     @property
     def label(self) -> str:
-        """Host name and address for evidence, with the port unless it is 53."""
+        """The server's hostname and address as shown in evidence. The port is omitted if it is 53."""
         address = f"[{self.address}]" if ":" in self.address and self.port != 53 else self.address
         address_and_port = address if self.port == 53 else f"{address}:{self.port}"
         return f"{self.name} ({address_and_port})" if self.name else address_and_port
@@ -77,12 +78,11 @@ class Server:
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """One server's answer for a name, with A and AAAA records together.
+    """One server's answer for a name, with the A and AAAA records combined.
 
-    - `chain`: the targets of CNAME records, in order.
-    - `ttl`, `negative_ttl`: seconds. `negative_ttl` is the caching time of a missing name (RFC 2308).
-    - `transport`: tcp if the answer over UDP was truncated, even if TCP then failed.
-    - `took`: seconds.
+    `chain` lists the CNAME targets in order. `ttl`, `negative_ttl` and `took` are in seconds, where `negative_ttl` is
+    how long a negative answer may be cached (RFC 2308). `transport` is tcp if the UDP answer was truncated, even if the
+    TCP retry failed.
     """
 
     server: Server
@@ -96,42 +96,42 @@ class Answer:
     transport: Literal["udp", "tcp"] = "udp"
     took: float = 0.0
     detail: str = ""
-    #: the extended error (RFC 8914): the server's reason
+    #: the reasons that the server gave as extended DNS errors (RFC 8914)
     extended: tuple[str, ...] = ()
-    #: the zone that denies the name, and its primary server
+    #: the zone that gave the negative answer, and its primary server
     soa: tuple[str, str] | None = None
 
     @property
     def cached_seconds(self) -> int | None:
-        """For how long a resolver may keep this answer."""
+        """How many seconds a resolver may cache this answer."""
         return self.ttl if self.outcome == "answer" else self.negative_ttl
 
     @property
     def is_definite(self) -> bool:
-        """Whether the server has said what the name has, or that it has nothing."""
+        """Whether the server gave a definitive answer, positive or negative."""
         return self.outcome in ("answer", "nxdomain", "nodata")
 
     @property
     def words(self) -> str:
-        """The answer as text, for the DNS gate and for evidence."""
+        """The answer as shown in evidence and while waiting for DNS records."""
         if self.outcome == "answer":
             return f"{' '.join(self.addresses) or 'alias'}{_describe_chain(self.chain)}"
-        remembered = f", cached for {self.negative_ttl} s" if self.negative_ttl and self.outcome == "nxdomain" else ""
-        return f"{words_of(self.outcome)}{f' ({self.detail})' if self.detail else ''}{remembered}"
+        cache_note = f", cached for {self.negative_ttl} s" if self.negative_ttl and self.outcome == "nxdomain" else ""
+        return f"{words_of(self.outcome)}{f' ({self.detail})' if self.detail else ''}{cache_note}"
 
 
-#: reasons for a missing authoritative server, as codes of the check `dns-zone`
+#: the reasons why no authoritative server was found, as codes of the `dns-zone` check
 ZoneProblem = Literal["dns-no-resolver", "dns-unreachable", "dns-nameserver-unresolvable", "dns-delegation-broken"]
 
 
 @dataclass(frozen=True, slots=True)
 class Zone:
-    """A zone and its authoritative servers: one for each address of each name server.
+    """A zone and its authoritative servers, with one entry per address of each name server.
 
-    - `name`: None if the servers were given and not searched.
-    - `problem`, `code`: the reason if no server was found.
-    - `parent`: servers of the parent zone, which delegate the zone to `nameservers`. `unresolved` are those without
-      an address.
+    - `name` is None if the servers were configured rather than discovered.
+    - `problem` and `code` give the reason if no server was found.
+    - `parent` lists the parent zone's servers, which delegate the zone to `nameservers`.
+    - `unresolved` lists the name servers that have no address.
     """
 
     name: str | None
@@ -143,14 +143,15 @@ class Zone:
     unresolved: tuple[str, ...] = ()
 
 
-#: Who has answered. `private-zone`: resolvers with a zone of their own. `resolvers`: resolvers, because the authoritative
-#: servers cannot be reached. `pods`: the cluster's DNS, for a name that this machine does not resolve.
+#: Where an answer came from. `private-zone`: resolvers that have their own zone for the name. `resolvers`: resolvers,
+#: because the authoritative servers are unreachable. `pods`: the cluster's DNS, for a name that this machine cannot
+#: resolve.
 Source = Literal["authorities", "hosts-file", "private-zone", "resolvers", "pods"]
 
 
 @dataclass(frozen=True, slots=True)
 class Lookup:
-    """The combined answer of the servers that know a name."""
+    """The combined answer from all servers that were queried for a name."""
 
     name: str
     zone: Zone
@@ -164,14 +165,14 @@ class Lookup:
 
     @classmethod
     def from_source(cls, name: str, label: str, addresses: tuple[str, ...], source: Source) -> Lookup:
-        """Return an answer that comes from no name server. `label` names its origin."""
+        """Return a lookup result that did not come from a name server. `label` describes where it came from."""
         origin = Server(label)
         answer = Answer(origin, name, "answer", addresses, authoritative=True)
         return cls(name, Zone(None, (origin,)), (answer,), "answer", addresses, source=source)
 
     @property
     def words(self) -> str:
-        """The answer as text."""
+        """A human-readable description of the answer."""
         if self.outcome == "answer":
             return f"{' '.join(self.addresses)}{_describe_chain(self.chain)}"
         if self.outcome == "no-authority" and self.zone.problem:
@@ -180,16 +181,20 @@ class Lookup:
 
 
 def merge_answers(name: str, zone: Zone, answers: Sequence[Answer]) -> Lookup:
-    """Combine the answers of all authoritative servers. Servers without any answer are ignored if another one
-    answers."""
-    spoke = [answer for answer in answers if answer.is_definite]
-    if not spoke:
+    """Combine the answers from all authoritative servers.
+
+    Servers with no definitive answer are ignored if any other has one.
+    """
+    definite = [answer for answer in answers if answer.is_definite]
+    if not definite:
         outcome = answers[0].outcome if answers else "no-authority"
-        chain = next((answer.chain for answer in answers if answer.chain), ())  # a circle, which nobody can answer
+        chain = next(
+            (answer.chain for answer in answers if answer.chain), ()
+        )  # a CNAME loop, which no server can resolve
         return Lookup(name, zone, tuple(answers), outcome, chain=chain)
-    first = spoke[0]
-    same = len({(answer.outcome, tuple(sorted(answer.addresses)), answer.chain) for answer in spoke}) == 1
-    addresses = tuple(dict.fromkeys(address for answer in spoke for address in answer.addresses))
+    first = definite[0]
+    same = len({(answer.outcome, tuple(sorted(answer.addresses)), answer.chain) for answer in definite}) == 1
+    addresses = tuple(dict.fromkeys(address for answer in definite for address in answer.addresses))
     return Lookup(
         name,
         zone,
@@ -197,6 +202,6 @@ def merge_answers(name: str, zone: Zone, answers: Sequence[Answer]) -> Lookup:
         first.outcome if same else "disagree",
         addresses=addresses,
         chain=first.chain,
-        ttl=min((a.ttl for a in spoke if a.ttl is not None), default=None),
-        negative_ttl=max((a.negative_ttl for a in spoke if a.negative_ttl is not None), default=None),
+        ttl=min((a.ttl for a in definite if a.ttl is not None), default=None),
+        negative_ttl=max((a.negative_ttl for a in definite if a.negative_ttl is not None), default=None),
     )

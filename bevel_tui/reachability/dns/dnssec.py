@@ -1,7 +1,7 @@
-"""Check the signatures of a zone. Only its authoritative servers are asked, so no answer comes from a cache.
+"""Check a zone's DNSSEC signatures. Only authoritative servers are queried, so no answer comes from a cache.
 
-A DS record in the parent zone tells validating resolvers to require signatures. With a missing key or an expired
-signature, these resolvers fail for every name in the zone. Most large public resolvers validate.
+A DS record in the parent zone tells validating resolvers to require signatures. If a key is missing or a signature has
+expired, those resolvers fail for every name in the zone. Most large public resolvers validate.
 """
 
 from __future__ import annotations
@@ -24,7 +24,10 @@ Fault = Literal["dns-dnssec-key", "dns-dnssec-expired", "dns-dnssec-signature"]
 
 @dataclass(frozen=True, slots=True)
 class SignatureResult:
-    """The result. `fault` None: the zone is unsigned or correctly signed; `words` says which."""
+    """The result of a DNSSEC check.
+
+    `fault` is None if the zone is unsigned or correctly signed, and `words` says which.
+    """
 
     words: str
     fault: Fault | None = None
@@ -35,9 +38,9 @@ UNSIGNED = SignatureResult("not signed")
 
 
 async def check_signatures(wire: DnsClient, zone: Zone) -> SignatureResult:
-    """Compare the parent's DS record with the zone's keys, and the keys with the signature of the SOA record.
+    """Verify the zone's keys against the parent's DS record, and the SOA record's signature against those keys.
 
-    If the parent zone cannot be asked, the zone counts as unsigned.
+    If the parent zone cannot be queried, the zone is treated as unsigned.
     """
     if zone.name is None or not zone.parent or not zone.servers:
         return UNSIGNED
@@ -64,7 +67,7 @@ _Pair = tuple["dns.rrset.RRset", "dns.rrset.RRset | None"]
 
 
 async def _query_records(wire: DnsClient, servers: tuple[Server, ...], zone: str, rdtype: str) -> _Pair | None:
-    """The records and their signatures, from the first server that has them."""
+    """Return the records and their signatures from the first server that has them."""
     import dns.rdatatype
 
     record_type = dns.rdatatype.from_text(rdtype)
@@ -119,7 +122,7 @@ def _explain_invalid_signatures(name: str, signatures: dns.rrset.RRset, error: s
 
 
 def _find_signature_fault(name: str, pair: _Pair | None, keys: dns.rrset.RRset, now: float) -> SignatureResult | None:
-    """The fault of a record set's signatures. None if one of them is valid."""
+    """Return what is wrong with a record set's signatures, or None if at least one of them is valid."""
     import dns.dnssec
     import dns.exception
 

@@ -1,7 +1,7 @@
-"""Find the fault that explains the answers of name servers.
+"""Work out which fault explains the answers from the name servers.
 
-Pure: `checks` sends the questions. Each fault has a stable code (documented in `catalogue`), a sentence and a
-remedy.
+`checks` sends the queries, so this module does no I/O. Each fault has a stable code (documented in `catalogue`), a
+message and a remedy.
 """
 
 from __future__ import annotations
@@ -33,17 +33,17 @@ PROXY_ADVICE = "these addresses belong to Cloudflare's proxy, which does not for
 
 
 def is_proxied(addresses: Collection[str]) -> bool:
-    """Whether an answer has the addresses of Cloudflare's proxy in place of the record's own."""
+    """Return whether any of the addresses belongs to Cloudflare's proxy, which hides a record's real address."""
     return any(ipaddress.ip_address(address) in network for address in addresses for network in _CLOUDFLARE)
 
 
 def missing_address_fault(
     host: str, lookup: Lookup, serials: Mapping[str, int], blocker: str | None, remedies: Remedies
 ) -> Problem:
-    """The reason why the authoritative servers have no address for `host`.
+    """Explain why the authoritative servers have no address for `host`.
 
-    `serials` are the zone's versions by server. `blocker` is an existing name that prevents the domain's wildcard
-    from answering (RFC 4592, 2.2.1).
+    `serials` maps each server to its zone serial. `blocker` is an existing name that stops the domain's wildcard from
+    matching (RFC 4592, 2.2.1).
     """
     if lookup.outcome == "disagree":
         return _explain_disagreement(host, lookup, serials)
@@ -63,7 +63,7 @@ def missing_address_fault(
             remedy = "Read the name server's log. The server hosts the zone, but fails to answer queries."
             return Problem(unresolved, remedy, code="dns-servfail")
     if blocker is not None:
-        summary = f"{host} does not resolve, although the wildcard exists: {blocker} exists and hides the wildcard"
+        summary = f"{host} does not resolve: the domain has a wildcard, but the existing name {blocker} hides it"
         remedy = f"Remove the records for {blocker}, or add a record for {host}. {remedies.create(host)}"
         return Problem(summary, remedy, code="dns-wildcard-blocked")
     zone = lookup.zone.name
@@ -111,11 +111,11 @@ def _find_broken_alias(host: str, lookup: Lookup, remedies: Remedies) -> Problem
 
 @dataclass(frozen=True, slots=True)
 class TargetMismatch:
-    """The expected and the actual target of a name.
+    """The expected and actual targets of a DNS name.
 
-    - `behind`: addresses of the gateway's host name, if it has one.
-    - `others`: gateways of other clusters, address -> cluster.
-    - `above`: addresses of a random label beside the domain, which come from a wildcard in a parent domain.
+    - `behind` holds the addresses that the gateway's hostname resolves to, if it has a hostname.
+    - `others` maps the gateway addresses of other clusters to their cluster.
+    - `above` holds the addresses that a wildcard in a parent domain returns for a random sibling of the domain.
     """
 
     host: str
@@ -128,99 +128,113 @@ class TargetMismatch:
     above: tuple[str, ...] = ()
 
 
-def target_fault(way: TargetMismatch, remedies: Remedies) -> Problem | None:
-    """The reason why a name does not lead to its gateway, or a weakness of its records. None if there is no problem."""
-    answered = normalize_addresses(way.answered)
-    right = {normalize_address(address) for address in (*way.expected, *way.behind) if is_ip(address)}
-    gateway_names = [name for name in way.expected if not is_ip(name)]
-    if leads_there(way.answered, way.chain, way.expected, way.behind):
-        return _missing_gateway_address(way, answered, right, gateway_names, remedies)
-    if gateway_names and not way.behind:
+def target_fault(mismatch: TargetMismatch, remedies: Remedies) -> Problem | None:
+    """Explain why a name does not point to its gateway, or warn about incomplete records.
+
+    Return None if all is well.
+    """
+    answered = normalize_addresses(mismatch.answered)
+    right = {normalize_address(address) for address in (*mismatch.expected, *mismatch.behind) if is_ip(address)}
+    gateway_names = [name for name in mismatch.expected if not is_ip(name)]
+    if leads_there(mismatch.answered, mismatch.chain, mismatch.expected, mismatch.behind):
+        return _find_missing_gateway_address(mismatch, answered, right, gateway_names, remedies)
+    if gateway_names and not mismatch.behind:
         summary = f"the gateway's own name {gateway_names[0]} has no address, so no name can resolve to the gateway"
         return Problem(summary, remedies.address(), code="dns-gateway-name")
     wrong = answered - right
     if is_proxied(wrong):
-        return Problem(_describe_target(way), f"{PROXY_ADVICE[0].upper()}{PROXY_ADVICE[1:]}.", code="dns-wrong-address")
+        return Problem(
+            _describe_target(mismatch), f"{PROXY_ADVICE[0].upper()}{PROXY_ADVICE[1:]}.", code="dns-wrong-address"
+        )
     if wrong != answered:
-        return _explain_extra_addresses(way, wrong)
-    return _explain_other_target(way, wrong, right, remedies, has_gateway_name=bool(gateway_names))
+        return _explain_extra_addresses(mismatch, wrong)
+    return _explain_other_target(mismatch, wrong, right, remedies, has_gateway_name=bool(gateway_names))
 
 
-def _describe_target(way: TargetMismatch) -> str:
-    return f"{way.host} resolves to {' '.join(way.answered)}, but the gateway is at {' '.join(way.expected)}"
+def _describe_target(mismatch: TargetMismatch) -> str:
+    return f"{mismatch.host} resolves to {' '.join(mismatch.answered)}, but the gateway is at {' '.join(mismatch.expected)}"
 
 
-def _explain_extra_addresses(way: TargetMismatch, wrong: set[str]) -> Problem:
+def _explain_extra_addresses(mismatch: TargetMismatch, wrong: set[str]) -> Problem:
     extra = " ".join(sorted(wrong))
-    gateway = " ".join(way.expected)
+    gateway = " ".join(mismatch.expected)
     if all(":" in address for address in wrong):
-        summary = f"{way.host} has the IPv6 address {extra}, which does not belong to the gateway; many clients try IPv6 first"
-        return Problem(summary, f"Remove the AAAA record {extra} for {way.host}.", code="dns-stray-ipv6")
-    summary = (
-        f"{way.host} also resolves to {extra}, which is not the gateway ({gateway}); clients may use either address"
+        summary = f"{mismatch.host} has the IPv6 address {extra}, which does not belong to the gateway; many clients try IPv6 first"
+        return Problem(summary, f"Remove the AAAA record {extra} for {mismatch.host}.", code="dns-stray-ipv6")
+    summary = f"{mismatch.host} also resolves to {extra}, which is not the gateway ({gateway}); clients may use either address"
+    return Problem(
+        summary, f"Remove the address {extra} from the records for {mismatch.host}.", code="dns-extra-address"
     )
-    return Problem(summary, f"Remove the address {extra} from the records for {way.host}.", code="dns-extra-address")
 
 
 def _explain_other_target(
-    way: TargetMismatch, wrong: set[str], right: set[str], remedies: Remedies, *, has_gateway_name: bool
+    mismatch: TargetMismatch, wrong: set[str], right: set[str], remedies: Remedies, *, has_gateway_name: bool
 ) -> Problem:
-    """None of the name's addresses is the gateway's."""
-    gateway = " ".join(way.expected)
-    wrong_target = _describe_target(way)
-    fix = remedies.replace(way.host, way.answered)
-    if way.ttl and way.ttl > 3600:
-        fix += f" Resolvers may return the old answer for another {way.ttl} s."
-    clusters_by_address = {normalize_address(address): name for address, name in way.others.items()}
+    """Explain a name that does not resolve to any of the gateway's addresses."""
+    gateway = " ".join(mismatch.expected)
+    wrong_target = _describe_target(mismatch)
+    fix = remedies.replace(mismatch.host, mismatch.answered)
+    if mismatch.ttl and mismatch.ttl > 3600:
+        fix += f" Resolvers may return the old answer for another {mismatch.ttl} s."
+    clusters_by_address = {normalize_address(address): name for address, name in mismatch.others.items()}
     other_gateways = wrong & clusters_by_address.keys()
     if other_gateways:
         cluster = clusters_by_address[min(other_gateways)]
-        summary = f"{way.host} resolves to {' '.join(way.answered)}, the gateway in cluster {cluster}"
+        summary = f"{mismatch.host} resolves to {' '.join(mismatch.answered)}, the gateway in cluster {cluster}"
         return Problem(summary, fix, code="dns-other-cluster")
-    if way.above and normalize_addresses(way.above) == wrong:
+    if mismatch.above and normalize_addresses(mismatch.above) == wrong:
         summary = f"{wrong_target}: the domain has no record of its own, so a parent domain's wildcard matches instead"
-        return Problem(summary, remedies.create(way.host), code="dns-wildcard-elsewhere")
-    if way.chain and has_gateway_name:
-        summary = f"{way.host} is an alias of {way.chain[-1]}, but the gateway is at {gateway}"
+        return Problem(summary, remedies.create(mismatch.host), code="dns-wildcard-elsewhere")
+    if mismatch.chain and has_gateway_name:
+        summary = f"{mismatch.host} is an alias of {mismatch.chain[-1]}, but the gateway is at {gateway}"
         return Problem(summary, fix, code="dns-alias-elsewhere")
     if _has_private_address(wrong) and right and not _has_private_address(right):
-        summary = f"{wrong_target}: the record has an address that is reachable only from its private network"
+        summary = f"{wrong_target}: the record's address is only reachable from a private network"
         return Problem(summary, fix, code="dns-internal-address")
     return Problem(wrong_target, fix, code="dns-wrong-address")
 
 
 def address_name_fault(host: str, lookup: Lookup, domain: str) -> Problem:
-    """The fault of a name that contains its address and does not resolve. No record can be missing."""
+    """Return the problem for a name with an embedded address that does not resolve.
+
+    A missing record cannot be the cause.
+    """
     summary = f"{host} does not resolve: {lookup.words}"
     return Problem(summary, address_names.advise_resolution(domain), code="dns-address-name")
 
 
-def blocked_address_fault(way: TargetMismatch, domain: str, remedies: Remedies) -> Problem:
-    """The fault of a name whose authoritative servers answer with another address than the name contains."""
-    summary = f"{way.host} resolves to {' '.join(way.answered)} instead of the address in its name"
+def blocked_address_fault(mismatch: TargetMismatch, domain: str, remedies: Remedies) -> Problem:
+    """Return the problem for a name whose authoritative servers do not return the address embedded in it."""
+    summary = f"{mismatch.host} resolves to {' '.join(mismatch.answered)} instead of the address in its name"
     return Problem(summary, address_names.advise_blocked_address(domain, remedies.service), code="dns-address-blocked")
 
 
-def moved_gateway_fault(way: TargetMismatch, address: str, remedies: Remedies) -> Problem:
-    """The fault of a name that contains an address which the gateway no longer has."""
-    summary = f"{way.host} contains {address}, but the gateway's address is now {' '.join(way.expected)}"
+def moved_gateway_fault(mismatch: TargetMismatch, address: str, remedies: Remedies) -> Problem:
+    """Return the problem for a name whose embedded address no longer belongs to the gateway."""
+    summary = f"{mismatch.host} contains {address}, but the gateway's address is now {' '.join(mismatch.expected)}"
     return Problem(summary, address_names.advise_address(address, remedies.service), code="dns-gateway-moved")
 
 
-def _missing_gateway_address(
-    way: TargetMismatch, answered: Collection[str], right: Collection[str], named: Sequence[str], remedies: Remedies
+def _find_missing_gateway_address(
+    mismatch: TargetMismatch,
+    answered: Collection[str],
+    right: Collection[str],
+    named: Sequence[str],
+    remedies: Remedies,
 ) -> Problem | None:
     if named:
-        return None  # an alias, or what its provider made of one: addresses change as the load balancer likes
-    published = normalize_addresses(choose_addresses(way.expected))
-    if published.isdisjoint(answered):  # a private zone names the private addresses
+        return (
+            None  # an alias, possibly flattened by the provider: the load balancer's addresses can change at any time
+        )
+    published = normalize_addresses(choose_addresses(mismatch.expected))
+    if published.isdisjoint(answered):  # a private zone lists the private addresses
         published = set(filter(is_private, right))
     absent = sorted(published - set(answered))
     if not absent:
         return None
     families = {":" in address for address in answered}
-    summary = f"{way.host} does not resolve to {' '.join(absent)}, which is also one of the gateway's addresses"
-    fix = f"Add the missing records: {remedies.records(way.host, absent)}"
+    summary = f"{mismatch.host} does not resolve to {' '.join(absent)}, which is also one of the gateway's addresses"
+    fix = f"Add the missing records: {remedies.records(mismatch.host, absent)}"
     if all((":" in address) not in families for address in absent):
         family = "IPv6" if ":" in absent[0] else "IPv4"
         return Problem(f"{summary}: no {family} client can connect", fix, code="dns-family-missing", severity="warning")
@@ -228,9 +242,9 @@ def _missing_gateway_address(
 
 
 def resolver_fault(answer: Answer, lookup: Lookup, *, unchecked: bool = False) -> Problem | None:
-    """The difference between a recursive resolver and the authoritative servers. None if they agree.
+    """Explain why a recursive resolver disagrees with the authoritative servers, or return None if they agree.
 
-    `unchecked`: the resolver fails, but answers a request without validation.
+    `unchecked` means that the resolver fails normally, but succeeds when DNSSEC validation is disabled.
     """
     expected_addresses = normalize_addresses(lookup.addresses)
     if set(answer.chain) & set(lookup.chain):
@@ -240,18 +254,16 @@ def resolver_fault(answer: Answer, lookup: Lookup, *, unchecked: bool = False) -
         return None
     resolver = f"resolver {answer.server.label}"
     if not answer.is_definite:
-        return _failing_resolver(answer, lookup, resolver, unchecked)
+        return _explain_failing_resolver(answer, lookup, resolver, unchecked)
     if answer.authoritative:
         summary = f"{resolver} has its own zone and returns {answer.words}; the public servers return {lookup.words}"
-        return Problem(summary, _HORIZON, code="dns-split-horizon", severity="warning")
+        return Problem(summary, _SPLIT_HORIZON_REMEDY, code="dns-split-horizon", severity="warning")
     if answer.outcome == "answer":
         if _has_private_address(answered) != _has_private_address(expected_addresses):
             summary = f"{resolver} returns {answer.words}; the public servers return {lookup.words}"
-            return Problem(summary, _HORIZON, code="dns-split-horizon", severity="warning")
-        ends = f", for another {answer.ttl} s" if answer.ttl is not None else ""
-        summary = (
-            f"{lookup.name} resolves to {lookup.words}, but {resolver} still has the old answer, {answer.words}{ends}"
-        )
+            return Problem(summary, _SPLIT_HORIZON_REMEDY, code="dns-split-horizon", severity="warning")
+        expiry = f" (expires in {answer.ttl} s)" if answer.ttl is not None else ""
+        summary = f"{lookup.name} resolves to {lookup.words}, but {resolver} still returns {answer.words}{expiry}"
         return Problem(summary, _waiting_remedy(answer.ttl), code="dns-resolver-stale", severity="warning")
     return _explain_missing_name(answer, lookup, resolver)
 
@@ -262,12 +274,14 @@ def _explain_missing_name(answer: Answer, lookup: Lookup, resolver: str) -> Prob
         summary = f"{resolver} filters out the private address of {lookup.name} (DNS rebinding protection)"
         remedy = "Exclude the domain from the resolver's rebinding protection (rebind-domain-ok, private-domain)."
         return Problem(summary, remedy, code="dns-rebind-protection", severity="warning")
-    ends = f"; the answer expires in {answer.negative_ttl} s" if answer.negative_ttl is not None else ""
-    summary = f"{lookup.name} resolves to {lookup.words}, but {resolver} still has a cached answer that the name does not exist{ends}"
+    expiry = f" (expires in {answer.negative_ttl} s)" if answer.negative_ttl is not None else ""
+    summary = (
+        f"{lookup.name} resolves to {lookup.words}, but {resolver} has cached that the name does not exist{expiry}"
+    )
     return Problem(summary, _waiting_remedy(answer.negative_ttl), code="dns-negative-cache", severity="warning")
 
 
-def _failing_resolver(answer: Answer, lookup: Lookup, who: str, unchecked: bool) -> Problem:
+def _explain_failing_resolver(answer: Answer, lookup: Lookup, who: str, unchecked: bool) -> Problem:
     extended_errors = "; ".join(answer.extended)
     explanation = f" ({extended_errors})" if extended_errors else ""
     if unchecked or any("dnssec" in text or "signature" in text for text in answer.extended):
@@ -279,7 +293,7 @@ def _failing_resolver(answer: Answer, lookup: Lookup, who: str, unchecked: bool)
     return Problem(summary, remedy, code="dns-resolver-fails", severity="warning")
 
 
-_HORIZON = (
+_SPLIT_HORIZON_REMEDY = (
     "If clients of that resolver, such as pods, need to connect, add the same record to the internal zone. Otherwise, "
     "ignore this warning."
 )

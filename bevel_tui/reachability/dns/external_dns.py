@@ -1,8 +1,8 @@
-"""Check whether an external-dns in the cluster will create the records of a domain.
+"""Check whether an external-dns controller in the cluster will create a domain's records.
 
-Pure: the engine reads Deployments, the gateway's Service, access rights and the log, and the resolver reads the TXT registry.
-Registry names follow external-dns (registry/mapper/mapper.go, 0.21): the record's type and a dash before the first
-label, after ``--txt-prefix`` and before ``--txt-suffix``.
+This module does no I/O: the engine reads the Deployments, the gateway's Service, the permissions and the log, and the
+resolver reads the TXT registry. Registry names follow external-dns (registry/mapper/mapper.go, 0.21): the first label
+is preceded by the record type and a dash, and wrapped in ``--txt-prefix`` and ``--txt-suffix``.
 """
 
 from __future__ import annotations
@@ -35,7 +35,10 @@ _FILTER_ZONES = frozenset({"aws", "azure", "azure-dns", "azure-private-dns", "go
 
 @dataclass(frozen=True, slots=True)
 class ExternalDnsController:
-    """An external-dns Deployment. `args` are the container's arguments, `env` its plain-text variables."""
+    """An external-dns Deployment.
+
+    `args` holds the container's arguments, and `env` its literal environment variables.
+    """
 
     namespace: str
     name: str
@@ -48,21 +51,21 @@ class ExternalDnsController:
     #: the label selector of its pods, and the name of its container
     selector: str = ""
     container: str = ""
-    #: the Secrets without which its pod does not start: name -> key; the key is empty for a volume
+    #: the Secrets that the pod needs in order to start, as name -> key; the key is empty for a volume
     secrets: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def full_name(self) -> str:
-        """``namespace/name`` of its Deployment."""
+        """The Deployment's ``namespace/name``."""
         return f"{self.namespace}/{self.name}"
 
     def key_of(self, secret: str) -> str:
-        """The key that it reads from one of its Secrets. Empty if it is unknown."""
+        """Return the key that the controller reads from one of its Secrets, or "" if the key is unknown."""
         return self.secrets[secret] or CREDENTIAL_KEYS.get(self.first_option("provider"), "")
 
     @property
     def annotations(self) -> tuple[str, ...]:
-        """The annotation from which this version reads names. Both annotations if the version is unknown."""
+        """The hostname annotation that this external-dns version reads, or both candidates if the version is unknown."""
         for prefix in self.option("annotation-prefix"):
             return (f"{prefix}hostname",)
         if self.version is None:
@@ -70,8 +73,10 @@ class ExternalDnsController:
         return (f"{NEW_PREFIX if self.version >= (0, 22) else OLD_PREFIX}hostname",)
 
     def option(self, name: str) -> tuple[str, ...]:
-        """The values of ``--name=value`` and ``--name value``, in order. Without any, the lines of
-        ``EXTERNAL_DNS_NAME``."""
+        """Return all values given as ``--name=value`` or ``--name value``, in order.
+
+        If there are none, fall back to the lines of the ``EXTERNAL_DNS_NAME`` environment variable.
+        """
         values = []
         for index, arg in enumerate(self.args):
             if arg.startswith(f"--{name}="):
@@ -81,35 +86,39 @@ class ExternalDnsController:
         return tuple(values or self.env.get(f"EXTERNAL_DNS_{name.replace('-', '_').upper()}", "").split())
 
     def first_option(self, name: str, default: str = "") -> str:
-        """The first value of an option."""
+        """Return the first value of an option, or `default` if the option is not set."""
         return next(iter(self.option(name)), default)
 
     def flag(self, name: str) -> bool:
-        """Whether a switch is on: ``--name`` without a later ``--no-name``."""
+        """Return whether a boolean flag is on, that is, ``--name`` is given and not overridden by a later
+        ``--no-name``.
+        """
         switches = [arg for arg in self.args if arg in {f"--{name}", f"--no-{name}"}]
         return switches[-1] == f"--{name}" if switches else self.option(name) == ("true",)
 
     @property
     def blind(self) -> bool:
-        """Whether it can write the zone but not read it (provider/rfc2136/rfc2136.go, ``List``)."""
+        """Whether the controller can write to the zone but not read it (provider/rfc2136/rfc2136.go, ``List``)."""
         return self.option("provider") == ("rfc2136",) and not (
-            self.flag("rfc2136-axfr") or self.flag("rfc2136-tsig-axfr")  # the name since 0.22, and the one before
+            self.flag("rfc2136-axfr") or self.flag("rfc2136-tsig-axfr")  # the flag was renamed in 0.22
         )
 
     @property
     def owner(self) -> str:
-        """Its owner id in the registry. ``default`` is external-dns' own default."""
+        """The controller's owner ID in the TXT registry. external-dns uses ``default`` if none is set."""
         return self.first_option("txt-owner-id", "default")
 
     @property
     def writes_private_zones(self) -> bool | None:
-        """Whether it is limited to private zones (True) or to public ones (False). None: it writes both."""
+        """True if the controller only writes private zones, False if it only writes public zones, and None if it writes
+        both.
+        """
         kinds = (*self.option("aws-zone-type"), *self.option("google-zone-visibility"), *self.option("provider"))
         by_kind = {"private": True, "azure-private-dns": True, "public": False, "azure": False, "azure-dns": False}
         return next((by_kind[kind] for kind in kinds if kind in by_kind), None)
 
     def manages_domain(self, domain: str) -> bool:
-        """Whether its domain filters, if any, include the domain (endpoint/domain_filter.go)."""
+        """Return whether the controller's domain filters, if any, include the domain (endpoint/domain_filter.go)."""
         pattern, excluded = (self.first_option(f"regex-domain-{suffix}") for suffix in ("filter", "exclusion"))
         if pattern or excluded:
             wildcard = f"*.{domain}"
@@ -120,7 +129,9 @@ class ExternalDnsController:
         return inside and not any(is_in_domain(domain, excluded_domain) for excluded_domain in without)
 
     def overlooks_zone(self, zone: str) -> bool:
-        """Whether its domain filters exclude a hosted zone. It then skips the zone's records, and logs no error."""
+        """Return whether the domain filters exclude a hosted zone, in which case external-dns silently skips its
+        records.
+        """
         selects_otherwise = self.flag("aws-zone-match-parent") or any(
             map(self.option, ("zone-id-filter", "zone-name-filter", "regex-domain-filter"))
         )
@@ -131,8 +142,10 @@ class ExternalDnsController:
         return [domain.strip(".") for text in self.option(name) for domain in text.split(",") if domain.strip(".")]
 
     def overlooks(self, service: str, metadata: Object | None = None) -> str | None:
-        """The argument that excludes a Service (``namespace/name``, of type LoadBalancer). `metadata`: that of the Service,
-        if it is known."""
+        """Return the argument that makes the controller ignore a LoadBalancer Service, or None if there is none.
+
+        `service` is ``namespace/name``, and `metadata` is the Service's metadata, if known.
+        """
         if "service" not in self.option("source"):
             return "--source=service is missing"
         namespace = self.option("namespace")
@@ -148,7 +161,7 @@ class ExternalDnsController:
         return None
 
     def registry_names(self, host: str, kinds: Sequence[str] = ("a", "aaaa", "cname")) -> tuple[str, ...]:
-        """The names of the registry's TXT records for `host`. The last one is the format of old versions."""
+        """Return the names of the TXT registry records for `host`. The last name uses the legacy format."""
         prefix, suffix, star = (
             self.first_option(name).lower() for name in ("txt-prefix", "txt-suffix", "txt-wildcard-replacement")
         )
@@ -163,7 +176,7 @@ class ExternalDnsController:
 
 
 def find_controllers(deployments: Sequence[Object]) -> tuple[ExternalDnsController, ...]:
-    """The Deployments of a cluster whose image is called external-dns."""
+    """Return a controller for each Deployment container that runs an image named external-dns."""
     controllers = []
     for deployment in map(Workload, deployments):
         for container in deployment.pod_spec.containers:
@@ -203,7 +216,7 @@ _REQUIREMENT = re.compile(r"\s*(!?)\s*([^\s!=,()]+)\s*(?:(==|=|!=)\s*([^\s,()]*)
 
 
 def _matches_selector(selector: str, values: Mapping[str, str]) -> bool:
-    """Match labels or annotations with a selector of Kubernetes, such as ``a=b,c in (d,e),!f``."""
+    """Return whether labels or annotations match a Kubernetes selector such as ``a=b,c in (d,e),!f``."""
     for negated, key, operator, text, set_operator, members in _REQUIREMENT.findall(selector):
         value = values.get(key)
         if operator:
@@ -218,7 +231,7 @@ def _matches_selector(selector: str, values: Mapping[str, str]) -> bool:
 
 
 def _matches_pattern(pattern: str, domain: str) -> bool:
-    """Match a regular expression of Go. Expressions that Python cannot parse match everything."""
+    """Return whether a domain matches a Go regular expression. Patterns that Python cannot parse match everything."""
     try:
         return re.search(pattern, domain) is not None
     except re.error:
@@ -227,15 +240,17 @@ def _matches_pattern(pattern: str, domain: str) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class ExternalDnsFacts:
-    """Facts for `judge`.
+    """Everything that `judge` needs to know about external-dns in one cluster.
 
-    - `may_list`: None if the API server did not say.
-    - `annotated`: names on the gateway's Service. `metadata`: its labels and annotations, if they are known.
-    - `registry`: TXT records by name. `exists`: the authoritative servers have the domain's record.
-    - `others`: owner ids of other clusters' controllers -> cluster.
-    - `error`: the current error in the controller's log; empty if the record is correct.
-    - `answered`: the authoritative servers could be asked. `missing_secret`: a Secret of the controller that does not exist.
-    - `is_private`: whether the records belong into a private zone. `zone`: the domain's zone, if it is known.
+    - `may_list` is whether the controller may list Services, or None if the API server did not report it.
+    - `annotated` holds the names on the gateway's Service, and `metadata` its labels and annotations, if known.
+    - `registry` holds the TXT records by name.
+    - `exists` is whether the authoritative servers have the domain's record, and `answered` whether they could be
+      queried.
+    - `others` maps the owner IDs of other clusters' controllers to their cluster.
+    - `error` is the current error in the controller's log, and is empty if the record is correct.
+    - `missing_secret` is a Secret that the controller needs but that does not exist.
+    - `is_private` is whether the records belong in a private zone, and `zone` is the domain's zone, if known.
     """
 
     domain: str
@@ -263,9 +278,11 @@ def choose_controller(
     *,
     is_private: bool | None = None,
 ) -> ExternalDnsController | None:
-    """The controller that is responsible for a domain on a Service. If none is, the nearest one, to explain the reason.
+    """Return the controller responsible for a Service's domain, or else the closest match, so that the reason can be
+    explained.
 
-    `service` and `metadata` are as in `ExternalDnsController.overlooks`. `is_private`: the kind of the domain's zone, if it is known.
+    See `ExternalDnsController.overlooks` for `service` and `metadata`. `is_private` is whether the domain's zone is
+    private, if known.
     """
 
     def rank(controller: ExternalDnsController) -> tuple[bool, ...]:
@@ -280,7 +297,9 @@ def choose_controller(
 
 
 def reason_to_keep(controller: ExternalDnsController, domain: str) -> str | None:
-    """The reason why a controller keeps a record after its name has left all Services. None if it removes the record."""
+    """Return the reason why the controller would not delete a record that no Service lists any more, or None if it
+    would.
+    """
     name = f"external-dns {controller.full_name}"
     policy = controller.first_option("policy", "sync")
     if not controller.manages_domain(domain):
@@ -295,14 +314,14 @@ def reason_to_keep(controller: ExternalDnsController, domain: str) -> str | None
 
 
 def judge(facts: ExternalDnsFacts) -> CheckOutcome:
-    """The first reason why the record will not be created, or the verdict that it will be."""
+    """Check whether external-dns will create the record, and report the first obstacle if it won't."""
     controller = choose_controller(
         facts.controllers, facts.domain, facts.service, facts.metadata, is_private=facts.is_private
     )
     if controller is None:
         remedy = "Install external-dns (set dns.external_dns in the preset), or set the cluster's dns field to manual."
-        return _failed_verdict("external-dns-absent", "external-dns is not running in the cluster", remedy)
-    verdict = _find_setup_fault(facts, controller) or _judge_records(facts, controller)
+        return _make_failure("external-dns-absent", "external-dns is not running in the cluster", remedy)
+    verdict = _find_setup_fault(facts, controller) or _evaluate_records(facts, controller)
     return replace(verdict, evidence=(*_list_evidence(facts, controller), *verdict.evidence))
 
 
@@ -313,29 +332,29 @@ def _list_evidence(facts: ExternalDnsFacts, controller: ExternalDnsController) -
     has_default_policy = controller.version is None or controller.version < (0, 22)
     policy = show("policy", "sync" if has_default_policy else "(not set; 0.22 requires a policy)")
     return (
-        f"Deployment {controller.full_name}: {'ready' if controller.ready else 'no pod ready'}",
-        f"sources {show('source', '(none)')}; domains {show('domain-filter', '(all)')}; owner id {controller.owner}; policy {policy}",
+        f"Deployment {controller.full_name}: {'ready' if controller.ready else 'no ready pod'}",
+        f"sources {show('source', '(none)')}; domains {show('domain-filter', '(all)')}; owner ID {controller.owner}; policy {policy}",
         f"Service {facts.service} is annotated with {', '.join(facts.annotated) or '(no name)'}",
     )
 
 
 def _find_setup_fault(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome | None:
-    """The reason why the controller does not even try to create the record."""
+    """Return the failure that stops the controller from even trying to create the record, if any."""
     name = controller.full_name
     overlooked = controller.overlooks(facts.service, facts.metadata)
     if overlooked is not None:
         summary = f"external-dns {name} ignores Service {facts.service}: {overlooked}"
-        return _failed_verdict("external-dns-source", summary, _advise_source(controller))
+        return _make_failure("external-dns-source", summary, _advise_source(controller))
     if not controller.manages_domain(facts.domain):
         summary = f"external-dns {name} does not manage {facts.domain}"
         remedy = f"Add --domain-filter={facts.zone or facts.domain} to Deployment {name}."
-        return _failed_verdict("external-dns-domain-filter", summary, remedy)
+        return _make_failure("external-dns-domain-filter", summary, remedy)
     if not controller.ready:
-        return _judge_missing_pod(facts, controller)
+        return _explain_missing_pod(facts, controller)
     if facts.may_list is False:
         summary = f"the external-dns ServiceAccount {controller.namespace}/{controller.account} does not have permission to list Services"
         remedy = "Bind the ServiceAccount to a ClusterRole that grants get, list and watch on Services (rbac.create in the external-dns chart)."
-        return _failed_verdict("external-dns-rights", summary, remedy)
+        return _make_failure("external-dns-rights", summary, remedy)
     names = {text.strip().strip(".") for text in facts.annotated}
     if f"*.{facts.domain}" not in names:
         remedy = "Deploy again to annotate the Service with all of the cluster's DNS names."
@@ -344,59 +363,59 @@ def _find_setup_fault(facts: ExternalDnsFacts, controller: ExternalDnsController
         summary = (
             f"the gateway's Service does not list *.{facts.domain} in the annotation that external-dns {name} reads"
         )
-        return _failed_verdict("external-dns-annotation", summary, remedy)
+        return _make_failure("external-dns-annotation", summary, remedy)
     return None
 
 
-def _judge_records(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome:
+def _evaluate_records(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome:
     name = controller.full_name
     if facts.others and controller.owner in facts.others:
         summary = f"external-dns has the same owner ID, {controller.owner}, in this cluster and in cluster {facts.others[controller.owner]}"
         remedy = (
             "Set a different --txt-owner-id for each instance. Instances with the same ID delete each other's records."
         )
-        return _failed_verdict("external-dns-owner-shared", summary, remedy)
+        return _make_failure("external-dns-owner-shared", summary, remedy)
     if facts.error:
-        return _judge_error(facts, controller)
+        return _explain_logged_error(facts, controller)
     if facts.zone and not facts.exists and controller.overlooks_zone(facts.zone):
-        # only a warning, because the domain can have a hosted zone that this machine does not see
+        # Only a warning, because the domain may have a hosted zone that is not visible from this machine.
         summary = f"{facts.domain} is in the zone {facts.zone}, which the domain filters of external-dns {name} exclude"
         remedy = (
             f"Set dns.external_dns.zone to {facts.zone}, and deploy again. If you have installed external-dns "
             f"yourself, add --domain-filter={facts.zone} to Deployment {name}."
         )
         return CheckOutcome("warning", summary, (), remedy, code="external-dns-domain-filter")
-    return _judge_owner(facts, controller)
+    return _evaluate_ownership(facts, controller)
 
 
 def _advise_source(controller: ExternalDnsController) -> str:
     name = controller.full_name
     if controller.option("annotation-filter"):
-        return f"Add the selected annotation to the gateway's Service (clusters[].gateway_annotations), or change the arguments of Deployment {name}."
+        return f"Add a matching annotation to the gateway's Service (clusters[].gateway_annotations), or change the arguments of Deployment {name}."
     return f"Change the arguments of Deployment {name}."
 
 
-def _judge_missing_pod(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome:
+def _explain_missing_pod(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome:
     name = controller.full_name
     secret = facts.missing_secret
     if secret:
         command = advise_credentials(facts.context, controller.namespace, secret, controller.key_of(secret))
         summary = f"external-dns {name} cannot start, because Secret {secret} does not exist"
-        remedy = f"Write the credentials to the file that this command reads, and run it: {command}"
+        remedy = f"Save the credentials in the file named in this command, then run it: {command}"
         return CheckOutcome("failed", summary, (), remedy, code="external-dns-credentials", command=command)
     summary = f"external-dns {name} has no ready pod" + (f": {facts.error}" if facts.error else "")
     remedy = (
         f"Read the external-dns log: {kubectl(facts.context, controller.namespace)} logs deployment/{controller.name}"
     )
-    return _failed_verdict("external-dns-not-ready", summary, remedy)
+    return _make_failure("external-dns-not-ready", summary, remedy)
 
 
-def _judge_error(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome:
+def _explain_logged_error(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome:
     start = kubectl(facts.context, controller.namespace)
     remedy = external_dns_log.advise(facts.error)
     if controller.secrets:
         remedy += (
-            f" After a change of its Secret, restart external-dns: {start} rollout restart deployment/{controller.name}"
+            f" If you change its Secret, restart external-dns: {start} rollout restart deployment/{controller.name}"
         )
     status: CheckStatus = "failed" if facts.answered else "warning"
     summary = f"external-dns {controller.full_name} reports an error: {facts.error}"
@@ -404,7 +423,7 @@ def _judge_error(facts: ExternalDnsFacts, controller: ExternalDnsController) -> 
     return CheckOutcome(status, summary, (), remedy, code="external-dns-error", command=command)
 
 
-def _judge_owner(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome:
+def _evaluate_ownership(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome:
     name = controller.full_name
     ok = CheckOutcome("ok", f"external-dns {name} creates the records for {facts.domain}")
     if controller.blind:
@@ -414,16 +433,16 @@ def _judge_owner(facts: ExternalDnsFacts, controller: ExternalDnsController) -> 
     if facts.registry is None or controller.first_option("registry", "txt") != "txt":
         return ok
     owners = _list_owners(facts.registry)
-    evidence = (f"owner according to the TXT registry: {', '.join(sorted(owners)) or '(nobody)'}",)
+    evidence = (f"owner according to the TXT registry: {', '.join(sorted(owners)) or '(none)'}",)
     if owners and controller.owner not in owners:
         summary = f"the record for {facts.domain} belongs to external-dns {', '.join(sorted(owners))}, not to {controller.owner}"
         remedy = f"Configure the controller with the owner ID from the record, or remove the record and its TXT records: {', '.join(facts.registry)}"
-        return _failed_verdict("external-dns-not-owner", summary, remedy, *evidence)
+        return _make_failure("external-dns-not-owner", summary, remedy, *evidence)
     provider = controller.first_option("provider")
     if not facts.exists and provider in _STRICT and not controller.option("txt-wildcard-replacement"):
         summary = f"external-dns {name} cannot create *.{facts.domain}: {provider} rejects the accompanying TXT record a-*.{facts.domain}"
         remedy = f"Add --txt-wildcard-replacement=wildcard to Deployment {name}."
-        return _failed_verdict("external-dns-wildcard", summary, remedy, *evidence)
+        return _make_failure("external-dns-wildcard", summary, remedy, *evidence)
     if facts.exists and not owners:
         summary = (
             f"the record for {facts.domain} has no owner in the external-dns registry, so external-dns never changes it"
@@ -438,10 +457,10 @@ def _list_owners(registry: Mapping[str, Sequence[str]]) -> set[str]:
 
 
 def owner_of(text: str) -> str | None:
-    """The owner in a TXT record of the registry. None for other texts."""
+    """Return the owner ID in a TXT registry record, or None if the text is not a registry record."""
     fields = dict(part.partition("=")[::2] for part in text.strip('"').split(","))
     return fields.get("external-dns/owner") if fields.get("heritage") == "external-dns" else None
 
 
-def _failed_verdict(code: str, summary: str, remedy: str, *evidence: str) -> CheckOutcome:
+def _make_failure(code: str, summary: str, remedy: str, *evidence: str) -> CheckOutcome:
     return CheckOutcome("failed", summary, evidence, remedy, code=code)

@@ -1,7 +1,7 @@
-"""The current error in the log of external-dns.
+"""Extract the current error from the external-dns log.
 
-The controller stays ready while its provider refuses every request, so only the log says why a record is missing. The lines
-are those of logrus, as text or JSON (controller/controller.go, 0.21).
+The controller stays ready even if its provider rejects every request, so only the log shows why a record is missing.
+The log is in logrus format, as text or JSON (controller/controller.go, 0.21).
 """
 
 from __future__ import annotations
@@ -12,20 +12,21 @@ from collections.abc import Sequence
 
 from bevel_tui.records.masking.redaction import Redaction
 
-#: maximum length of an error; those of cloud providers can contain a whole response
+#: the maximum length of an error, because cloud providers' errors can include an entire response
 _LENGTH = 400
 _LEVEL = re.compile(r'\blevel(?:=|":")(\w+)')
 _MESSAGE = re.compile(r'\bmsg(?:=|":)("(?:[^"\\]|\\.)*"|\S+)')
-#: messages at the end of a round without an error
+#: the messages that end a successful sync
 _SUCCESS = ("All records are already up to date", "Reconciliation succeeded")
-#: the controller's words around the provider's error; counter and request id would make each round's error a new one
+#: The text that the controller wraps around the provider's error. The counter and the request ID would make the error
+#: look new on every sync.
 _FRAME = re.compile(r"^Failed to do run once: |soft error\n| \(consecutive soft errors: \d+\)$|RequestID: [\w-]*, ")
-#: ends a round of the AWS provider, whose earlier lines have the cause [provider/aws/aws.go]
+#: the last message of a failed AWS sync; the cause is in the preceding lines [provider/aws/aws.go]
 _SUMMARY = "failed to submit all changes"
 
-#: a part of an error, in lower case -> its remedy [provider/rfc2136/rfc2136.go; miekg/dns; Route 53]
+#: lowercase substring of an error -> its remedy [provider/rfc2136/rfc2136.go; miekg/dns; Route 53]
 _REMEDIES = {
-    ":0: ": "Set --rfc2136-port=53 in the arguments of external-dns. The default port is 0.",
+    ":0: ": "Add --rfc2136-port=53 to the external-dns arguments. The default port is 0.",
     "bad authentication": (
         "The name server rejects the TSIG key. Compare the Secret, --rfc2136-tsig-keyname and "
         "--rfc2136-tsig-secret-alg with the server's key."
@@ -37,12 +38,14 @@ _REMEDIES = {
         "Route 53 has an older record that external-dns cannot replace, such as an alias. If the record belongs to "
         "this network, delete it. external-dns then creates the new one."
     ),
-    "dial tcp": "Check the address of the DNS provider in the arguments of external-dns, and that pods can connect to it.",
+    "dial tcp": "Check that the external-dns arguments have the right DNS provider address, and that pods can connect to it.",
 }
 
 
 def find_error(lines: Sequence[str]) -> str:
-    """Return the last error of a log in one line, with secrets masked. Empty if there is none, or if a later round succeeded."""
+    """Return the log's last error as a single line with secrets masked, or "" if there is none or a later sync
+    succeeded.
+    """
     error = ""
     for line in reversed(lines):
         level = _LEVEL.search(line)
@@ -60,13 +63,13 @@ def find_error(lines: Sequence[str]) -> str:
 
 
 def advise(error: str) -> str:
-    """Return the remedy for an error of external-dns."""
+    """Return the remedy for an external-dns error."""
     remedies = (remedy for part, remedy in _REMEDIES.items() if part in error.lower())
-    return next(remedies, "Correct the credentials or the arguments of external-dns, as the error says.")
+    return next(remedies, "Fix the external-dns credentials or arguments, as indicated by the error.")
 
 
 def _unquote(text: str) -> str:
     try:
         return str(json.loads(text))
-    except ValueError:  # a single word, or an escape of Go that JSON lacks
+    except ValueError:  # a single word, or a Go escape sequence that is not valid JSON
         return text.strip('"')

@@ -1,9 +1,11 @@
-"""Names that only resolvers know: private zones of a cloud, the inner view of a split horizon, and a cluster's own DNS.
+"""Look up names that are not in public DNS: private cloud zones, the internal view of split-horizon DNS, and cluster
+DNS.
 
-Such a zone has no delegation, so only a question to a resolver finds it. A resolver caches a missing name, and the nodes must not
-wait for that. So the first question is for a random label beside the name, which nobody else uses and no cache has. If the
-resolver's answer differs from that of the public servers, the resolver has a zone of its own. The question disables DNSSEC
-validation, so that BIND does not infer from the answer that neighbouring names are missing too (RFC 8198).
+Such a zone has no delegation, so it can only be found by querying a resolver. But resolvers cache negative answers,
+which would delay the nodes. So the first query is for a random sibling of the name, which nobody else uses and no cache
+holds. If the resolver's answer differs from that of the public servers, the resolver has its own zone. The query
+disables DNSSEC validation, so that BIND does not infer from the answer that neighbouring names are missing too (RFC
+8198).
 """
 
 from __future__ import annotations
@@ -19,11 +21,11 @@ from bevel_tui.reachability.dns.query import DnsClient
 from bevel_tui.reachability.dns_records import is_in_domain
 from bevel_tui.tasks import gather_or_stop, stop_tasks
 
-#: the first label of a name that only a wildcard can answer
+#: the first label of a name that only a wildcard can match
 PROBE_LABEL = "bevel-tui-probe"
-#: seconds for which a resolver may cache a missing name without delaying anybody
+#: a negative answer that is cached for at most this many seconds causes no noticeable delay
 _HARMLESS_TTL = 30
-#: seconds between two pods that look for the names, at first and at most
+#: the initial and maximum interval, in seconds, between lookups from a pod
 _FIRST_PAUSE = 5.0
 _LONGEST_PAUSE = 60.0
 
@@ -32,17 +34,17 @@ AskPod = Callable[[Sequence[str]], Awaitable[Mapping[str, tuple[str, ...]] | Non
 
 
 def make_random_name(domain: str) -> str:
-    """Return a name below `domain` that no cache has."""
+    """Return a random name under `domain`, which cannot be in any cache."""
     return f"bevel-tui-{secrets.token_hex(6)}.{domain}"
 
 
 async def look_up_privately(
     wire: DnsClient, resolvers: Sequence[Server], public: Lookup, *, is_in_use: bool
 ) -> Lookup | None:
-    """Return the answer of those resolvers that do not follow the public servers. None if all follow them.
+    """Return the answer from the resolvers whose view differs from the public servers, or None if there are none.
 
-    If no public server can be reached, all resolvers count. `is_in_use`: others ask for the name anyway, so a cached negative
-    answer adds no harm.
+    If no public server is reachable, all resolvers are used. Set `is_in_use` if other clients query the name anyway, so
+    that a cached negative answer does no additional harm.
     """
     name = public.name
     resolvers = [resolver for resolver in resolvers if resolver not in public.zone.servers]
@@ -55,7 +57,7 @@ async def look_up_privately(
     # a domain without working public servers, such as one below .internal, exists only privately
     is_private = has_public_answer or not _is_blocked(public)
     own_answers = await gather_or_stop(
-        *(_ask_harmlessly(wire, probe, name, is_in_use=is_in_use, is_private=is_private) for probe in own_views)
+        *(_query_safely(wire, probe, name, is_in_use=is_in_use, is_private=is_private) for probe in own_views)
     )
     answers = [answer for answer in own_answers if answer.addresses] or own_answers
     zone = Zone(await _find_zone_name(wire, answers[0].server, random_name), tuple(answer.server for answer in answers))
@@ -65,9 +67,11 @@ async def look_up_privately(
 async def _find_own_views(
     wire: DnsClient, resolvers: Sequence[Server], zone: Zone, name: str
 ) -> tuple[list[Answer], bool]:
-    """The resolvers' answers for a random name that differ from the public ones, and whether a public server answered."""
+    """Return the resolvers' answers for a random name that differ from the public answer, and whether any public server
+    responded.
+    """
     probes = await gather_or_stop(*(wire.ask(server, name, recursion=True, unchecked=True) for server in resolvers))
-    # after the resolvers, so that a record that was created meanwhile is not taken for a private one
+    # Query these after the resolvers, so that a record created in between is not mistaken for a private one.
     public_answers = await gather_or_stop(*(wire.ask(server, name) for server in zone.servers))
     public_probes = [answer for answer in public_answers if answer.is_definite]
     own_views = [probe for probe in probes if probe.is_definite and _has_own_view(probe, public_probes, zone.name)]
@@ -82,21 +86,24 @@ def _is_blocked(public: Lookup) -> bool:
 
 def _has_own_view(probe: Answer, public_probes: Sequence[Answer], public_zone: str | None) -> bool:
     if public_zone and probe.soa is not None and not probe.chain and not is_in_domain(probe.soa[0], public_zone):
-        return False  # it has cached that the public zone is missing, or it filters the domain
+        return False  # the resolver has cached that the public zone does not exist, or it filters the domain
     return not any(_is_same_view(probe, public) for public in public_probes)
 
 
 def _is_same_view(probe: Answer, public: Answer) -> bool:
-    if probe.chain or public.chain:  # the addresses behind an alias change
+    if probe.chain or public.chain:  # the addresses behind an alias can change
         return probe.chain[:1] == public.chain[:1]
     if probe.addresses:
         return not set(probe.addresses).isdisjoint(public.addresses)
-    # without a zone in its answer, the resolver only filters
+    # if the answer has no SOA record, the resolver is only filtering
     return probe.soa is None or (probe.soa == public.soa and not public.addresses)
 
 
-async def _ask_harmlessly(wire: DnsClient, probe: Answer, name: str, *, is_in_use: bool, is_private: bool) -> Answer:
-    """Ask the resolver of `probe` for `name`. Without recursion, it answers from its own zones and its cache, and caches nothing."""
+async def _query_safely(wire: DnsClient, probe: Answer, name: str, *, is_in_use: bool, is_private: bool) -> Answer:
+    """Query the resolver of `probe` for `name`, without making it cache a harmful negative answer.
+
+    With recursion disabled, a resolver answers only from its own zones and its cache, and caches nothing new.
+    """
     if name.startswith(f"{PROBE_LABEL}."):
         return replace(probe, name=name)
     is_brief = probe.negative_ttl is not None and probe.negative_ttl <= _HARMLESS_TTL
@@ -107,7 +114,7 @@ async def _ask_harmlessly(wire: DnsClient, probe: Answer, name: str, *, is_in_us
 
 
 async def _find_zone_name(wire: DnsClient, resolver: Server, name: str) -> str | None:
-    """The zone of a name according to a resolver. An alias hides it, so the names above are tried next."""
+    """Return the zone that a resolver reports for a name. An alias hides the zone, so try the parent names as well."""
     while "." in name:
         zone = await wire.find_zone(resolver, name)
         if zone:
@@ -117,7 +124,10 @@ async def _find_zone_name(wire: DnsClient, resolver: Server, name: str) -> str |
 
 
 async def look_up_in_system(name: str) -> Lookup | None:
-    """Return the system's answer for a name whose wildcard it resolves. A VPN on macOS does not list its resolvers in resolv.conf."""
+    """Resolve a name through the operating system, provided that its wildcard resolves there.
+
+    This is needed because a VPN on macOS does not list its resolvers in resolv.conf.
+    """
 
     async def resolve(host: str) -> tuple[str, ...]:
         try:
@@ -133,10 +143,12 @@ async def look_up_in_system(name: str) -> Lookup | None:
 
 
 class PodNames:
-    """What the pods of one cluster resolve. One pod answers for all names, and its result is used for a growing time.
+    """Resolves names from inside one cluster.
 
-    Pods are asked for the wildcard above each of `hosts`, and for `gateway_names` themselves. With `in_background`, `look_up`
-    never waits for a pod, and the owner calls `close`. `expects_private_zone`: the gateway has only private addresses.
+    A single pod looks up all names, and its result is cached for increasingly long intervals. The pod resolves the
+    wildcard that covers each of `hosts`, and the `gateway_names` themselves. If `in_background` is set, `look_up` never
+    waits for the pod, and the caller must call `close`. `expects_private_zone` means that the gateway has only private
+    addresses.
     """
 
     def __init__(
@@ -159,7 +171,9 @@ class PodNames:
         self._next_time = 0.0
 
     async def look_up(self, name: str) -> Lookup | None:
-        """Return the pods' answer. None if they do not resolve the name, or if that is not known yet."""
+        """Return the answer seen from inside the cluster, or None if the name does not resolve there or is not known
+        yet.
+        """
         key = name if name in self._gateway_names else f"*.{name.partition('.')[2]}"
         if key not in self._gateway_names and key[2:] not in self._domains:
             return None
@@ -171,13 +185,13 @@ class PodNames:
         return Lookup.from_source(name, "a pod in the cluster", addresses, "pods") if addresses else None
 
     async def close(self) -> None:
-        """Stop a pod that still runs."""
+        """Stop the lookup pod if it is still running."""
         await stop_tasks(self._task)
 
     async def _refresh(self) -> None:
-        questions = {f"*.{domain}": make_random_name(domain) for domain in self._domains}
-        questions |= {name: name for name in self._gateway_names}
-        answers = await self._ask(list(questions.values())) or {}
-        self._addresses = {key: answers.get(name, ()) for key, name in questions.items()}
+        queries = {f"*.{domain}": make_random_name(domain) for domain in self._domains}
+        queries |= {name: name for name in self._gateway_names}
+        answers = await self._ask(list(queries.values())) or {}
+        self._addresses = {key: answers.get(name, ()) for key, name in queries.items()}
         self._next_time = asyncio.get_running_loop().time() + self._pause
         self._pause = min(2 * self._pause, _LONGEST_PAUSE)

@@ -1,6 +1,7 @@
-"""Send one question to one name server, through the Dialer's map. Failures are returned as outcomes.
+"""Send a single query to a single name server, using the Dialer's routes. Failures are returned as outcomes, not
+raised.
 
-Functions import dnspython when they run, because it costs a fifth of a second at every start.
+dnspython is imported lazily, because it would add 0.2 s to every startup.
 """
 
 from __future__ import annotations
@@ -24,23 +25,25 @@ if TYPE_CHECKING:
 
 @functools.cache
 def skip_https_support() -> None:
-    """Call it before the first import of dnspython's queries, which would otherwise load httpx for DNS over HTTPS."""
+    """Stop dnspython from loading httpx for DNS over HTTPS. Call this before dnspython's query modules are first
+    imported.
+    """
     with contextlib.suppress(ImportError, AttributeError):
         import dns._features
 
         dns._features.force("doh", False)
 
 
-#: EDNS payload size that passes every network without fragmentation (DNS flag day 2020)
+#: an EDNS payload size that avoids fragmentation on any network (DNS flag day 2020)
 _PAYLOAD = 1232
 
 
 @dataclass(frozen=True, slots=True)
 class Authority:
-    """A server's answer to a question without recursion: the authority for a name.
+    """What a server reports, without recursion, about who is authoritative for a name.
 
-    `owner`: the server itself is authoritative for this zone. `delegation`: it refers to this zone's `nameservers`.
-    Both None: it refused or did not answer.
+    `owner` is set to the zone if the server itself is authoritative. `delegation` is set to the zone if the server
+    refers the query to that zone's `nameservers`. Both are None if the server refused the query or did not respond.
     """
 
     owner: str | None = None
@@ -51,7 +54,7 @@ class Authority:
 
 @dataclass(frozen=True, slots=True)
 class DnsReply:
-    """The reply to one question: a message, or the reason for its absence (`outcome`, `detail`)."""
+    """The reply to one query. If `message` is None, `outcome` and `detail` explain why."""
 
     message: dns.message.Message | None
     outcome: Outcome = "answer"
@@ -61,14 +64,16 @@ class DnsReply:
 
 @dataclass(frozen=True, slots=True)
 class DnsClient:
-    """Single exchanges with name servers. `timeout` is in seconds. UDP is tried twice, and TCP once after a truncated
-    answer."""
+    """Sends individual queries to name servers.
+
+    Each query is tried twice over UDP, and once over TCP if the answer is truncated. `timeout` is in seconds.
+    """
 
     dialer: Dialer
     timeout: float = 2.0
 
     async def ask(self, server: Server, name: str, *, recursion: bool = False, unchecked: bool = False) -> Answer:
-        """Ask `server` for A and AAAA records of `name`, and combine the answers."""
+        """Query `server` for the A and AAAA records of `name`, and combine the answers."""
         started = time.perf_counter()
         query = functools.partial(self.query, server, name, recursion=recursion, unchecked=unchecked)
         answers = (_read_answer(server, name, reply) for reply in await gather_or_stop(query("A"), query("AAAA")))
@@ -77,7 +82,9 @@ class DnsClient:
     async def read_set(
         self, server: Server, name: str, kind: str, *, recursion: bool = False
     ) -> list[tuple[str, str, int]] | None:
-        """The (type, value, TTL) of the records at exactly this name, without those of an alias's target. None: no answer."""
+        """Return (type, value, TTL) for each record at exactly this name, without following aliases, or None if the
+        query fails.
+        """
         import dns.rcode
         import dns.rdatatype
 
@@ -92,7 +99,9 @@ class DnsClient:
         ]
 
     async def find_zone(self, resolver: Server, name: str) -> str | None:
-        """The zone of a name according to a recursive resolver. None if it does not tell, as for an alias."""
+        """Return the zone that a recursive resolver reports for a name, or None if it reports none, as happens for an
+        alias.
+        """
         import dns.rdatatype
 
         message = (await self.query(resolver, name, "SOA", recursion=True, unchecked=True)).message
@@ -102,7 +111,9 @@ class DnsClient:
         return soa[0] if soa else None
 
     async def has_signed_gaps(self, server: Server, name: str) -> bool:
-        """Whether a zone proves that a name is missing with a signed range of names, which resolvers may cache whole (RFC 8198)."""
+        """Return whether the zone denies a name with a signed range (NSEC or NSEC3), which resolvers may cache as a
+        whole (RFC 8198).
+        """
         import dns.rcode
         import dns.rdatatype
 
@@ -112,7 +123,10 @@ class DnsClient:
         return any(rrset.rdtype in (dns.rdatatype.NSEC, dns.rdatatype.NSEC3) for rrset in message.authority)
 
     async def authority(self, server: Server, name: str) -> Authority:
-        """Ask `server` for the authority of a name, without recursion, so that nothing is cached."""
+        """Query `server` for the zone that is authoritative for a name.
+
+        Recursion is disabled, so that nothing is cached.
+        """
         import dns.flags
         import dns.rcode
         import dns.rdatatype
@@ -134,7 +148,7 @@ class DnsClient:
         return Authority()
 
     async def nameservers(self, server: Server, zone: str, *, recursion: bool = False) -> tuple[str, ...]:
-        """The names of a zone's servers according to `server`; empty if it does not know them."""
+        """Return the zone's name servers according to `server`, or an empty tuple if it does not know them."""
         import dns.rdatatype
 
         reply = await self.query(server, zone, "NS", recursion=recursion)
@@ -153,8 +167,10 @@ class DnsClient:
         signatures: bool = False,
         unchecked: bool = False,
     ) -> DnsReply:
-        """Send one question. `signatures`: request DNSSEC records, too. `unchecked`: request an answer without
-        validation (RFC 4035, 3.2.2)."""
+        """Send one query and return the reply.
+
+        Set `signatures` to request DNSSEC records as well, and `unchecked` to disable validation (RFC 4035, 3.2.2).
+        """
         skip_https_support()
         import dns.exception
         import dns.flags
@@ -171,7 +187,7 @@ class DnsClient:
         return await self._send(query, *self.dialer.route(server.address, server.port))
 
     async def _send(self, query: dns.message.Message, address: str, port: int) -> DnsReply:
-        """Try UDP twice, and TCP after a truncated answer."""
+        """Send a query over UDP, retrying once on timeout and falling back to TCP if the answer is truncated."""
         import dns.asyncquery
         import dns.exception
         import dns.flags
@@ -188,20 +204,22 @@ class DnsClient:
                 )
             except dns.exception.Timeout:
                 if attempt == 2 or transport == "tcp":
-                    return DnsReply(None, "timeout", transport, _cut_short(transport, "times out"))
+                    return DnsReply(None, "timeout", transport, _describe_tcp_failure(transport, "timed out"))
             except ConnectionRefusedError:
-                problem = _cut_short(transport, "is refused") or "connection refused"
+                problem = _describe_tcp_failure(transport, "connection refused") or "connection refused"
                 return DnsReply(None, "refused", transport, problem)
             except OSError as error:
                 problem = error.strerror or str(error)
-                return DnsReply(None, "timeout", transport, _cut_short(transport, problem) or problem)
+                return DnsReply(None, "timeout", transport, _describe_tcp_failure(transport, problem) or problem)
             except (dns.exception.DNSException, EOFError) as error:
-                name_of = type(error).__name__
-                return DnsReply(None, "invalid", transport, _cut_short(transport, name_of) or name_of)
+                error_name = type(error).__name__
+                return DnsReply(None, "invalid", transport, _describe_tcp_failure(transport, error_name) or error_name)
         raise AssertionError("unreachable")
 
     async def _udp(self, query: dns.message.Message, address: str, port: int) -> dns.message.Message:
-        """Use a connected socket, which reports a closed port (ICMP) at once. Other sockets wait for the timeout."""
+        """Send a query over a connected UDP socket, which reports a closed port (ICMP) immediately instead of timing
+        out.
+        """
         import socket
 
         import dns.asyncbackend
@@ -227,12 +245,12 @@ def _find_soa(record_sets: Iterable[dns.rrset.RRset]) -> tuple[str, str] | None:
     return None if soa is None else (_name_text(soa.name), _name_text(soa[0].mname))
 
 
-def _cut_short(transport: str, words: str) -> str:
-    return f"the answer was truncated, and TCP {words}" if transport == "tcp" else ""
+def _describe_tcp_failure(transport: str, error: str) -> str:
+    return f"the answer was truncated, and TCP failed: {error}" if transport == "tcp" else ""
 
 
 def _extended_errors(message: dns.message.Message) -> tuple[str, ...]:
-    """The extended errors of a message (RFC 8914) as text: the code's name and the server's addition."""
+    """Return a message's extended errors (RFC 8914) as text, each with the code's name and any detail from the server."""
     errors = []
     for error in message.extended_errors():
         code = getattr(error.code, "name", str(error.code)).replace("_", " ").lower()
@@ -257,7 +275,7 @@ def _read_referral(message: dns.message.Message) -> Authority:
 
 
 def _read_answer(server: Server, name: str, reply: DnsReply) -> Answer:
-    """The reply to an A or AAAA question as an `Answer`."""
+    """Convert the reply to an A or AAAA query into an `Answer`."""
     import dns.exception
     import dns.flags
     import dns.message
@@ -285,7 +303,7 @@ def _read_answer(server: Server, name: str, reply: DnsReply) -> Answer:
 
 
 def _read_chain(base: Answer, message: dns.message.Message, chained: dns.message.ChainingResult) -> Answer:
-    """Complete an answer with what is at the end of its aliases."""
+    """Fill in an answer with the result at the end of its CNAME chain."""
     import dns.rcode
     import dns.rdatatype
 
@@ -304,7 +322,10 @@ def _read_chain(base: Answer, message: dns.message.Message, chained: dns.message
 
 
 def _find_alias_loop(message: dns.message.Message) -> tuple[str, ...]:
-    """The aliases of an answer that form a loop, or nothing. Knot returns the loop, BIND returns SERVFAIL."""
+    """Return the aliases in an answer if they form a loop.
+
+    Knot includes the loop in its answer, whereas BIND returns SERVFAIL.
+    """
     import dns.rdatatype
 
     aliases = {_name_text(r.name): _name_text(r[0].target) for r in message.answer if r.rdtype == dns.rdatatype.CNAME}
@@ -316,13 +337,13 @@ def _find_alias_loop(message: dns.message.Message) -> tuple[str, ...]:
     return tuple(visited) if name in aliases else ()
 
 
-def _combine_answers(four: Answer, six: Answer) -> Answer:
-    """Combine the IPv4 and IPv6 answers: addresses first, then an alias, then the more severe failure."""
-    addresses = (*four.addresses, *six.addresses)
-    best_answers = [answer for answer in (four, six) if answer.addresses] or [a for a in (four, six) if a.chain]
+def _combine_answers(ipv4: Answer, ipv6: Answer) -> Answer:
+    """Combine the IPv4 and IPv6 answers, preferring addresses, then an alias, then the more severe failure."""
+    addresses = (*ipv4.addresses, *ipv6.addresses)
+    best_answers = [answer for answer in (ipv4, ipv6) if answer.addresses] or [a for a in (ipv4, ipv6) if a.chain]
     if best_answers:
         ttls = [answer.ttl for answer in best_answers if answer.ttl is not None]
         outcome: Outcome = "answer" if addresses else best_answers[0].outcome
         return replace(best_answers[0], outcome=outcome, addresses=addresses, ttl=min(ttls, default=None))
     order: tuple[Outcome, ...] = ("servfail", "timeout", "refused", "invalid", "referral", "nxdomain", "nodata")
-    return min((four, six), key=lambda answer: order.index(answer.outcome))
+    return min((ipv4, ipv6), key=lambda answer: order.index(answer.outcome))

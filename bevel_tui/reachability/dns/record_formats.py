@@ -1,7 +1,7 @@
-"""One list of changes (`zone_changes`) in several formats: a table, a zone file, and the input of DNS providers' programs. Pure.
+"""Render a list of DNS changes (see `zone_changes`) as a table, a zone file, or input for a DNS provider's tools.
 
-A format changes only the listed names. Unknown values, such as a resource group, become shell variables, so that a pasted
-command fails instead of changing something else.
+The output only touches the listed names. Unknown values, such as a resource group, become shell variables, so that a
+pasted command fails instead of changing the wrong thing. This module does no I/O.
 """
 
 from __future__ import annotations
@@ -21,12 +21,15 @@ from bevel_tui.records.text.shell import kubectl, quoted
 
 Form = Literal["table", "zone", "route53", "azure", "gcp", "digitalocean", "external-dns", "nsupdate", "terraform"]
 FORMS: tuple[Form, ...] = get_args(Form)
-#: the formats whose program takes the zone as an argument
+#: the formats whose tool takes the zone as an argument
 SINGLE_ZONE_FORMS: tuple[Form, ...] = ("zone", "route53", "gcp")
 
 
 def render_domain(domain: DomainState | DnsWaiting, form: Form) -> str:
-    """Return the changes of one domain without a final newline. A format for one zone gets the zone of the domain itself."""
+    """Render one domain's changes, without a trailing newline.
+
+    Single-zone formats only include the domain's own zone.
+    """
     changes = get_changes(domain)
     if form == "external-dns":
         annotations = domain.annotations if isinstance(domain, DomainState) else None
@@ -37,13 +40,18 @@ def render_domain(domain: DomainState | DnsWaiting, form: Form) -> str:
 
 
 def get_changes(domain: DomainState | DnsWaiting) -> Sequence[DnsChange]:
-    """Return a domain's changes. The events of earlier versions have only records, and at most one zone."""
+    """Return a domain's changes, deriving them from its records for events from older versions, which have at most one
+    zone.
+    """
     inside = (record.name for record in domain.records if is_in_domain(record.name, domain.zone))
     return domain.changes or list_changes(domain.records, dict.fromkeys(inside, NameContent(domain.zone)))
 
 
 def render_changes(changes: Sequence[DnsChange], form: Form, provider: str | None = None) -> str:
-    """Return changes in any format but ``external-dns``, without a final newline. `provider` is the one for Terraform."""
+    """Render changes in any format except ``external-dns``, without a trailing newline.
+
+    `provider` only applies to Terraform.
+    """
     if form not in ("table", "zone"):
         changes = _without_unknown_domains(changes)
     lines = terraform.render(changes, provider) if form == "terraform" else _RENDERERS[form](changes)
@@ -51,13 +59,16 @@ def render_changes(changes: Sequence[DnsChange], form: Form, provider: str | Non
 
 
 def _without_unknown_domains(changes: Sequence[DnsChange]) -> list[DnsChange]:
-    """The domain's own name is optional, and may belong to a web site. No command changes it without having seen it."""
+    """Drop changes to a bare domain whose current records are unknown.
+
+    The bare domain is optional and may be used by a website, so no command should overwrite it blindly.
+    """
     names = {change.name for change in changes}
     return [change for change in changes if change.present is not None or f"*.{change.name}" not in names]
 
 
 def describe_replacement(change: DnsChange) -> str:
-    """Return a sentence about the records that a change removes. Empty if it only adds."""
+    """Return a sentence that lists the records a change replaces, or "" if the change only adds records."""
     if not change.present or is_done(change):
         return ""
     return f"This replaces {', '.join(f'{record.type} {record.value}' for record in change.present)} at {change.name}."
@@ -79,7 +90,7 @@ def _render_zone(changes: Sequence[DnsChange]) -> Iterator[str]:
 
 
 def _render_route53(changes: Sequence[DnsChange]) -> Iterator[str]:
-    """Route 53 refuses an empty batch, so records that are correct are written again."""
+    """Render a Route 53 change batch. Correct records are included too, because Route 53 rejects an empty batch."""
 
     def describe(record_set: RecordSet) -> dict[str, object]:
         values = [{"Value": value} for value in record_set.values or record_set.present]
@@ -134,7 +145,9 @@ def _write_gcp(record_set: RecordSet) -> Iterator[str]:
 
 
 def _write_digitalocean(record_set: RecordSet) -> Iterator[str]:
-    """doctl deletes a record by its id, so the command looks that up."""
+    """Yield the doctl commands for a record set. doctl deletes records by ID, so the delete command looks the ID up
+    first.
+    """
     start = "doctl compute domain records"
     for value in record_set.removed:
         condition = f'$2 == "{record_set.type}" && $3 == "{record_set.relative_name}"'
@@ -151,7 +164,10 @@ def _write_digitalocean(record_set: RecordSet) -> Iterator[str]:
 
 
 def _render_nsupdate(changes: Sequence[DnsChange]) -> Iterator[str]:
-    """One update for each zone. The server refuses it if a name no longer has the records that were read."""
+    """Render one nsupdate request per zone.
+
+    The server rejects the request if the records have changed since they were read.
+    """
     for zone in list_zones(changes):
         open_changes = [change for change in changes if change.zone == zone and not is_done(change)]
         if not open_changes:
@@ -172,7 +188,11 @@ def _render_nsupdate(changes: Sequence[DnsChange]) -> Iterator[str]:
 
 
 def _list_prerequisites(change: DnsChange) -> Iterator[str]:
-    """A server ignores an alias beside another record, or a record beside an alias, and reports success (RFC 2136, 3.4.2.2)."""
+    """Yield the nsupdate prerequisites for a change.
+
+    Without them, a server would ignore an update that mixes a CNAME with other records, and still report success (RFC
+    2136, 3.4.2.2).
+    """
     if not change.present and change.wanted[0].type == "CNAME":
         yield f"prereq nxdomain {change.name}."
         return
@@ -186,7 +206,7 @@ def _list_prerequisites(change: DnsChange) -> Iterator[str]:
 
 
 def _add_names(annotation: str, names: Sequence[str]) -> str | None:
-    """The value of an annotation with the names that it lacks. None if it has all."""
+    """Return the annotation value with the missing names appended, or None if no name is missing."""
     announced = [entry.strip() for entry in annotation.split(",") if entry.strip()]
     known = {entry.rstrip(".") for entry in announced}
     missing = [f"{name}." for name in names if name not in known]
@@ -196,9 +216,10 @@ def _add_names(annotation: str, names: Sequence[str]) -> str | None:
 def render_annotation(
     changes: Sequence[DnsChange], context: str | None, service: str | None, annotations: Mapping[str, str] | None
 ) -> str:
-    """Return the commands that add the names to a Service (``namespace/name``) for external-dns.
+    """Return the kubectl commands that add the names to a Service (``namespace/name``) for external-dns.
 
-    `annotations` are those that it has; None if they are unknown. The commands fail if the Service has other names by then.
+    `annotations` are the Service's current annotations, or None if they are unknown. The commands fail if the
+    annotations have changed in the meantime.
     """
     namespace, _, name = (service or '"$NAMESPACE"/"$GATEWAY_SERVICE"').rpartition("/")
     start = f"{kubectl(context)} -n {namespace}"
@@ -220,7 +241,7 @@ def render_annotation(
         commands.append(
             f"{start} patch service {name} --type json --patch {quoted(json.dumps(patch, separators=(',', ':')))}"
         )
-    return "\n".join(commands) or (f"# Service {service} has these names" if names else "")
+    return "\n".join(commands) or (f"# Service {service} already has these names" if names else "")
 
 
 _RENDERERS: dict[Form, Callable[[Sequence[DnsChange]], Iterator[str]]] = {

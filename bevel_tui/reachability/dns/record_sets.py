@@ -1,4 +1,6 @@
-"""Changes in the unit that DNS providers work with: all records of one name and type. Pure."""
+"""Group DNS changes into record sets (all records with the same name and type), which is the unit that DNS providers
+use.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +12,11 @@ from bevel_tui.records.events import DnsChange, DnsRecord
 
 @dataclass(frozen=True, slots=True)
 class RecordSet:
-    """`values` are wanted, and empty for a set that must go. `present` is what the zone has. An alias ends with a dot."""
+    """The desired and current records of one name and type.
+
+    `values` holds the desired values, and is empty if the set must be deleted. `present` holds the values currently in
+    the zone. CNAME values end with a dot.
+    """
 
     zone: str
     is_private: bool
@@ -22,32 +28,35 @@ class RecordSet:
 
     @property
     def relative_name(self) -> str:
-        """The name within its zone; ``@`` for the zone itself."""
+        """The name relative to its zone, or ``@`` for the zone apex."""
         return "@" if self.name == self.zone else self.name.removesuffix(f".{self.zone}")
 
     @property
     def added(self) -> tuple[str, ...]:
-        """The values that the zone lacks."""
+        """The values to add to the zone."""
         return tuple(value for value in self.values if value not in self.present)
 
     @property
     def removed(self) -> tuple[str, ...]:
-        """The values that must go."""
+        """The values to remove from the zone."""
         return tuple(value for value in self.present if value not in self.values)
 
     @property
     def is_done(self) -> bool:
-        """Whether the zone has exactly the wanted values."""
+        """Whether the zone already has exactly the desired values."""
         return not self.added and not self.removed
 
 
 def list_zones(changes: Sequence[DnsChange]) -> list[str]:
-    """Return the zones of these changes, each once."""
+    """Return the distinct zones that these changes affect."""
     return list(dict.fromkeys(change.zone for change in changes))
 
 
 def list_record_sets(changes: Sequence[DnsChange]) -> list[RecordSet]:
-    """Return the sets by zone. Within a name, those that go come first, because an alias tolerates no other record."""
+    """Return the record sets, grouped by zone.
+
+    For each name, deletions come first, because a CNAME cannot coexist with other records.
+    """
     record_sets = []
     zones = list_zones(changes)
     for change in sorted(changes, key=lambda change: zones.index(change.zone)):

@@ -1,9 +1,10 @@
-"""Questions to name servers, authoritative servers first.
+"""Resolve names without causing negative caching, by querying the authoritative servers first.
 
-A recursive resolver caches a missing name for up to the zone's SOA minimum (RFC 2308), and all its clients then wait.
-Therefore `Resolver.lookup` asks the authoritative servers, and `Resolver.here` asks recursive resolvers only for names that
-those have. What counts in the end is the answer that this machine and the nodes get. So if the public answer is not the
-right one, `lookup` also looks for a private zone, in a way that caches nothing that they need (`private_zones`).
+A recursive resolver caches a negative answer for up to the zone's SOA minimum (RFC 2308), which delays all of its
+clients. So `Resolver.lookup` queries the authoritative servers, and `Resolver.here` only queries recursive resolvers
+for names that are known to exist. What ultimately matters is the answer that this machine and the nodes get. So if the
+public answer is wrong, `lookup` also looks for a private zone, taking care not to cache any name that they need (see
+`private_zones`).
 """
 
 from __future__ import annotations
@@ -25,24 +26,25 @@ from bevel_tui.reachability.gateway_addresses import is_aws_name, is_ip
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.tasks import gather_or_stop
 
-#: servers of a parent zone that are tried before the search ends
+#: how many of a parent zone's servers to try before giving up
 _TRIES = 3
-#: the most aliases that are followed from zone to zone
+#: the maximum number of aliases to follow across zones
 _CHAIN = 8
 
 
 @dataclass(slots=True)
 class Resolver:
-    """Asks name servers through a `Dialer`.
+    """Resolves names by querying name servers through a `Dialer`.
 
-    - `authorities`: servers that are authoritative for all names (the sandbox's DNS server). No zone is searched
-      then.
-    - `recursive`: resolvers of this machine and of the preset.
-    - `timeout`: seconds for one question to one server. UDP is tried twice.
-    - `hosts_file`: a hosts file, whose names no server is asked for. None: no such file counts.
-    - `domains`: the address of all names in a domain of local clusters. Only their pods have a server for these.
-    - `asks_system`: whether the operating system may know resolvers that `recursive` lacks.
-    - `pods`: the last place to ask. None: no pod is started.
+    - `authorities` are treated as authoritative for all names, which skips zone discovery. The sandbox's DNS server
+      uses this.
+    - `recursive` holds the resolvers of this machine and those in the preset.
+    - `timeout` is the number of seconds for one query to one server. UDP is tried twice.
+    - Names in `hosts_file` are resolved without querying any server. None disables the hosts file.
+    - `domains` maps each domain of local clusters to the address of all its names. Only pods have a DNS server for
+      these.
+    - `asks_system` is whether the operating system may know resolvers that are not in `recursive`.
+    - `pods` is the last resort. If it is None, no pod is started.
     """
 
     dialer: Dialer
@@ -61,8 +63,11 @@ class Resolver:
     def choose(
         cls, dialer: Dialer, *, authority: str | None = None, resolvers: Sequence[str] = (), timeout: float = 2.0
     ) -> Resolver:
-        """The resolver for a run: the sandbox's server (`authority`), or else the resolvers of this machine and of
-        the preset."""
+        """Create the resolver for a run.
+
+        It uses the sandbox's server if `authority` is given, and otherwise this machine's resolvers plus those in the
+        preset.
+        """
         if authority is not None:
             return cls(dialer, authorities=(Server.parse(authority),), timeout=timeout)
         given_servers = tuple(Server.parse(text) for text in resolvers)
@@ -72,7 +77,7 @@ class Resolver:
         return cls(dialer, (), recursive, timeout, find_path(), asks_system=sys.platform == "darwin")
 
     def is_in_hosts_file(self, name: str) -> bool:
-        """Whether the hosts file of this machine has a name, which no DNS server is asked for then."""
+        """Return whether a name is in this machine's hosts file, in which case no DNS server is queried for it."""
         return bool(self._find_in_hosts_file(name))
 
     def _find_in_hosts_file(self, name: str) -> tuple[str, ...]:
@@ -80,16 +85,18 @@ class Resolver:
 
     @property
     def wire(self) -> DnsClient:
-        """Access to single questions."""
+        """A client for sending individual queries."""
         return DnsClient(self.dialer, self.timeout)
 
     async def lookup(
         self, name: str, *, accept: Callable[[Lookup], bool] | None = None, is_in_use: bool = False, _depth: int = 0
     ) -> Lookup:
-        """Return the first answer that the caller accepts: of the hosts file, the public servers, a private zone, or pods.
+        """Resolve a name, and return the first answer that `accept` approves.
 
-        If it accepts none, or without `accept`, the result is that of the zone which this machine uses. `is_in_use`: others ask resolvers for the name
-        anyway, so they may cache that it is missing. Failures of servers are outcomes, never exceptions.
+        The sources are tried in order: the hosts file, the public servers, a private zone, and pods. If no answer is
+        approved, or `accept` is not given, return the answer from the zone that this machine uses. Set `is_in_use` if
+        other clients query resolvers for the name anyway, so that negative caching is acceptable. Server failures are
+        returned as outcomes, never raised.
         """
         local = self._look_up_locally(name)
         if local:
@@ -97,7 +104,7 @@ class Resolver:
         public = await self._look_up_publicly(name, _depth)
         if self.authorities:
             return public
-        # while the public servers differ, a resolver may ask the one that lacks the name
+        # While the public servers disagree, a resolver might query the one that does not have the name.
         if (accept is not None and accept(public)) or public.outcome == "disagree" or "." not in name:
             return public
         return await self._look_up_elsewhere(public, accept or has_addresses, is_in_use=is_in_use)
@@ -105,14 +112,16 @@ class Resolver:
     def _look_up_locally(self, name: str) -> Lookup | None:
         for domain, address in self.domains.items():
             if is_in_domain(name, domain):
-                return Lookup.from_source(name, "the description of the local clusters", (address,), "authorities")
+                return Lookup.from_source(name, "the local cluster configuration", (address,), "authorities")
         listed_addresses = self._find_in_hosts_file(name)
         if listed_addresses:
             return Lookup.from_source(name, str(self.hosts_file), listed_addresses, "hosts-file")
         return None
 
     async def _look_up_elsewhere(self, public: Lookup, accept: Callable[[Lookup], bool], *, is_in_use: bool) -> Lookup:
-        """Prefer a private zone and the system to the public answer, and that to the answer of pods."""
+        """Choose the first accepted answer from a private zone, the operating system, the public servers or pods, in
+        that order.
+        """
         private = await look_up_privately(self.wire, self.recursive, public, is_in_use=is_in_use)
         if private is not None and accept(private):
             return private
@@ -126,16 +135,19 @@ class Resolver:
         return public if private is None else _choose_local_view(public, private)
 
     async def find_private_view(self, public: Lookup) -> Lookup | None:
-        """Return the answer of a private zone that hides a public answer from this machine. None without such a zone."""
+        """Return the answer from a private zone that shadows the public answer on this machine, or None if there is no
+        such zone.
+        """
         if self.authorities or public.source != "authorities" or not public.addresses or not public.zone.name:
             return None
         private = await look_up_privately(self.wire, self.recursive, public, is_in_use=False)
         return private if private is not None and private.source == "private-zone" else None
 
     async def find_gateway_addresses(self, addresses: Sequence[str]) -> tuple[str, ...]:
-        """Return the addresses behind the host names among a gateway's `addresses`.
+        """Resolve the hostnames among a gateway's `addresses`, and return their IP addresses.
 
-        AWS tells the name of a load balancer minutes before it exists, so no resolver may cache that it is missing.
+        AWS reports a load balancer's hostname minutes before it resolves, so resolvers must not be made to cache a
+        negative answer.
         """
         names = [address for address in addresses if not is_ip(address)]
         lookups = await gather_or_stop(
@@ -144,7 +156,11 @@ class Resolver:
         return tuple(address for lookup in lookups for address in lookup.addresses)
 
     async def _look_up_in_pods(self, public: Lookup) -> Lookup | None:
-        """A pod cannot disable DNSSEC validation. Below a signed zone, its question could hide the records that come later."""
+        """Resolve a name from a pod, if that is safe.
+
+        A pod cannot disable DNSSEC validation, so in a signed zone its query could get a negative answer cached that
+        hides records created later.
+        """
         if self.pods is None:
             return None
         is_risky = public.outcome == "nxdomain" and not self.pods.expects_private_zone
@@ -153,13 +169,13 @@ class Resolver:
         return await self.pods.look_up(public.name)
 
     async def _look_up_publicly(self, name: str, depth: int) -> Lookup:
-        """Ask all authoritative servers in parallel. If an alias (CNAME) leads out of the zone, its target is looked up."""
+        """Query all authoritative servers concurrently, and follow any CNAME that points outside the zone."""
         zone = await self.zone(name)
         if not zone.servers:
             return Lookup(name, zone, (), "no-authority")
         answers = await self._ask_all(zone.servers, name)
         if any(answer.outcome == "referral" for answer in answers) and not self.authorities:
-            # The zone was delegated after the search, or a server is lame: search once more.
+            # The zone was delegated after it was discovered, or a server is lame, so discover it again.
             self.forget(name)
             zone = await self.zone(name)
             if zone.servers:
@@ -184,7 +200,10 @@ class Resolver:
         )
 
     async def texts(self, name: str, view: Lookup | None = None) -> tuple[str, ...]:
-        """The TXT records of a name, from the first server that answers. If `view` comes from resolvers, these are asked."""
+        """Return a name's TXT records from the first server that responds.
+
+        If `view` came from resolvers, query the resolvers.
+        """
         import dns.rdatatype
 
         recursion = view is not None and view.source in ("private-zone", "resolvers")
@@ -199,10 +218,9 @@ class Resolver:
         return ()
 
     async def here(self, lookup: Lookup) -> tuple[Answer, ...]:
-        """Ask the recursive resolvers for a name that an authoritative server has.
+        """Query the recursive resolvers for a name that is known to exist on the authoritative servers.
 
-        Raises ValueError if the authoritative servers do not have it, because the resolvers would cache the missing
-        name.
+        Raise ValueError if it does not exist there, because the resolvers would cache the negative answer.
         """
         if lookup.outcome != "answer":
             raise ValueError(f"no recursive resolver can be used for {lookup.name}: {lookup.outcome}")
@@ -211,9 +229,9 @@ class Resolver:
         return await self._ask_all(self.recursive, lookup.name, recursion=True)
 
     async def zone(self, name: str) -> Zone:
-        """The zone of `name` and its authoritative servers, searched from the top-level domain down.
+        """Find the zone of `name` and its authoritative servers, starting from the top-level domain.
 
-        Names of one domain share the search: later ones start at the zone that was found.
+        Zones are cached, so the search for another name in the same domain starts at the zone that was already found.
         """
         if self.authorities:
             return Zone(None, self.authorities)
@@ -232,13 +250,13 @@ class Resolver:
         return zone
 
     def forget(self, name: str) -> None:
-        """Search again when this name is requested next."""
+        """Drop the cached zones for a name, so that the next lookup discovers them again."""
         for zone_name in [zone_name for zone_name in self._walked if is_in_domain(name, zone_name)]:
             del self._walked[zone_name]
         self._zones.pop(name, None)
 
     def _nearest_known_zone(self, name: str) -> Zone | None:
-        """The deepest known zone above `name`."""
+        """Return the most specific cached zone that contains `name`."""
         zones_above = [zone for zone_name, zone in self._walked.items() if is_in_domain(name, zone_name)]
         return max(zones_above, key=lambda zone: len(zone.name or ""), default=None)
 
@@ -250,8 +268,10 @@ class Resolver:
         return await gather_or_stop(*(self.wire.ask(server, name, recursion=recursion) for server in servers))
 
     async def _follow_delegations(self, name: str) -> Zone:
-        """Follow the delegations from the top-level domain down. Recursive resolvers are asked only for the top-level
-        domain and for addresses of name servers."""
+        """Find a name's zone by following the delegations down from the top-level domain.
+
+        Recursive resolvers are only queried for the top-level domain and for the addresses of name servers.
+        """
         labels = name.rstrip(".").split(".")
         deepest_zone = self._nearest_known_zone(name) or Zone(labels[-1], await self._servers_of(labels[-1]))
         if not deepest_zone.servers:
@@ -266,7 +286,7 @@ class Resolver:
             else:
                 problem = ", ".join(server.label for server in servers[:_TRIES])
                 if deepest_zone.nameservers:
-                    return deepest_zone  # the delegation is there, and whoever is asked next finds its servers lame or silent
+                    return deepest_zone  # the delegation exists; the next query will find that its servers are lame or down
                 return Zone(None, (), f"no answer from the servers for {zone} ({problem})", "dns-unreachable")
             if authority.delegation is None:
                 return await self._find_own_zone(server, deepest_zone, authority.owner or zone)
@@ -283,10 +303,11 @@ class Resolver:
         return Zone(None, (), f"the delegation chain for {name} never ends", "dns-delegation-broken")
 
     async def _find_own_zone(self, server: Server, parent: Zone, owner: str) -> Zone:
-        """The zone for which a server of `parent` has answered with authority."""
+        """Return the zone `owner`, for which a server of `parent` answered authoritatively."""
         if not owner.endswith(f".{parent.name}"):
             return replace(parent, name=owner)
-        # This server has both the parent and the child zone, so it gave no referral. It knows the child's servers.
+        # This server hosts both the parent and the child zone, so it sent no referral. Query it for the child's
+        # servers.
         child = await self._build_zone(owner, parent.servers, await self.wire.nameservers(server, owner), {})
         return child if child.servers else replace(child, servers=(server,))
 
@@ -306,9 +327,9 @@ class Resolver:
         return ()
 
     async def _addresses_of(self, names: Sequence[str], glue: dict[str, tuple[str, ...]]) -> tuple[Server, ...]:
-        """The servers for each address of each name server, from glue records or else from a recursive resolver.
+        """Return a `Server` for each address of each name server, using glue records or else a recursive resolver.
 
-        IPv6 addresses are used only if there are no others, because many machines cannot reach them.
+        IPv6 addresses are only used if there is no IPv4 address, because many machines cannot reach them.
         """
 
         async def find_servers(name: str) -> tuple[Server, ...]:
@@ -317,15 +338,17 @@ class Resolver:
                 if addresses:
                     break
                 addresses = (await self.wire.ask(resolver, name, recursion=True)).addresses
-            four = tuple(address for address in addresses if ":" not in address)
-            return tuple(Server(address, 53, name) for address in four or addresses)
+            ipv4 = tuple(address for address in addresses if ":" not in address)
+            return tuple(Server(address, 53, name) for address in ipv4 or addresses)
 
         servers_by_name = await gather_or_stop(*(find_servers(name) for name in names))
         return tuple(dict.fromkeys(server for servers in servers_by_name for server in servers))
 
     async def _authorities_among_resolvers(self, name: str) -> Zone | None:
-        """Recursive resolvers that are authoritative for the zone, as is common for company domains. They are asked
-        without recursion."""
+        """Return the zone if any recursive resolver is itself authoritative for it, as is common for corporate domains.
+
+        The resolvers are queried without recursion.
+        """
         authorities = await gather_or_stop(*(self.wire.authority(server, name) for server in self.recursive))
         owners = [
             (server, reply.owner)
@@ -336,12 +359,15 @@ class Resolver:
 
 
 def has_addresses(lookup: Lookup) -> bool:
-    """For `Resolver.lookup`: accept any address, so that a private zone is asked only for a name that is not public."""
+    """Return whether a lookup found any address.
+
+    Pass this as `accept` to `Resolver.lookup` to search private zones only for names that are not public.
+    """
     return bool(lookup.addresses)
 
 
 def _choose_local_view(public: Lookup, private: Lookup) -> Lookup:
-    """The answer of the zone that this machine uses."""
+    """Return the answer from whichever zone this machine actually uses."""
     if private.addresses or (private.source == "private-zone" and "." in (private.zone.name or "")):
         return private
     if public.outcome == "no-authority":
@@ -354,7 +380,7 @@ def _is_deeper(delegation: str, zone: str, name: str) -> bool:
 
 
 def system_servers() -> tuple[Server, ...]:
-    """The resolvers of this machine (resolv.conf, or the registry on Windows). May be empty."""
+    """Return this machine's resolvers, if any, from resolv.conf or the Windows registry."""
     skip_https_support()
     import dns.exception
     import dns.resolver
@@ -367,15 +393,16 @@ def system_servers() -> tuple[Server, ...]:
 
 
 def find_path() -> Path:
-    """The path of this machine's hosts file, in which names are found before any DNS server is asked. Pods do not see
-    it."""
+    """Return the path of this machine's hosts file, which takes precedence over DNS but is not visible to pods."""
     if sys.platform == "win32":
         return Path(os.environ.get("SYSTEMROOT", r"C:\Windows"), "System32", "drivers", "etc", "hosts")
     return Path("/etc/hosts")
 
 
 def find_addresses(path: Path, name: str) -> tuple[str, ...]:
-    """The addresses of a name in a hosts file. Empty if the file does not have it or cannot be read."""
+    """Return a name's addresses from a hosts file, or an empty tuple if the name is not listed or the file is
+    unreadable.
+    """
     try:
         changed = path.stat().st_mtime_ns
         return _read_addresses(path, changed).get(name.lower().rstrip("."), ())
@@ -385,7 +412,10 @@ def find_addresses(path: Path, name: str) -> tuple[str, ...]:
 
 @functools.lru_cache(maxsize=4)
 def _read_addresses(path: Path, changed: int) -> Mapping[str, tuple[str, ...]]:
-    """The addresses by name. `changed` is the time of the file's last change, so that each version is read once."""
+    """Parse a hosts file into addresses by name.
+
+    `changed` is the file's modification time, which is part of the cache key.
+    """
     addresses_by_name: dict[str, list[str]] = {}
     for line in path.read_text(encoding="utf-8", errors="replace").splitlines():
         address, *names = line.partition("#")[0].split() or [""]

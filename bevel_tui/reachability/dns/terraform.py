@@ -1,6 +1,6 @@
-"""The records as resources of Terraform or OpenTofu, for the module that already configures the provider. Pure.
+"""Render DNS records as Terraform or OpenTofu resources, for use in a module that already configures the provider.
 
-The zones themselves are only referred to, so that `terraform destroy` removes nothing but the network's records.
+Zones are only referenced, never managed, so `terraform destroy` removes nothing but the network's records.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from bevel_tui.reachability.dns.record_sets import RecordSet, list_record_sets
 from bevel_tui.records.events import DnsChange
 
-#: a part of the names of each provider's name servers, by the value of `clusters[].provider`
+#: a substring of each provider's name server hostnames, keyed by the value of `clusters[].provider`
 _NAME_SERVERS = {
     "aws": ".awsdns-",
     "azure": ".azure-dns.",
@@ -19,19 +19,22 @@ _NAME_SERVERS = {
     "digitalocean": ".digitalocean.com",
 }
 PROVIDERS = tuple(_NAME_SERVERS)
-#: the others replace an existing record, AWS with ``allow_overwrite``
+#: the other providers overwrite an existing record (AWS does so with ``allow_overwrite``)
 _NO_OVERWRITE = ("azure", "digitalocean")
 _AZURERM_4 = "# For azurerm 4, replace private_dns_zone_id with zone_name and resource_group_name."
 
 
 def detect_provider(name_servers: Iterable[str], cluster_provider: str) -> str | None:
-    """Return the cloud that hosts a zone. If its servers do not tell, as for a private zone, it is the cluster's."""
+    """Return the cloud provider that hosts a zone, based on its name servers.
+
+    Fall back to the cluster's provider if the name servers are not recognized, as with a private zone.
+    """
     by_server = (name for server in name_servers for name, part in _NAME_SERVERS.items() if part in server)
     return next(by_server, cluster_provider if cluster_provider in PROVIDERS else None)
 
 
 def render(changes: Sequence[DnsChange], provider: str | None) -> Iterator[str]:
-    """Yield the lines of a file for one of `PROVIDERS`."""
+    """Yield the lines of a Terraform file for `provider`, which is one of `PROVIDERS`."""
     if provider is None:
         yield f"# Run: bevel-tui dns -o terraform --provider {'|'.join(PROVIDERS)}"
         return
@@ -114,7 +117,10 @@ def _write_digitalocean(record_set: RecordSet) -> list[str]:
 
 
 def _name_zone(record_set: RecordSet) -> str:
-    """Two networks can share a zone and a module, so the name is that of the record's domain."""
+    """Return the Terraform name for a zone.
+
+    It is based on the record's domain, because two networks can share a zone and a module.
+    """
     return f"zone_of_{record_set.name.removeprefix('*.').replace('.', '_')}"
 
 
@@ -135,7 +141,7 @@ def _write_block(head: str, arguments: Mapping[str, str]) -> str:
     return "\n".join([f"{head} {{", *(f"  {name:{width}} = {value}" for name, value in arguments.items()), "}"])
 
 
-#: each returns the block that the sets of a domain share, and then the resources
+#: each writer returns the block shared by all of a domain's record sets, followed by the resources
 _WRITERS: dict[str, Callable[[RecordSet], list[str]]] = {
     "aws": _write_aws,
     "azure": _write_azure,

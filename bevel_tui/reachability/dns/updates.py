@@ -1,8 +1,9 @@
-"""Dynamic updates of a zone (RFC 2136), signed with TSIG (RFC 8945). They never overwrite other records.
+"""Dynamic DNS updates (RFC 2136), signed with TSIG (RFC 8945), that never overwrite someone else's records.
 
-Beside the created records, bevel-tui adds a TXT record, ``_bevel-tui.<domain>``, with the network's name and a digest
-of the addresses. The prerequisites of every update contain the previous records, so the server refuses it if they
-have changed meanwhile. Records without this mark, and records that were changed later, are not modified.
+Alongside the records it creates, bevel-tui adds an ownership TXT record, ``_bevel-tui.<domain>``, with the network's
+name and a digest of the addresses. Every update lists the previous records as prerequisites, so the server rejects it
+if they have changed in the meantime. Records that have no ownership record, or were modified after bevel-tui wrote
+them, are left alone.
 """
 
 from __future__ import annotations
@@ -30,15 +31,15 @@ if TYPE_CHECKING:
 
 MARK = "_bevel-tui"
 _TYPES = ("A", "AAAA", "CNAME")
-#: retries after the zone changed between reading and writing
-_RACES = 3
+#: how many times to try if the zone changes between reading and writing
+_MAX_ATTEMPTS = 3
 _PRIMARY_REMEDY = "Set dns.rfc2136.server to the zone's primary server."
 
 Sets = dict[str, frozenset[str]]
 
 
 class UpdateError(ProblemError):
-    """The zone cannot be updated. A `passing` error can disappear without a change, so its problem is not final."""
+    """The zone cannot be updated. Set `passing` for a transient error, so that its problem is not marked as final."""
 
     def __init__(self, code: str, cause: str, remedy: str, *, passing: bool = False) -> None:
         super().__init__(Problem(cause, remedy, code=code, is_final=not passing))
@@ -49,7 +50,7 @@ class UpdateError(ProblemError):
 
 @dataclass(frozen=True, slots=True)
 class TsigKey:
-    """A TSIG key. `secret` is base64."""
+    """A TSIG key. `secret` is base64-encoded."""
 
     name: str
     algorithm: str
@@ -58,8 +59,10 @@ class TsigKey:
 
 @dataclass(frozen=True, slots=True)
 class OwnerMark:
-    """The mark on a domain's records: the `network`, and a digest of the records. `bare`: the domain's own name has
-    records, too."""
+    """The ownership record for a domain: the owning `network` and a digest of the records.
+
+    `bare` is true if bevel-tui also created records for the bare domain, not just the wildcard.
+    """
 
     network: str
     digest: str
@@ -72,7 +75,7 @@ class OwnerMark:
 
     @classmethod
     def parse(cls, text: str) -> OwnerMark | None:
-        """Parse a TXT record. None if the text is not a mark."""
+        """Parse a TXT record, or return None if it is not a bevel-tui ownership record."""
         fields = dict(part.partition("=")[::2] for part in text.strip('"').split(","))
         if fields.get("heritage") != "bevel-tui":
             return None
@@ -81,7 +84,7 @@ class OwnerMark:
 
 @dataclass(frozen=True, slots=True)
 class UpdateResult:
-    """The result of an update. `found`: existing records of others are correct already."""
+    """The result of an update. The outcome `found` means that someone else's existing records are already correct."""
 
     outcome: Literal["unchanged", "found", "created", "replaced", "removed", "left"]
     zone: str
@@ -90,13 +93,13 @@ class UpdateResult:
 
 @dataclass(frozen=True, slots=True)
 class _CurrentRecords:
-    """The present records of a domain."""
+    """A domain's current records."""
 
     zone: str
     wild: Sets
     bare: Sets
     marks: tuple[str, ...]
-    #: names of ``*.<domain>`` and the domain with records of other types (TXT, CAA, NS...), which exclude an alias
+    #: which of ``*.<domain>`` and the bare domain have other record types (TXT, CAA, NS...), which rule out a CNAME
     others: frozenset[str] = frozenset()
 
     @property
@@ -104,15 +107,17 @@ class _CurrentRecords:
         return next((mark for mark in map(OwnerMark.parse, self.marks) if mark is not None), None)
 
     def leads_to(self, addresses: Sequence[str]) -> bool:
-        """Whether the wildcard exists and has exactly these values."""
+        """Return whether the wildcard record exists and has exactly these values."""
         values = {value for record_set in self.wild.values() for value in record_set}
         return bool(values) and values == set(addresses)
 
 
 @dataclass(frozen=True, slots=True)
 class Updater:
-    """Updates at one primary server, ``host`` or ``host:port``. Without `key`, updates are unsigned. `timeout` is in
-    seconds."""
+    """Sends dynamic updates to one primary server, given as ``host`` or ``host:port``.
+
+    Updates are unsigned if `key` is None. `timeout` is in seconds.
+    """
 
     dialer: Dialer
     server: str
@@ -122,25 +127,26 @@ class Updater:
     async def publish(
         self, domain: str, wanted: Sequence[DnsRecord], network: str, friends: Collection[str] = ()
     ) -> UpdateResult:
-        """Set the records of ``*.<domain>``, and of the domain itself if it has none.
+        """Create or update the records for ``*.<domain>``, and for the bare domain if it has none.
 
-        `network` becomes the owner. It may replace records of its `friends`, the networks that share the gateway.
-        Raises UpdateError: `update-record-taken` for records of others, and errors of servers.
+        `network` becomes the owner. It may also replace the records of its `friends`, which are the networks that share
+        the gateway. Raise UpdateError if the records belong to someone else (`update-record-taken`) or the server
+        fails.
         """
         star = f"*.{domain}"
-        aim = _record_sets(wanted, star)
-        for _ in range(_RACES):
+        desired = _record_sets(wanted, star)
+        for _ in range(_MAX_ATTEMPTS):
             present = await self._read_records(domain)
-            settled = self._compare_records(domain, present, aim, {network, *friends})
+            settled = self._compare_records(domain, present, desired, {network, *friends})
             if settled is not None:
                 return settled
             update = self._build_publication(domain, wanted, network, present)
             if await self._send_update(update, present.zone):
                 outcome: Literal["created", "replaced"] = "replaced" if present.wild else "created"
-                words = f"{outcome} {star} ({_describe_records(aim)}) in zone {present.zone}"
+                words = f"{outcome} {star} ({_describe_records(desired)}) in zone {present.zone}"
                 return UpdateResult(outcome, present.zone, words)
         problem = f"another client keeps changing {star}"
-        remedy = "Find out what else is updating the zone, and make sure that only one program updates it."
+        remedy = "Find out what else is updating the zone, and make sure that only one client updates it."
         raise UpdateError("update-race", problem, remedy)
 
     def _build_publication(
@@ -148,15 +154,15 @@ class Updater:
     ) -> dns.update.UpdateMessage:
         star = f"*.{domain}"
         mark = present.mark
-        aim = _record_sets(wanted, star)
-        is_alias = "CNAME" in aim
+        desired = _record_sets(wanted, star)
+        is_alias = "CNAME" in desired
         if is_alias and star in present.others:
             problem = (
-                f"{star} has records of other types, which cannot coexist with an alias ({_describe_records(aim)})"
+                f"{star} has records of other types, which cannot coexist with an alias ({_describe_records(desired)})"
             )
             raise UpdateError("update-record-taken", problem, _advise_taken(domain))
         had_bare = mark is not None and mark.bare
-        gets_bare = _can_use_domain(domain, present, aim, is_ours=had_bare)
+        gets_bare = _can_use_domain(domain, present, desired, is_ours=had_bare)
         update = self._new_update(present.zone)
         self._add_prerequisites(update, domain, present, alias=is_alias, bare=gets_bare or had_bare)
         records = [record for record in wanted if record.name == star]
@@ -165,7 +171,7 @@ class Updater:
             _replace_addresses(update, domain, records)
         elif had_bare:
             _replace_addresses(update, domain, ())
-        new_mark = OwnerMark(network if mark is None else mark.network, _digest_records(aim), gets_bare)
+        new_mark = OwnerMark(network if mark is None else mark.network, _digest_records(desired), gets_bare)
         update.delete(f"{MARK}.{domain}.", "TXT")
         update.add(f"{MARK}.{domain}.", 300, "TXT", f'"{new_mark.text}"')
         return update
@@ -173,53 +179,57 @@ class Updater:
     async def foresee(
         self, domain: str, wanted: Sequence[DnsRecord], network: str, friends: Collection[str] = ()
     ) -> UpdateResult:
-        """The effect that `publish` would have now. Nothing is changed. Raises the same errors for existing records."""
+        """Return what `publish` would do, without changing anything.
+
+        Conflicting records raise the same errors as in `publish`.
+        """
         star = f"*.{domain}"
-        aim = _record_sets(wanted, star)
+        desired = _record_sets(wanted, star)
         present = await self._read_records(domain)
-        settled = self._compare_records(domain, present, aim, {network, *friends})
+        settled = self._compare_records(domain, present, desired, {network, *friends})
         if settled is not None:
             return settled
         if present.wild:
-            change = f"{_describe_records(present.wild)} -> {_describe_records(aim)}"
+            change = f"{_describe_records(present.wild)} -> {_describe_records(desired)}"
             return UpdateResult("replaced", present.zone, f"{star}: {change} in zone {present.zone}")
-        return UpdateResult("created", present.zone, f"{star}: {_describe_records(aim)} in zone {present.zone}")
+        return UpdateResult("created", present.zone, f"{star}: {_describe_records(desired)} in zone {present.zone}")
 
     def _compare_records(
-        self, domain: str, present: _CurrentRecords, aim: Sets, mine: Collection[str]
+        self, domain: str, present: _CurrentRecords, desired: Sets, mine: Collection[str]
     ) -> UpdateResult | None:
-        """Compare existing with wanted records. None: they must be written, and bevel-tui may write them.
+        """Compare the existing records with the desired ones, and return None if bevel-tui needs to write them and may
+        do so.
 
-        Raises UpdateError for records of others, and for own records that were changed later.
+        Raise UpdateError if the records belong to someone else, or were modified after bevel-tui wrote them.
         """
         star = f"*.{domain}"
         mark = present.mark
         if mark is None or mark.network not in mine:
-            if present.wild == aim:
+            if present.wild == desired:
                 return UpdateResult("found", present.zone, f"{star} is already correct")
             if present.wild or mark is not None:
-                whose = f"network {mark.network}" if mark is not None else "somebody else"
-                problem = (
-                    f"{star} already exists and belongs to {whose} ({_describe_records(present.wild) or 'no address'})"
-                )
+                owner_name = f"network {mark.network}" if mark is not None else "someone else"
+                problem = f"{star} already exists and belongs to {owner_name} ({_describe_records(present.wild) or 'no address'})"
                 raise UpdateError("update-record-taken", problem, _advise_taken(domain))
-        elif mark.digest != _digest_records(present.wild) and present.wild != aim:
+        elif mark.digest != _digest_records(present.wild) and present.wild != desired:
             problem = f"another client has changed {star} since bevel-tui wrote it ({_describe_records(present.wild)})"
             raise UpdateError("update-record-changed", problem, _advise_taken(domain))
-        elif present.wild == aim and (not mark.bare or present.bare == aim or ("CNAME" in aim and not present.bare)):
-            # servers ignore an alias for a name that has other records, and an answer to ANY need not contain all of
-            # them (RFC 8482)
+        elif present.wild == desired and (
+            not mark.bare or present.bare == desired or ("CNAME" in desired and not present.bare)
+        ):
+            # The bare domain may have no CNAME: servers ignore one for a name that has other records, and an ANY query
+            # does not always reveal those records (RFC 8482).
             return UpdateResult("unchanged", present.zone, f"{star} is correct")
         return None
 
     async def withdraw(self, domain: str, network: str, addresses: Sequence[str] = ()) -> UpdateResult:
-        """Remove the records of `publish`, if they have the mark and are unchanged.
+        """Remove the records that `publish` created, provided that they have an ownership record and are unmodified.
 
-        Records of another network are removed, too, if they lead to `addresses` of a gateway that is being removed.
-        Raises UpdateError.
+        Another network's records are removed too if they point to `addresses`, which belong to a gateway that is being
+        removed. Raise UpdateError on failure.
         """
         star = f"*.{domain}"
-        for _ in range(_RACES):
+        for _ in range(_MAX_ATTEMPTS):
             present = await self._read_records(domain)
             mark = present.mark
             if mark is None:
@@ -244,13 +254,13 @@ class Updater:
         raise UpdateError("update-race", problem, "Remove the records manually.")
 
     async def marked(self, domain: str) -> bool:
-        """Whether there are records to withdraw. Raises UpdateError."""
+        """Return whether the domain has a bevel-tui ownership record. Raise UpdateError if it cannot be read."""
         return (await self._read_records(domain)).mark is not None
 
     # ------------------------------------------------------------ reading
 
     async def _resolve_server(self) -> Server:
-        """The server's address. The Dialer's map can contain the host name or the address."""
+        """Resolve the update server's address. The Dialer's routes may list either its hostname or its address."""
         host, _, port = self.server.partition(":") if self.server.count(":") == 1 else (self.server, "", "")
         number = int(port or 53)
         routed, mapped = self.dialer.route(host, number)
@@ -280,17 +290,17 @@ class Updater:
         raise UpdateError("update-not-authoritative", problem, _PRIMARY_REMEDY)
 
     async def _read_records(self, domain: str) -> _CurrentRecords:
-        """The zone and the present records of a domain, asked without recursion."""
+        """Query the server, without recursion, for a domain's zone and current records."""
         server = await self._resolve_server()
         wire = DnsClient(self.dialer, self.timeout)
         zone = await self._find_zone(wire, server, domain)
         star = f"*.{domain}"
         mark = f"{MARK}.{domain}"
-        questions = [*product((star, domain), (*_TYPES, "ANY")), (mark, "TXT")]
-        replies = await gather_or_stop(*(wire.query(server, name, kind) for name, kind in questions))
+        queries = [*product((star, domain), (*_TYPES, "ANY")), (mark, "TXT")]
+        replies = await gather_or_stop(*(wire.query(server, name, kind) for name, kind in queries))
         sets: dict[str, Sets] = {star: {}, domain: {}, mark: {}}
         names_with_other_types = set()
-        for (name, kind), reply in zip(questions, replies, strict=True):
+        for (name, kind), reply in zip(queries, replies, strict=True):
             if reply.message is None:
                 problem = f"{server.label} is not responding"
                 raise UpdateError("update-server-silent", problem, "Run the same command again.", passing=True)
@@ -324,13 +334,13 @@ class Updater:
     def _add_prerequisites(
         self, update: dns.update.UpdateMessage, domain: str, present: _CurrentRecords, *, alias: bool, bare: bool
     ) -> None:
-        """The prerequisites: all records are still as they were read."""
+        """Add prerequisites that make the update fail if any record has changed since it was read."""
         names = {f"*.{domain}": present.wild}
         if bare:
             names[domain] = present.bare
         for name, record_sets in names.items():
             if alias and not record_sets:
-                update.absent(f"{name}.")  # a CNAME tolerates nothing beside it
+                update.absent(f"{name}.")  # a CNAME cannot coexist with any other record
                 continue
             for kind in _TYPES:
                 if kind in record_sets:
@@ -344,7 +354,10 @@ class Updater:
             update.absent(f"{MARK}.{domain}.", "TXT")
 
     async def _send_update(self, update: dns.update.UpdateMessage, zone: str) -> bool:
-        """Send an update. False if a prerequisite no longer holds. Raises UpdateError."""
+        """Send an update, and return False if a prerequisite no longer holds.
+
+        Raise UpdateError for any other failure.
+        """
         import dns.asyncquery
         import dns.exception
         import dns.tsig
@@ -365,13 +378,13 @@ class Updater:
             problem = f"the clocks on this machine and {server.label} differ too much for TSIG"
             raise UpdateError("update-clock", problem, "Synchronize both clocks (NTP).") from None
         except (dns.exception.DNSException, OSError, EOFError) as error:
-            problem = f"{server.label} rejected the update: {str(error) or type(error).__name__}"
+            problem = f"the update request to {server.label} failed: {str(error) or type(error).__name__}"
             remedy = "Open TCP port 53 to the server, or correct dns.rfc2136.server."
             raise UpdateError("update-server-silent", problem, remedy, passing=True) from None
-        return self._judge_rcode(answer.rcode(), server, name, zone)
+        return self._check_rcode(answer.rcode(), server, name, zone)
 
     @staticmethod
-    def _judge_rcode(rcode: dns.rcode.Rcode, server: Server, key: str, zone: str) -> bool:
+    def _check_rcode(rcode: dns.rcode.Rcode, server: Server, key: str, zone: str) -> bool:
         import dns.rcode
 
         if rcode == dns.rcode.NOERROR:
@@ -404,11 +417,13 @@ def _record_sets(records: Sequence[DnsRecord], name: str) -> Sets:
     }
 
 
-def _can_use_domain(domain: str, present: _CurrentRecords, aim: Sets, *, is_ours: bool) -> bool:
-    """Whether the domain's own name can have records, too: it has none of others, and a CNAME is allowed there."""
-    if "CNAME" in aim and domain in present.others:
+def _can_use_domain(domain: str, present: _CurrentRecords, desired: Sets, *, is_ours: bool) -> bool:
+    """Return whether records can be set on the bare domain: nobody else has any there, and a CNAME is allowed if one is
+    needed.
+    """
+    if "CNAME" in desired and domain in present.others:
         return False
-    return is_ours or (not present.bare and not (domain == present.zone and "CNAME" in aim))
+    return is_ours or (not present.bare and not (domain == present.zone and "CNAME" in desired))
 
 
 def _replace_addresses(update: dns.update.UpdateMessage, name: str, records: Sequence[DnsRecord]) -> None:
@@ -428,8 +443,10 @@ def _describe_records(sets: Mapping[str, frozenset[str]]) -> str:
 
 
 def _other_record_types(message: dns.message.Message, name: str) -> frozenset[str]:
-    """The record types at exactly this name, except addresses and aliases. A server may return only one of them (RFC
-    8482)."""
+    """Return the record types at exactly this name, other than addresses and aliases.
+
+    A server may report only one (RFC 8482).
+    """
     import dns.name
     import dns.rdatatype
 
@@ -439,7 +456,7 @@ def _other_record_types(message: dns.message.Message, name: str) -> frozenset[st
 
 
 def _values_of_name(message: dns.message.Message, name: str, kind: str) -> frozenset[str]:
-    """The values at exactly this name, without those of an alias's target."""
+    """Return the record values at exactly this name, without following aliases."""
     import dns.name
     import dns.rdatatype
 

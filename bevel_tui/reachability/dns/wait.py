@@ -1,10 +1,10 @@
-"""The DNS gate: wait until a domain leads to its gateway, and report the records to create and the answers of
-servers.
+"""Wait until a domain points to its gateway (the DNS gate), reporting the records to create and each server's answer.
 
-Bevel's playbooks fail if the DNS records do not exist in time. This wait ends by itself. It asks the authoritative
-servers until all of them agree (see `resolver`), and then the recursive resolvers. It waits for a resolver with an
-old answer only if its caching time is known, because later steps use the same resolver. It reports the others without
-waiting. So it does with a private zone that hides the right public records, because the nodes may not use that zone.
+Bevel's playbooks fail if the DNS records do not exist in time, whereas this wait simply finishes once they do. It polls
+the authoritative servers until they all agree (see `resolver`), and then the recursive resolvers, because later steps
+use them. It only waits for a resolver with a stale answer if the answer's expiry time is known, and reports the other
+resolvers without waiting. A private zone that shadows correct public records is also only reported, because the nodes
+may not use that zone.
 """
 
 from __future__ import annotations
@@ -25,47 +25,48 @@ from bevel_tui.tasks import gather_or_stop
 
 Mode = Literal["manual", "external-dns", "rfc2136", "skip"]
 
-#: seconds that recursive resolvers get to expire answers from before the records existed
+#: how many seconds to wait for recursive resolvers to expire answers that predate the records
 PATIENCE = 300.0
 
 
 class GateResolver(Protocol):
-    """The functions of a `Resolver` that the gate needs."""
+    """The subset of `Resolver` that the gate uses."""
 
     @property
     def recursive(self) -> Sequence[Server]:
-        """The recursive resolvers of this machine and of the preset."""
+        """This machine's recursive resolvers, plus those in the preset."""
         ...
 
     async def lookup(self, name: str, *, accept: Callable[[Lookup], bool]) -> Lookup:
-        """The first answer that the caller accepts, or else that of the zone which this machine uses."""
+        """Return the first answer that `accept` approves, or else the answer from the zone that this machine uses."""
         ...
 
     async def find_gateway_addresses(self, addresses: Sequence[str]) -> tuple[str, ...]:
-        """The addresses behind a gateway's host names."""
+        """Resolve a gateway's hostnames to IP addresses."""
         ...
 
     async def find_private_view(self, public: Lookup) -> Lookup | None:
-        """The answer of a private zone that hides a public answer from this machine."""
+        """Return the answer from a private zone that shadows the public answer on this machine, if there is one."""
         ...
 
     async def here(self, lookup: Lookup) -> tuple[Answer, ...]:
-        """The answers of the recursive resolvers for a name that the authoritative servers have. Raises ValueError
-        for other names."""
+        """Query the recursive resolvers for a name. Raise ValueError unless it exists on the authoritative servers."""
         ...
 
 
 @dataclass(frozen=True, slots=True)
 class GateState:
-    """The result of one round. `servers` maps each asked server to its answer as text.
+    """The result of one polling round.
 
-    - `addresses`: targets of the names once `ready`.
-    - `behind`: resolvers that still give another answer then.
-    - `elsewhere`: the addresses with which the authoritative servers answer instead of the gateway's.
-    - `waiting_for`: one line for progress views.
-    - `is_only_inside`: pods resolve the names, but this machine does not.
-    - `is_hidden`: the public records are right, but this machine uses a private zone that `waiting_for` names.
-    - `changes`: `records` compared with their zones. The caller of `gate` adds them.
+    - `servers` maps each queried server to its answer as text.
+    - `addresses` holds what the names resolve to, once the state is `ready`.
+    - `behind` holds the resolvers that still give a different answer at that point.
+    - `elsewhere` holds the addresses that the authoritative servers return instead of the gateway's.
+    - `waiting_for` is a one-line description for progress views.
+    - `is_only_inside` means that pods can resolve the names, but this machine cannot.
+    - `is_hidden` means that the public records are correct, but this machine uses the private zone named in
+      `waiting_for`.
+    - `changes` compares `records` with the contents of their zones. The caller of `gate` fills it in.
     """
 
     domain: str
@@ -96,38 +97,39 @@ async def gate(
     patience: float = PATIENCE,
     sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
 ) -> AsyncIterator[GateState]:
-    """Yield the state at once and after each change. The last one is `ready`.
+    """Poll DNS, and yield the state immediately and after each change. The last state is `ready`.
 
-    - `expected`: the gateway's addresses, or the load balancer's host name. `hosts`: the names that must lead there.
-    - `first`, `longest`: seconds between rounds. The pause grows by half each time, and returns to `first` after a
-      change, because the user is probably working on the records.
-    - `patience`: seconds for resolvers to expire old answers, from the first agreement of the authoritative servers.
-      With 0, the wait does not include them.
+    - `hosts` are the names that must point to `expected`, which holds the gateway's addresses or the load balancer's
+      hostname.
+    - `first` and `longest` bound the seconds between rounds. The interval grows by half each round, and resets to
+      `first` after a change, because the user is probably editing the records.
+    - `patience` is how many seconds resolvers get to expire stale answers, counted from when the authoritative servers
+      first agree. If it is 0, the gate does not wait for resolvers.
 
-    Mode ``skip`` is ready at once without any question, unless `patience` is 0 and the domain contains an address that the
-    gateway does not have. The gate has no timeout of its own: the caller's applies.
+    In mode ``skip``, the gate is ready immediately and sends no queries, unless `patience` is 0 and the domain embeds
+    an address that the gateway does not have. The gate has no timeout, so the caller must apply one.
     """
     if mode == "skip":
-        yield _judge_without_questions(domain, expected, patience)
+        yield _evaluate_without_queries(domain, expected, patience)
         return
     wanted_records = records(domain, expected, ttl, hosts, mode)
     names = tuple(dict.fromkeys(host for host in hosts if not is_ip(host))) or (f"{PROBE_LABEL}.{domain}",)
     unanswered = GateState(domain, False, wanted_records, zone_lines(wanted_records))
     last: GateState | None = None
     pause = first
-    behind_them = _Followers(resolver, patience)
+    tracker = _ResolverTracker(resolver, patience)
     while True:
-        state, agreed = await _ask_servers(unanswered, names, expected, resolver, mode)
+        state, agreed = await _query_authorities(unanswered, names, expected, resolver, mode)
         late = 0
         if agreed:
-            if last is not None and resolver.recursive and agreed[0].source == "authorities" and not behind_them.asked:
+            if last is not None and resolver.recursive and agreed[0].source == "authorities" and not tracker.asked:
                 waiting_for = "the recursive resolvers to answer"
                 yield replace(last, servers=state.servers, zone=state.zone, waiting_for=waiting_for)
-            state, late = await behind_them.follow(state, agreed)
+            state, late = await tracker.follow(state, agreed)
             state = await _look_for_private_zone(state, agreed[0], expected, resolver)
         if state != last:
             yield state
-            if not late:  # a resolver's time that runs down is no sign of life
+            if not late:  # a TTL counting down is not a sign of user activity
                 pause = first
             last = state
         if state.ready:
@@ -136,23 +138,25 @@ async def gate(
         pause = min(pause * 1.5, longest)
 
 
-def _judge_without_questions(domain: str, expected: Sequence[str], patience: float) -> GateState:
+def _evaluate_without_queries(domain: str, expected: Sequence[str], patience: float) -> GateState:
     address = address_names.read_address(domain)
     has_moved = address is not None and all(map(is_ip, expected)) and address not in expected
     if patience == 0 and has_moved:
-        problem = f"the gateway to regain the address {address}, which the host names contain"
+        problem = f"the gateway to regain the address {address}, which the hostnames contain"
         return GateState(domain, False, addresses=tuple(expected), waiting_for=problem)
     return GateState(domain, True, addresses=tuple(expected))
 
 
-class _Followers:
-    """The recursive resolvers, after the authoritative servers agree. Names that all resolvers answer correctly are
-    not asked again."""
+class _ResolverTracker:
+    """Tracks the recursive resolvers once the authoritative servers agree.
+
+    A name is not queried again after all resolvers have answered it correctly.
+    """
 
     def __init__(self, resolver: GateResolver, patience: float) -> None:
         self._resolver = resolver
         self._patience = patience
-        self._ends: float | None = None
+        self._deadline: float | None = None
         self._done: set[str] = set()
         #: resolver -> its correct answer, and its wrong answer for each name
         self._right: dict[str, str] = {}
@@ -160,23 +164,25 @@ class _Followers:
 
     @property
     def asked(self) -> bool:
-        """Whether the resolvers were asked before."""
-        return self._ends is not None
+        """Whether the resolvers have been queried yet."""
+        return self._deadline is not None
 
     async def follow(self, state: GateState, agreed: Sequence[Lookup]) -> tuple[GateState, int]:
-        """Add the resolvers' answers to the state. It is not ready while a wrong cached answer will expire in time.
-        Also returns the seconds until the last one expires."""
+        """Add the resolvers' answers to the state, and return it with the seconds until the last stale answer expires.
+
+        The state is not ready as long as some stale answer is due to expire before the deadline.
+        """
         current_time = asyncio.get_running_loop().time()
-        if self._ends is None:
-            self._ends = current_time + self._patience
-        # if authoritative servers give different answers (a changing ALIAS), a resolver could still cache a missing
-        # name
-        open_ends = [lookup for lookup in agreed if lookup.name not in self._done and lookup.outcome == "answer"]
+        if self._deadline is None:
+            self._deadline = current_time + self._patience
+        # If the authoritative servers give different answers (such as a changing ALIAS), a resolver could still cache a
+        # negative one.
+        pending = [lookup for lookup in agreed if lookup.name not in self._done and lookup.outcome == "answer"]
         late: list[tuple[int, str]] = []
-        answers = await gather_or_stop(*(self._resolver.here(lookup) for lookup in open_ends))
-        for lookup, resolver_answers in zip(open_ends, answers, strict=True):
+        answers = await gather_or_stop(*(self._resolver.here(lookup) for lookup in pending))
+        for lookup, resolver_answers in zip(pending, answers, strict=True):
             waits = self._store_answers(lookup, resolver_answers)
-            late += [(seconds, resolver) for seconds, resolver in waits if current_time + seconds <= self._ends]
+            late += [(seconds, resolver) for seconds, resolver in waits if current_time + seconds <= self._deadline]
         behind = {resolver: next(iter(wrong.values())) for resolver, wrong in self._wrong.items() if wrong}
         seconds, waiting_for = max(late, default=(0, ""))
         servers = {**state.servers, **self._right, **behind}
@@ -184,14 +190,17 @@ class _Followers:
         return state, max(seconds, 1) if late else 0
 
     def _store_answers(self, lookup: Lookup, answers: Sequence[Answer]) -> list[tuple[int, str]]:
-        """Store the answers of all resolvers for a name. Returns the waits for wrong ones."""
+        """Record all resolvers' answers for a name, and return what to wait for from each stale one."""
         waits = [wait for answer in answers if (wait := self._store_answer(lookup, answer)) is not None]
         if all(lookup.name not in self._wrong.get(_resolver_of(answer), {}) for answer in answers):
             self._done.add(lookup.name)
         return waits
 
     def _store_answer(self, lookup: Lookup, answer: Answer) -> tuple[int, str] | None:
-        """Store a resolver's answer. Returns the seconds until a wrong answer expires, and its resolver, if known."""
+        """Record a resolver's answer.
+
+        If it is stale and its expiry is known, return the seconds left and a description of the wait.
+        """
         resolver = _resolver_of(answer)
         fault = resolver_fault(answer, lookup)
         if fault is None:
@@ -199,27 +208,27 @@ class _Followers:
             self._wrong.get(resolver, {}).pop(lookup.name, None)
             return None
         seconds = answer.cached_seconds
-        passes = fault.code in ("dns-negative-cache", "dns-resolver-stale") and seconds is not None
+        will_expire = fault.code in ("dns-negative-cache", "dns-resolver-stale") and seconds is not None
         answer_text = answer.words.partition(", cached")[0]
         self._right.setdefault(resolver, "")
-        lasts = f", for another {seconds} s" if passes else ""
-        self._wrong.setdefault(resolver, {})[lookup.name] = f"{lookup.name}: {answer_text}{lasts}"
-        if not passes or seconds is None:
+        expiry = f", for another {seconds} s" if will_expire else ""
+        self._wrong.setdefault(resolver, {})[lookup.name] = f"{lookup.name}: {answer_text}{expiry}"
+        if not will_expire or seconds is None:
             return None
-        return seconds, f"the old answer from {resolver} for {lookup.name} to expire, in {seconds} s"
+        return seconds, f"the old answer from {resolver} for {lookup.name} to expire in {seconds} s"
 
 
 async def _look_for_private_zone(
     state: GateState, public: Lookup, expected: Sequence[str], resolver: GateResolver
 ) -> GateState:
-    """A resolver's other answer does not expire if it comes from a zone of its own."""
+    """Stop waiting if a resolver's wrong answer comes from its own private zone, because that answer will never expire."""
     private = await resolver.find_private_view(public) if state.behind else None
     if private is None or _leads_to_gateway(private, expected, await resolver.find_gateway_addresses(expected)):
         return state if state.ready else replace(state, behind={})
     zone = f"the private zone {private.zone.name}" if private.zone.name else "a private zone"
     answer = f"{private.name}: {_describe_wrong_answer(private, expected)}"
     problem = (
-        f"the records for {state.domain} in {zone}, which hides the right public records from this machine ({answer})"
+        f"the records for {state.domain} in {zone}, which hides the correct public records from this machine ({answer})"
     )
     return replace(state, ready=True, waiting_for=problem, zone=private.zone.name, is_hidden=True)
 
@@ -228,12 +237,12 @@ def _resolver_of(answer: Answer) -> str:
     return f"resolver {answer.server.label}"
 
 
-async def _ask_servers(
+async def _query_authorities(
     state: GateState, names: Sequence[str], expected: Sequence[str], resolver: GateResolver, mode: Mode
 ) -> tuple[GateState, tuple[Lookup, ...]]:
-    """Add the answers of the authoritative servers to the state, and return their lookups if all are right.
+    """Add the authoritative servers' answers to the state, and also return the lookups if all of them are correct.
 
-    Only the first name is asked until its answer is correct, to save requests.
+    To save queries, only the first name is looked up until its answer is correct.
     """
     behind = await resolver.find_gateway_addresses(expected)
 
@@ -275,19 +284,19 @@ def _describe_wait(domain: str, lookup: Lookup, expected: Sequence[str], mode: M
 
 
 def _leads_to_gateway(lookup: Lookup, expected: Sequence[str], behind: Sequence[str]) -> bool:
-    """Whether all answers of authoritative servers lead to the gateway, and there is at least one answer."""
+    """Return whether at least one authoritative server answered, and every answer points to the gateway."""
     if lookup.outcome not in ("answer", "disagree") or not lookup.addresses:
         return False
-    spoke = [answer for answer in lookup.answers if answer.is_definite]
-    for answer in spoke:
+    definite = [answer for answer in lookup.answers if answer.is_definite]
+    for answer in definite:
         addresses = answer.addresses
         chain = answer.chain
-        if chain and not addresses:  # the alias leads out of the zone
+        if chain and not addresses:  # the alias points outside the zone
             addresses = lookup.addresses
             chain = (*chain, *lookup.chain)
         if answer.outcome != "answer" or not leads_there(addresses, chain, expected, behind):
             return False
-    return bool(spoke)
+    return bool(definite)
 
 
 def _describe_wrong_answer(lookup: Lookup, expected: Sequence[str]) -> str:

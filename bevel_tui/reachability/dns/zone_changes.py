@@ -1,7 +1,8 @@
-"""The one list of changes from which every format is written: each name's records, its zone, and what the zone has now.
+"""Compute the DNS changes that all output formats share: each name's desired records, its zone, and its current
+records.
 
-A wildcard below the cluster's domain belongs to the network, so it is replaced. The domain's own name is optional and may serve
-a web site or mail. It gets a record only if it has none, or the same as the wildcard.
+The wildcard under the cluster's domain belongs to the network, so it is always replaced. The bare domain is optional
+and may be used for a website or mail, so it only gets a record if it has none or has the same records as the wildcard.
 """
 
 from __future__ import annotations
@@ -18,13 +19,13 @@ from bevel_tui.records.events import DnsChange, DnsRecord
 from bevel_tui.tasks import gather_or_stop
 
 _ADDRESS_TYPES = ("CNAME", "A", "AAAA")
-#: the types that are usual beside an address. An alias tolerates none of them (RFC 1034, 3.6.2).
+#: the record types that commonly accompany an address, none of which can coexist with a CNAME (RFC 1034, 3.6.2)
 _OTHER_TYPES = ("TXT", "MX", "CAA")
 
 
 @dataclass(frozen=True, slots=True)
 class NameContent:
-    """What a zone has at one name. `records` is None if no server has told."""
+    """The current contents of a zone at one name. `records` is None if they could not be read."""
 
     zone: str | None = None
     records: tuple[DnsRecord, ...] | None = None
@@ -35,7 +36,10 @@ class NameContent:
 async def read_changes(
     resolver: Resolver, wanted: Sequence[DnsRecord], addresses: Sequence[str]
 ) -> tuple[DnsChange, ...]:
-    """Compare the records from `dns_records.records` with their zones. `addresses` are all those of the gateway."""
+    """Compare the records from `dns_records.records` with their zones.
+
+    `addresses` must list all of the gateway's addresses.
+    """
     names = list(dict.fromkeys(record.name for record in wanted))
     contents = await gather_or_stop(
         *(_read_name(resolver, name, addresses, is_host=_is_host(name, names)) for name in names)
@@ -47,9 +51,9 @@ async def read_changes(
 def list_changes(
     wanted: Sequence[DnsRecord], contents: Mapping[str, NameContent], gateway: Sequence[str] = ()
 ) -> tuple[DnsChange, ...]:
-    """Return a change for each name that the network may and can set. Pure.
+    """Return a change for each name that the network is allowed and able to set.
 
-    An ALIAS of Route 53 looks like addresses. It stays if these are among those in `gateway`.
+    A Route 53 ALIAS looks like plain address records, so it is left alone if all its addresses are in `gateway`.
     """
     changes = []
     for name in dict.fromkeys(record.name for record in wanted):
@@ -61,7 +65,7 @@ def list_changes(
         is_alias = records[0].type == "CNAME"
         if is_optional and not _may_set_domain(content, wildcard, is_alias=is_alias, is_apex=name == zone):
             continue
-        if _is_right_otherwise(content.records or (), records, gateway):
+        if _is_equivalent_alias(content.records or (), records, gateway):
             continue
         changes.append(
             DnsChange(zone=zone, name=name, wanted=records, present=content.records, is_private=content.is_private)
@@ -70,16 +74,19 @@ def list_changes(
 
 
 def _may_set_domain(domain: NameContent, wildcard: NameContent, *, is_alias: bool, is_apex: bool) -> bool:
-    """Whether the domain's own name is free: it has no records that differ from its wildcard's, and tolerates the new type."""
+    """Return whether the bare domain can be set: its records, if any, match the wildcard's, and the new type is allowed
+    there.
+    """
     if domain.records and _list_values(domain.records) != _list_values(wildcard.records or ()):
         return False
     return not (is_alias and (is_apex or domain.has_other_types))
 
 
 def move_into_zone(change: DnsChange, zone: str) -> DnsChange | None:
-    """Return the change for a zone that the user has named. None if the name belongs to another zone.
+    """Reassign a change to the zone that the user specified, or return None if the name belongs to a different zone.
 
-    If that zone lies below the one that was found, this machine cannot see it, and its contents are unknown.
+    If the specified zone is below the one that was discovered, it is not visible from this machine, so its contents are
+    unknown.
     """
     if change.zone == zone:
         return change
@@ -93,14 +100,17 @@ def move_into_zone(change: DnsChange, zone: str) -> DnsChange | None:
 
 
 def guess_zone(name: str) -> str:
-    """Return the usual zone of a record whose zone is unknown: the parent of its domain."""
+    """Guess the zone of a record whose zone is unknown. It is usually the parent of the record's domain."""
     domain = name.removeprefix("*.")
     parent = domain.partition(".")[2]
     return parent if "." in parent else domain
 
 
 def is_done(change: DnsChange) -> bool:
-    """Whether the zone has the wanted records. Their TTL is the owner's choice."""
+    """Return whether the zone already has the desired records.
+
+    TTLs are ignored, because the zone's owner chooses them.
+    """
     return change.present is not None and _list_values(change.present) == _list_values(change.wanted)
 
 
@@ -108,7 +118,7 @@ def _list_values(records: Sequence[DnsRecord]) -> set[tuple[str, str]]:
     return {(record.type, record.value) for record in records}
 
 
-def _is_right_otherwise(present: Sequence[DnsRecord], wanted: Sequence[DnsRecord], gateway: Sequence[str]) -> bool:
+def _is_equivalent_alias(present: Sequence[DnsRecord], wanted: Sequence[DnsRecord], gateway: Sequence[str]) -> bool:
     values = [record.value for record in present]
     return is_aws_name(wanted[0].value) and all(map(is_ip, values)) and leads_there(values, (), gateway, ())
 
@@ -119,14 +129,14 @@ def _is_host(name: str, names: Sequence[str]) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class _ZoneReader:
-    """The server that tells what a zone has. With `recursion`, it is a resolver."""
+    """Reads a zone's records from one server, which is a recursive resolver if `recursion` is set."""
 
     resolver: Resolver
     server: Server
     recursion: bool
 
     async def read(self, name: str, kinds: Sequence[str] = _ADDRESS_TYPES) -> list[tuple[str, str, int]] | None:
-        """Triples (type, value, TTL). None if a question gets no answer."""
+        """Return (type, value, TTL) for each record at a name, or None if any query fails."""
         wire = self.resolver.wire
         sets = await gather_or_stop(
             *(wire.read_set(self.server, name, kind, recursion=self.recursion) for kind in kinds)
@@ -134,24 +144,27 @@ class _ZoneReader:
         return None if None in sets else [entry for entries in sets for entry in entries or ()]
 
     async def is_inherited(self, name: str, entries: Sequence[tuple[str, str, int]], *, is_private: bool) -> bool:
-        """Whether the entries for a name come from a wildcard further up."""
+        """Return whether a name's records actually come from a wildcard in a parent domain."""
         domain = name.removeprefix("*.")
         above = await self.read(make_random_name(domain.partition(".")[2])) or ()
         if {entry[:2] for entry in above} != {entry[:2] for entry in entries}:
             return False
         if name == domain or (self.recursion and not is_private):
             return True
-        # that wildcard answers for the domain's own name, too, unless the domain exists (RFC 4592, 2.2.2)
+        # The parent's wildcard also matches the bare domain, unless that domain exists (RFC 4592, 2.2.2).
         return bool(await self.read(domain))
 
 
 async def _choose_view(resolver: Resolver, domain: str, addresses: Sequence[str]) -> Lookup:
-    """The answer of the zone that needs the records. A wrong private zone counts even if the public one is right."""
-    view = await resolver.lookup(f"{PROBE_LABEL}.{domain}", accept=lambda lookup: _leads_to(lookup, addresses))
-    if not _leads_to(view, addresses):
+    """Return the answer from the zone that needs the records.
+
+    An incorrect private zone takes priority over a correct public one.
+    """
+    view = await resolver.lookup(f"{PROBE_LABEL}.{domain}", accept=lambda lookup: _points_to(lookup, addresses))
+    if not _points_to(view, addresses):
         return view
     private = await resolver.find_private_view(view)
-    if private is None or _leads_to(private, addresses):
+    if private is None or _points_to(private, addresses):
         return view
     return private
 
@@ -166,7 +179,9 @@ def _choose_reader(resolver: Resolver, view: Lookup) -> _ZoneReader | None:
 async def _read_name(resolver: Resolver, name: str, addresses: Sequence[str], *, is_host: bool) -> NameContent:
     domain = name.removeprefix("*.")
     view = await _choose_view(resolver, domain, addresses)
-    zone = view.zone.name if "." in (view.zone.name or "") else None  # the registry's zone only lacks the delegation
+    zone = (
+        view.zone.name if "." in (view.zone.name or "") else None
+    )  # a top-level zone only means that the domain is not delegated
     is_private = view.source == "private-zone"
     is_wildcard = name != domain
     unknown = NameContent(zone, is_private=is_private)
@@ -174,8 +189,8 @@ async def _read_name(resolver: Resolver, name: str, addresses: Sequence[str], *,
     if reader is None:
         return unknown
     if reader.recursion and not is_wildcard and (is_host or not is_private):
-        return unknown  # a resolver must not cache that a host is missing, or that a public domain is
-    # a random label gets the wildcard's records with their full TTL, also through a cache
+        return unknown  # don't make a resolver cache a negative answer for a host or a public domain
+    # A random label returns the wildcard's records with their full TTL, even through a cache.
     entries = await reader.read(make_random_name(domain) if is_wildcard else name)
     if entries is None:
         return unknown
@@ -188,5 +203,5 @@ async def _read_name(resolver: Resolver, name: str, addresses: Sequence[str], *,
     return NameContent(zone, records, has_other_types, is_private)
 
 
-def _leads_to(lookup: Lookup, addresses: Sequence[str]) -> bool:
+def _points_to(lookup: Lookup, addresses: Sequence[str]) -> bool:
     return leads_there(lookup.addresses, lookup.chain, addresses, ())

@@ -1,6 +1,6 @@
-"""Check a zone: its delegation, each of its servers, equal versions, and signatures.
+"""Check a DNS zone: its delegation, each of its servers, their serial numbers, and its signatures.
 
-All servers get the same few questions, without recursion.
+Every server receives the same few non-recursive queries.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ State = Literal["serves", "lame", "silent"]
 
 @dataclass(frozen=True, slots=True)
 class ServedZone:
-    """One server's data about a zone."""
+    """What one server reports about a zone."""
 
     server: Server
     state: State
@@ -32,7 +32,7 @@ class ServedZone:
 
 @dataclass(frozen=True, slots=True)
 class ZoneFacts:
-    """A zone and the findings about it."""
+    """A zone, together with its servers' responses and its DNSSEC status."""
 
     zone: Zone
     served: tuple[ServedZone, ...] = ()
@@ -40,7 +40,7 @@ class ZoneFacts:
 
     @property
     def serials(self) -> dict[str, int]:
-        """The zone's version at each server, by the server's label."""
+        """The zone's serial number on each server, keyed by the server's label."""
         return {reply.server.label: reply.serial for reply in self.served if reply.serial is not None}
 
     @property
@@ -53,14 +53,14 @@ class ZoneFacts:
 
 
 async def survey_zone(wire: DnsClient, zone: Zone) -> ZoneFacts:
-    """Ask every server of `zone` in parallel. Failures of servers are part of the result, never exceptions."""
+    """Query all servers of `zone` concurrently. Server failures are included in the result, never raised."""
     if zone.name is None or not zone.servers:
         return ZoneFacts(zone)
-    asking = gather_or_stop(*(_ask_server(wire, server, zone.name) for server in zone.servers))
-    return ZoneFacts(zone, *await gather_or_stop(asking, check_signatures(wire, zone)))
+    queries = gather_or_stop(*(_query_server(wire, server, zone.name) for server in zone.servers))
+    return ZoneFacts(zone, *await gather_or_stop(queries, check_signatures(wire, zone)))
 
 
-async def _ask_server(wire: DnsClient, server: Server, zone: str) -> ServedZone:
+async def _query_server(wire: DnsClient, server: Server, zone: str) -> ServedZone:
     import dns.flags
     import dns.rcode
     import dns.rdatatype
@@ -81,7 +81,7 @@ async def _ask_server(wire: DnsClient, server: Server, zone: str) -> ServedZone:
             problem = "refers to other servers instead of serving the zone"
         return ServedZone(server, "lame", problem)
     record = soa[0]
-    # the caching time of a missing name (RFC 2308)
+    # how long resolvers may cache a negative answer (RFC 2308)
     minimum = min(soa.ttl, record.minimum)
     names = await wire.nameservers(server, zone)
     words = f"serves the zone, serial {record.serial}, resolvers cache negative answers for {minimum} s"
@@ -89,7 +89,7 @@ async def _ask_server(wire: DnsClient, server: Server, zone: str) -> ServedZone:
 
 
 def judge(facts: ZoneFacts) -> CheckOutcome:
-    """The verdict for a zone. Faults that break names have priority over weaknesses."""
+    """Evaluate a zone. Faults that break name resolution take priority over warnings."""
     zone = facts.zone
     if not zone.servers:
         status: Literal["failed", "warning"] = (
@@ -108,15 +108,15 @@ def judge(facts: ZoneFacts) -> CheckOutcome:
     if facts.signed.fault is not None:
         summary = f"{zone.name}: {facts.signed.words}; validating resolvers return no answer"
         return CheckOutcome("failed", summary, evidence, _DNSSEC[facts.signed.fault], code=facts.signed.fault)
-    return _judge_working_zone(facts)
+    return _evaluate_working_zone(facts)
 
 
 def _sort_by_state(served: Sequence[ServedZone]) -> list[list[ServedZone]]:
     return [[reply for reply in served if reply.state == state] for state in ("lame", "silent", "serves")]
 
 
-def _judge_working_zone(facts: ZoneFacts) -> CheckOutcome:
-    """The first weakness of a zone whose names resolve."""
+def _evaluate_working_zone(facts: ZoneFacts) -> CheckOutcome:
+    """Evaluate a zone whose names resolve, and report the first warning, if any."""
     zone = facts.zone
     evidence = facts.evidence
     lame, silent, serving = _sort_by_state(facts.served)

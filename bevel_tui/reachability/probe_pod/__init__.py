@@ -1,1 +1,1 @@
-"""Checks from pods: whether they resolve and reach the gateways of all clusters."""
+"""Checks that run in a pod, to verify that pods can resolve and reach the gateways of all clusters."""

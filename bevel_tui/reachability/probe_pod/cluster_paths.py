@@ -1,9 +1,9 @@
-"""Combine the results of all probe pods, and find out whether a path fails everywhere, in one cluster, or only to
-itself.
+"""Combine the results of all probe pods to find where a path fails: everywhere, from certain clusters, or only as a
+hairpin.
 
-Pure. A path leads from a cluster's pods to another cluster's gateway or to its own. Many clouds cannot route a packet
-from a node to their own load balancer and back (hairpin). The results of this machine are the reference: if it gets
-the same wrong answer, the cause is not inside the cluster.
+A path runs from a cluster's pods to a gateway, either another cluster's or its own. Many clouds cannot route a packet
+from a Kubernetes node to the cluster's own load balancer and back (hairpinning). This machine's results are the
+baseline: if it sees the same failure, the cause is not inside the cluster. This module does no I/O.
 """
 
 from __future__ import annotations
@@ -32,19 +32,22 @@ _WORDS = {"refused": "the connection is refused", "timeout": "no response", "unr
 
 @dataclass(slots=True)
 class LocalResults:
-    """This machine's results for one cluster: addresses by host, fingerprints by (host, port), whether ports
-    connected, and the hosts whose checks failed."""
+    """This machine's results for one cluster.
+
+    `addresses` and `ports` are keyed by host, and `certificates` holds fingerprints by (host, port). `dead` holds the
+    ``address:port`` targets that could not be connected to, and `problems` holds all failed checks.
+    """
 
     addresses: dict[str, tuple[str, ...]] = field(default_factory=dict)
     certificates: dict[tuple[str, int], str] = field(default_factory=dict)
     ports: dict[str, set[int]] = field(default_factory=dict)
     dead: set[str] = field(default_factory=set)
     problems: list[CheckResult] = field(default_factory=list)
-    #: the user's router or load balancer is in front of the gateway
+    #: whether the user's router or load balancer is in front of the gateway
     is_forwarded: bool = False
 
     def add(self, result: CheckResult) -> None:
-        """Note what one result of this machine says."""
+        """Record one check result from this machine."""
         self.is_forwarded |= FORWARDED_FACT in result.facts
         if result.id == "dns-address" and result.status in ("ok", "warning"):
             self.addresses[result.target] = tuple(result.facts.get("addresses", "").split())
@@ -62,14 +65,14 @@ class LocalResults:
 
 @dataclass(frozen=True, slots=True)
 class PodFailure:
-    """A failure in one cluster's pod. The same failure in other clusters has the same `key`."""
+    """A failure seen by one cluster's pod. The same failure has the same `key` in every cluster."""
 
     key: str
     words: str
 
 
 def results_by_cluster(results: Iterable[CheckResult]) -> dict[str, LocalResults]:
-    """This machine's results, by the checked cluster."""
+    """Group this machine's results by the cluster that was checked."""
     seen_by_cluster: dict[str, LocalResults] = {}
     for result in results:
         if result.vantage == "here":
@@ -78,10 +81,11 @@ def results_by_cluster(results: Iterable[CheckResult]) -> dict[str, LocalResults
 
 
 def questions(endpoints: Iterable[Endpoint], here: LocalResults) -> tuple[HostQuestion, ...]:
-    """The questions for a pod about one cluster: every host that an authoritative server knows, each port of the
-    gateway once, and each certificate.
+    """Return what a pod should test for one cluster: each resolvable host, each gateway port once, and each
+    certificate.
 
-    Hosts that do not resolve on this machine are left out, because a resolver would cache the missing name.
+    Hosts that do not resolve on this machine are omitted, because the cluster's resolver would cache the negative
+    answer.
     """
     tries: dict[str, list[tuple[Try, int]]] = {}
     opened: set[tuple[tuple[str, ...], int]] = set()
@@ -103,7 +107,7 @@ def questions(endpoints: Iterable[Endpoint], here: LocalResults) -> tuple[HostQu
 def find_troubles(
     asked: Sequence[HostQuestion], probe_log: ProbeLog, here: LocalResults
 ) -> tuple[list[PodFailure], list[str]]:
-    """The failures on one path, and notes about harmless differences."""
+    """Return the failures on one path, and notes about harmless differences."""
     wrong: list[PodFailure] = []
     remarks: list[str] = []
     for question in asked:
@@ -137,7 +141,7 @@ def _list_closed_ports(host: str, probe_log: ProbeLog) -> list[PodFailure]:
 
 
 def _list_wrong_certificates(host: str, probe_log: ProbeLog, here: LocalResults) -> list[PodFailure]:
-    # a closed port is reported once, as such
+    # A closed port is already reported as a connection failure.
     closed = {(port, address) for (_, port, address), state in probe_log.tcp.items() if state != "open"}
     failures = []
     for (name, port, address), served in probe_log.tls.items():
@@ -159,7 +163,10 @@ def _list_wrong_certificates(host: str, probe_log: ProbeLog, here: LocalResults)
 
 @dataclass(frozen=True, slots=True)
 class PodReport:
-    """The result of one cluster's pod, or the reason for its absence (`problem`). Remedies use `context`."""
+    """The log of one cluster's probe pod, or the `problem` that prevented it from running.
+
+    `context` is used in remedies.
+    """
 
     cluster: str
     probe_log: ProbeLog | None = None
@@ -171,7 +178,7 @@ class PodReport:
 
     @property
     def skipped(self) -> str:
-        """Why the pod has no result. Empty if it has one."""
+        """The reason why the pod produced no result, or "" if it did."""
         return self.problem.cause if self.problem is not None else ""
 
 
@@ -182,39 +189,39 @@ def judge(
     *,
     only: str | None = None,
 ) -> list[CheckResult]:
-    """One `cluster-pod` result for each cluster with a pod, and one `cluster-path` result for each pair. `asked` is
-    by cluster.
+    """Return a `cluster-pod` result for each probe pod, and a `cluster-path` result for each pair of clusters.
 
-    All results are needed to find failures of a single cluster. `only` limits the output to one cluster.
+    `asked` is keyed by the target cluster. Pass all reports, because they are needed to tell whether a failure affects
+    just one cluster, and use `only` to limit the output to one cluster.
     """
-    troubles_by_path = {
-        (report.cluster, to): troubles
+    failures_by_path = {
+        (report.cluster, to): path_failures
         for report in reports
-        for to, troubles in _find_troubles_by_target(report, asked, here).items()
+        for to, path_failures in _find_failures_by_target(report, asked, here).items()
     }
     selected_reports = [report for report in reports if only is None or report.cluster == only]
     paths = []
     for report in selected_reports:
         for to, cluster_questions in asked.items():
             local = here.get(to, LocalResults())
-            verdict = _judge_path(report, to, troubles_by_path, reports, local)
+            verdict = _evaluate_path(report, to, failures_by_path, reports, local)
             if report.probe_log is not None:
                 facts = describe_hosts(cluster_questions, report.probe_log, local.ports, local.certificates)
                 verdict = replace(verdict, facts=facts)
             paths.append(_make_result(PATH, to, f"{report.cluster} -> {to}", report, verdict))
-    return [*(_judge_pod(report) for report in selected_reports), *paths]
+    return [*(_evaluate_pod(report) for report in selected_reports), *paths]
 
 
 def may_heal(report: PodReport, asked: Mapping[str, Sequence[HostQuestion]], here: Mapping[str, LocalResults]) -> bool:
-    """Whether another attempt can help: the pod has a failure that this machine does not have."""
+    """Return whether a retry could help, which is the case if the pod saw a failure that this machine did not."""
     return any(
-        trouble.key.removeprefix("tcp ") not in here.get(to, LocalResults()).dead
-        for to, (wrong, _) in _find_troubles_by_target(report, asked, here).items()
-        for trouble in wrong
+        failure.key.removeprefix("tcp ") not in here.get(to, LocalResults()).dead
+        for to, (wrong, _) in _find_failures_by_target(report, asked, here).items()
+        for failure in wrong
     )
 
 
-def _find_troubles_by_target(
+def _find_failures_by_target(
     report: PodReport, asked: Mapping[str, Sequence[HostQuestion]], here: Mapping[str, LocalResults]
 ) -> dict[str, tuple[list[PodFailure], list[str]]]:
     if report.probe_log is None:
@@ -226,7 +233,7 @@ def _find_troubles_by_target(
     }
 
 
-def _judge_pod(report: PodReport) -> CheckResult:
+def _evaluate_pod(report: PodReport) -> CheckResult:
     target = f"a pod in namespace {report.namespace}" if report.namespace else "a pod"
     evidence = tuple(f"NetworkPolicy {name} restricts egress from pods in that namespace" for name in report.policies)
     if report.probe_log is None:
@@ -237,19 +244,19 @@ def _judge_pod(report: PodReport) -> CheckResult:
     return _make_result(POD, report.cluster, target, report, verdict)
 
 
-def _judge_path(
+def _evaluate_path(
     report: PodReport,
     to: str,
-    troubles_by_path: Mapping[tuple[str, str], tuple[list[PodFailure], list[str]]],
+    failures_by_path: Mapping[tuple[str, str], tuple[list[PodFailure], list[str]]],
     reports: Sequence[PodReport],
     here: LocalResults,
 ) -> CheckOutcome:
     if report.probe_log is None:
         return CheckOutcome("skipped", f"not checked: {report.skipped}")
-    if (report.cluster, to) not in troubles_by_path:
+    if (report.cluster, to) not in failures_by_path:
         reason = here.problems[0].summary if here.problems else "the cluster exposes no endpoints"
         return CheckOutcome("skipped", f"not checked: {reason}")
-    wrong, remarks = troubles_by_path[report.cluster, to]
+    wrong, remarks = failures_by_path[report.cluster, to]
     may_use_private_address = here.is_forwarded and report.cluster == to
     if remarks and not wrong and not may_use_private_address:
         summary = f"pods in {report.cluster} can reach {to}, but at different addresses than this machine uses"
@@ -263,11 +270,11 @@ def _judge_path(
     sharing = [
         other_report.cluster
         for other_report in reports
-        if _has_same_troubles(wrong, troubles_by_path.get((other_report.cluster, to)))
+        if _has_same_failures(wrong, failures_by_path.get((other_report.cluster, to)))
     ]
     pattern = _locate_failure(report.cluster, to, wrong, sharing, here)
     summary = _describe_failure(pattern, report.cluster, to, wrong, sharing)
-    evidence = (*(trouble.words for trouble in wrong), *remarks)
+    evidence = (*(failure.words for failure in wrong), *remarks)
     remedy = _choose_remedy(pattern, report, to, wrong)
     command = _choose_command(pattern, report, wrong)
     if pattern == "hairpin" and here.is_forwarded:
@@ -278,15 +285,15 @@ def _judge_path(
     return CheckOutcome("failed", summary, evidence, remedy, code=f"path-{pattern}", command=command)
 
 
-def _has_same_troubles(wrong: Sequence[PodFailure], other: tuple[list[PodFailure], list[str]] | None) -> bool:
+def _has_same_failures(wrong: Sequence[PodFailure], other: tuple[list[PodFailure], list[str]] | None) -> bool:
     return other is not None and bool({t.key for t in wrong} & {t.key for t in other[0]})
 
 
 def _locate_failure(
     cluster: str, to: str, wrong: Sequence[PodFailure], sharing: Sequence[str], here: LocalResults
 ) -> Pattern:
-    """The place of a failure. `sharing` are the clusters whose pods have the same one."""
-    dead_here = any(trouble.key.removeprefix("tcp ") in here.dead for trouble in wrong)
+    """Classify where a failure occurs. `sharing` lists the clusters whose pods see the same failure."""
+    dead_here = any(failure.key.removeprefix("tcp ") in here.dead for failure in wrong)
     if dead_here:
         return "everywhere"
     if cluster == to and set(sharing) == {to} and any(t.key.startswith("tcp ") for t in wrong):
@@ -294,45 +301,48 @@ def _locate_failure(
     return "inside"
 
 
-def _describe_troubles(wrong: Sequence[PodFailure]) -> str:
-    """The first trouble. Closed ports of one address are all named, because a firewall rule needs them."""
+def _describe_first_failure(wrong: Sequence[PodFailure]) -> str:
+    """Describe the first failure.
+
+    For a closed port, list all closed ports at that address, because a firewall rule needs them all.
+    """
     kind, _, target = wrong[0].key.partition(" ")
     words = wrong[0].words
-    told = 1
+    described = 1
     if kind == "tcp":
         address = target.rpartition(":")[0]
         ports = [int(t.key.rpartition(":")[2]) for t in wrong if t.key.startswith(f"tcp {address}:")]
         label = "port" if len(ports) == 1 else "ports"
         words = f"{words.rpartition(': ')[2]} at {address}, {label} {', '.join(map(str, sorted(ports)))}"
-        told = len(ports)
-    return words + (f", and {len(wrong) - told} more" if len(wrong) > told else "")
+        described = len(ports)
+    return words + (f", and {len(wrong) - described} more" if len(wrong) > described else "")
 
 
 def _describe_failure(
     pattern: Pattern, cluster: str, to: str, wrong: Sequence[PodFailure], sharing: Sequence[str]
 ) -> str:
-    first = _describe_troubles(wrong)
+    first = _describe_first_failure(wrong)
     if pattern == "everywhere":
         return f"neither pods in {cluster} nor this machine can reach {to}: {first}"
     if pattern == "hairpin":
         return f"hairpin: pods in {to} cannot reach their own gateway at its external address: {first}"
     others = [name for name in sharing if name != cluster]
-    also = f"; the same from {', '.join(others)}" if others else ""
+    also = f"; also fails from {', '.join(others)}" if others else ""
     return f"pods in {cluster} cannot reach {to}, but this machine can ({first}{also})"
 
 
 def _choose_remedy(pattern: Pattern, report: PodReport, to: str, wrong: Sequence[PodFailure]) -> str:
-    kinds = {trouble.key.partition(" ")[0] for trouble in wrong}
+    kinds = {failure.key.partition(" ")[0] for failure in wrong}
     if pattern == "everywhere":
         return f"First fix the problems that prevent this machine from reaching {to}."
     if pattern == "hairpin":
         return (
             "Enable hairpinning (NAT loopback) on the load balancer, set the Service's externalTrafficPolicy so "
             "that the nodes accept traffic for its address, or resolve these names to the gateway's ClusterIP in "
-            "the cluster's DNS. An internal network load balancer of AWS needs preserve_client_ip.enabled=false."
+            "the cluster's DNS. An internal AWS Network Load Balancer needs preserve_client_ip.enabled=false."
         )
-    for trouble in wrong:
-        kind, _, host = trouble.key.partition(" ")
+    for failure in wrong:
+        kind, _, host = failure.key.partition(" ")
         if kind == "name" and (domain := address_names.find_domain(host)):
             return f"The resolver in {report.cluster} returns no address. {address_names.advise_resolution(domain)}"
     if kinds & {"name", "address"}:
@@ -357,7 +367,7 @@ def _choose_command(pattern: Pattern, report: PodReport, wrong: Sequence[PodFail
         return None
     if report.policies:
         return f"{kubectl(report.context, report.namespace)} describe networkpolicy {' '.join(report.policies)}"
-    if any(trouble.key.partition(" ")[0] in ("name", "address") for trouble in wrong):
+    if any(failure.key.partition(" ")[0] in ("name", "address") for failure in wrong):
         return f"{kubectl(report.context, 'kube-system')} get configmap coredns -o yaml"
     return f"{kubectl(report.context, report.namespace)} get networkpolicy" if report.namespace else None
 

@@ -1,4 +1,4 @@
-"""What a probe pod found for each host name, as facts of its result. The reachability table shows them."""
+"""Encode what a probe pod found for each hostname as facts of its check result, for display in the reachability table."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ def describe_hosts(
     ports: Mapping[str, Collection[int]],
     certificates: Mapping[tuple[str, int], str],
 ) -> dict[str, str]:
-    """One `HOST_FACT` for each host. `ports` and `certificates` are those that this machine has found."""
-    # a pod opens each port of a gateway once, so the hosts behind it share that result
+    """Return one `HOST_FACT` per host. `ports` and `certificates` are the ones that this machine found."""
+    # A pod connects to each gateway port only once, so all hosts behind that port share the result.
     connections = {(address, port): word for (_, port, address), word in log.tcp.items()}
     facts = {}
     for host in (question.host for question in questions):
@@ -45,5 +45,5 @@ def _compare_certificate(served: str | None, expected: str) -> str:
 
 
 def _summarize(words: Iterable[str]) -> str:
-    """The first failure; else ``ok``, or ``-`` without any word."""
+    """Return the first failure, ``ok`` if there is none, or ``-`` if there are no results at all."""
     return min(words, key=lambda word: word == "ok", default="-")

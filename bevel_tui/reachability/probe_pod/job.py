@@ -1,4 +1,4 @@
-"""The Job that asks hosts from inside a cluster, and how long it takes."""
+"""Build the Job that probes hosts from inside a cluster, and estimate how long it can take."""
 
 from __future__ import annotations
 
@@ -8,16 +8,16 @@ from bevel_tui.reachability.probe_pod.script import PARALLEL, SCRIPT, HostQuesti
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.restricted_job import restricted_job
 
-#: label of the Job and its pod; a sweep finds both by it
+#: the label on the Job and its pod, which the cleanup uses to find them
 ROLE = "bevel-tui.dev/role"
 ROLE_PROBE = "probe"
 CONTAINER = "probe"
-#: seconds for starting: scheduling, and pulling an image that may not be on the node yet
+#: seconds allowed for scheduling the pod and pulling its image
 START = 90.0
 
 
 def longest_duration(questions: Sequence[HostQuestion], timeout: float) -> float:
-    """Seconds within which a started pod has asked everything, with every answer timing out."""
+    """Return the worst-case run time of a started pod in seconds, assuming that every request times out."""
     longest = max((2.0 + 2.0 * timeout * max(len(q.tries), 1) for q in questions), default=0.0)
     return longest * (1 + (len(questions) - 1) // PARALLEL) if questions else 0.0
 
@@ -31,7 +31,7 @@ def job(
     *,
     timeout: float,
 ) -> MutableObject:
-    """The Job as JSON. `timeout` is seconds for one connection."""
+    """Return the Job's manifest. `timeout` is the number of seconds allowed for each connection."""
     return restricted_job(
         name,
         namespace,

@@ -1,8 +1,8 @@
-"""The shell script of a probe pod, and the parser for its log.
+"""The shell script that a probe pod runs, and the parser for its log.
 
 The image `ghcr.io/hyperledger/bevel-alpine` is Alpine with curl, jq and openssl (Dockerfile: Bevel v1.3.0,
-platforms/shared/images); busybox provides nc, and musl provides getent. Another image needs a POSIX shell, getent or
-nslookup, and nc or curl. Without openssl, certificates are not checked, and the log says so.
+platforms/shared/images); busybox provides nc, and musl provides getent. A custom image needs a POSIX shell, getent or
+nslookup, and nc or curl. Without openssl, certificates are not checked, which is noted in the log.
 """
 
 from __future__ import annotations
@@ -13,24 +13,24 @@ from typing import Literal, get_args
 
 from bevel_tui.records.text.shell import read_script
 
-#: the prefix of the script's lines; other lines of the log are ignored
+#: the prefix of the script's output lines; all other log lines are ignored
 MARK = "bevel-tui-probe/1"
 #: the number of hosts that are checked at the same time
 PARALLEL = 16
 
 Word = Literal["open", "refused", "timeout", "unreachable"]
-#: what the script tries at a port: a connection, a certificate, or a request whose answer is logged (Substrate's
-#: `system_health` and newest finalized block, the height and peers of an Ethereum node, the health page of Fabric and
-#: Tessera, the HTTP status of any page, the public keys that a Tessera node has and those that it knows, the ids of an
-#: Ethereum node and its peers)
+#: The tests that the script can run on a port: a connection, a certificate, or a request whose response is logged. The
+#: requests fetch Substrate's `system_health` and latest finalized block, an Ethereum node's height and peers, the
+#: Fabric and Tessera health pages, the HTTP status of any page, a Tessera node's own and known public keys, and the IDs
+#: of an Ethereum node and its peers.
 Try = Literal["tcp", "tls", "health", "eth", "healthz", "upcheck", "http", "managers", "peers"]
-#: logged instead of an answer: the image has no suitable program; there was no answer
+#: logged in place of a response if the image has no suitable tool, or if there was no response
 NO_PROGRAM = "unknown"
 NO_ANSWER = "-"
-#: logged instead of a fingerprint: the handshake exceeded its timeout
+#: logged in place of a fingerprint if the handshake timed out
 TIMED_OUT = "timeout"
 
-#: where a Substrate chain keeps the time of a block: twox128("Timestamp") and twox128("Now")
+#: the storage key of a Substrate block's timestamp: twox128("Timestamp") followed by twox128("Now")
 TIMESTAMP = "0xf0c365c3cf59d671eb72da0e7a4113c49f1f0515f462cdcf84e0f1d6045dfcbb"
 
 SCRIPT = (
@@ -45,39 +45,39 @@ SCRIPT = (
 
 @dataclass(frozen=True, slots=True)
 class HostQuestion:
-    """A host that a pod resolves, and the tests for each of its addresses: ``("tcp", 443)``, ``("tls", 443)``."""
+    """A host for a pod to resolve, and the tests to run on each of its addresses, such as ``("tcp", 443)``."""
 
     host: str
     tries: tuple[tuple[Try, int], ...] = ()
 
     @property
     def argument(self) -> str:
-        """The script's argument: ``host/tcp:443/tls:443``."""
+        """The command line argument for the script, such as ``host/tcp:443/tls:443``."""
         return "/".join((self.host, *(f"{kind}:{port}" for kind, port in self.tries)))
 
     @classmethod
     def parse(cls, argument: str) -> HostQuestion:
-        """Parse an argument. Raises ValueError."""
+        """Parse one of the script's arguments. Raise ValueError if it is invalid."""
         host, *tries = argument.split("/")
         parsed_tries: list[tuple[Try, int]] = []
         for one in tries:
             kind, _, port = one.partition(":")
             try_kind = next((known_kind for known_kind in get_args(Try) if known_kind == kind), None)
             if try_kind is None:
-                raise ValueError(f"{argument}: {kind} is nothing to try")
+                raise ValueError(f"{argument}: {kind} is not a known test")
             parsed_tries.append((try_kind, int(port)))
         return cls(host, tuple(parsed_tries))
 
 
 @dataclass(frozen=True, slots=True)
 class ProbeLog:
-    """The results in a pod's log.
+    """The results parsed from a probe pod's log.
 
-    - `names`: addresses by host, empty if there are none.
-    - `tcp`: a word by (host, port, address).
-    - `tls`: the certificate's SHA-256 by (host, port, address), None without a certificate, or `TIMED_OUT`.
-    - `health`: the answer without blanks, by the same key.
-    - `complete`: the script ran to its end.
+    - `names` holds each host's addresses, which are empty if it did not resolve.
+    - `tcp` holds the connection state by (host, port, address).
+    - `tls` holds the certificate's SHA-256 by the same key, or None if no certificate was served, or `TIMED_OUT`.
+    - `health` holds the response, with whitespace removed, by the same key.
+    - `complete` is true if the script ran to completion.
     """
 
     names: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
@@ -87,12 +87,12 @@ class ProbeLog:
     health: Mapping[tuple[str, int, str], str] = field(default_factory=dict)
 
     def answers(self, host: str, port: int) -> list[str]:
-        """The answers in `health` at all addresses of a host."""
+        """Return the responses in `health` from all addresses of a host on the given port."""
         return [answer for (of, on, _), answer in self.health.items() if (of, on) == (host, port)]
 
 
 def read(lines: Iterable[str]) -> ProbeLog:
-    """Parse a log. Incomplete lines and lines of other programs are skipped."""
+    """Parse a probe pod's log, skipping incomplete lines and lines that the script did not write."""
     names: dict[str, tuple[str, ...]] = {}
     tcp: dict[tuple[str, int, str], Word] = {}
     tls: dict[tuple[str, int, str], str | None] = {}

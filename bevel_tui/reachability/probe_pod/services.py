@@ -1,7 +1,7 @@
-"""Checks of components inside their cluster, for networks without a gateway (``gateway: none``).
+"""Check components from inside their cluster, for networks without a gateway (``gateway: none``).
 
-Pure. A pod in the cluster connects to the Service of every endpoint. It sends the ledger's own request (`PodProbe`)
-if that needs no client certificate. Otherwise it tries a TLS handshake or a connection.
+A pod in the cluster connects to each endpoint's Service. It sends a ledger-specific request (`PodProbe`) if that does
+not require a client certificate, and otherwise only tries a TLS handshake or a connection. This module does no I/O.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ _WORDS = {
 
 
 class AnswerVerdict(NamedTuple):
-    """A verdict on an answer."""
+    """The evaluation of a component's response."""
 
     status: CheckStatus
     summary: str
@@ -33,9 +33,10 @@ class AnswerVerdict(NamedTuple):
 
 
 class PodProbe(NamedTuple):
-    """A request that a pod sends to a component, and the function that judges the answer.
+    """A request that a pod sends to a component, and the function that evaluates the response.
 
-    The function gets the place and the answer without blanks. It returns None if the answer is only a sign of life.
+    The function receives the component's ``name:port`` and the response with whitespace removed. It returns None if the
+    response only shows that the component is alive.
     """
 
     tries: Try
@@ -47,7 +48,7 @@ PodProbes = Mapping[str, PodProbe]
 
 
 def unhealthy_component(where: str, answer: str, complaints: Sequence[str]) -> AnswerVerdict | None:
-    """The verdict on a component that reports problems. None without problems."""
+    """Return a failure that lists the problems a component reports, or None if it reports none."""
     if not complaints:
         return None
     summary = f"{where} reports a problem: {', '.join(complaints)}"
@@ -55,17 +56,17 @@ def unhealthy_component(where: str, answer: str, complaints: Sequence[str]) -> A
 
 
 def questions(endpoints: Sequence[Endpoint], probes: PodProbes) -> list[HostQuestion]:
-    """The questions for a pod in the endpoints' own cluster."""
+    """Return the tests that a pod in the endpoints' own cluster should run."""
     return [HostQuestion(e.host, (("tcp", e.port), *_extra_tries(e, probes))) for e in endpoints if not e.exposed]
 
 
 def judge(report: PodReport, endpoints: Sequence[Endpoint], probes: PodProbes) -> list[CheckResult]:
-    """One result for each endpoint without a route through a gateway."""
-    return [_judge_endpoint(report, endpoint, probes) for endpoint in endpoints if not endpoint.exposed]
+    """Return one result for each endpoint that is not exposed through a gateway."""
+    return [_evaluate_endpoint(report, endpoint, probes) for endpoint in endpoints if not endpoint.exposed]
 
 
 def may_heal(report: PodReport, endpoints: Sequence[Endpoint], probes: PodProbes) -> bool:
-    """Whether another attempt can help: a component does not answer yet."""
+    """Return whether a retry could help, because some component is failing and may still be starting."""
     return any(result.status == "failed" for result in judge(report, endpoints, probes))
 
 
@@ -76,26 +77,26 @@ def _extra_tries(endpoint: Endpoint, probes: PodProbes) -> tuple[tuple[Try, int]
     return ((probe.tries, endpoint.port),) if probe is not None else ()
 
 
-def _judge_endpoint(report: PodReport, endpoint: Endpoint, probes: PodProbes) -> CheckResult:
+def _evaluate_endpoint(report: PodReport, endpoint: Endpoint, probes: PodProbes) -> CheckResult:
     verdict = _read_answers(report, endpoint, probes)
     remedy = None
     if verdict.status == "warning":
         remedy = (
             f"Allow connections from pods in namespace {report.namespace} to the Service, or test from another pod."
         )
-    elif _lacks_full_name(report, endpoint):
+    elif _is_full_name_unresolved(report, endpoint):
         remedy = f"Check that the Service exists, and that CoreDNS serves the cluster domain {DEFAULT_DOMAIN}, which this network needs."
     elif verdict.status == "failed":
         remedy = "Check whether the pods behind the Service are ready, and read their logs."
-    space = endpoint.service.partition(":")[0].partition(".")[2]
+    namespace_name = endpoint.service.partition(":")[0].partition(".")[2]
     return CheckResult(
         id="protocol", category="ledger", cluster=endpoint.cluster, target=f"{endpoint.url} ({endpoint.service})",
         status=verdict.status, summary=verdict.summary, code=verdict.code, remedy=remedy, evidence=verdict.evidence,
-        vantage=report.cluster, command=f"{kubectl(report.context, space)} get pods,endpointslices" if remedy else None,
+        vantage=report.cluster, command=f"{kubectl(report.context, namespace_name)} get pods,endpointslices" if remedy else None,
     )  # fmt: skip
 
 
-def _lacks_full_name(report: PodReport, endpoint: Endpoint) -> bool:
+def _is_full_name_unresolved(report: PodReport, endpoint: Endpoint) -> bool:
     is_unresolved = report.probe_log is not None and not report.probe_log.names.get(endpoint.host)
     return is_unresolved and endpoint.host.endswith(f".{DEFAULT_DOMAIN}")
 
@@ -111,28 +112,28 @@ def _read_answers(report: PodReport, endpoint: Endpoint, probes: PodProbes) -> A
         return AnswerVerdict("failed", f"pods in {report.cluster} cannot resolve {host}", "protocol-backend")
     states = [state for (name, on, _), state in probe_log.tcp.items() if (name, on) == (host, port)]
     if "open" not in states:
-        return _judge_closed_port(report, place, _WORDS[states[0]] if states else "the pod did not report a result")
+        return _evaluate_closed_port(report, place, _WORDS[states[0]] if states else "the pod did not report a result")
     if endpoint.over_tls:
         certificates = [served for (name, on, _), served in probe_log.tls.items() if (name, on) == (host, port)]
-        return _judge_handshakes(report, place, certificates)
-    return _judge_answers(report, place, probe_log.answers(host, port), probes.get(endpoint.probe))
+        return _evaluate_handshakes(report, place, certificates)
+    return _evaluate_responses(report, place, probe_log.answers(host, port), probes.get(endpoint.probe))
 
 
-def _judge_closed_port(report: PodReport, place: str, problem: str) -> AnswerVerdict:
+def _evaluate_closed_port(report: PodReport, place: str, problem: str) -> AnswerVerdict:
     if report.policies:
         evidence = (f"NetworkPolicies in that namespace restrict pod traffic: {', '.join(report.policies)}",)
         return AnswerVerdict("warning", f"a pod cannot reach {place}: {problem}", "protocol-backend", evidence)
     return AnswerVerdict("failed", f"no response from {place}: {problem}", "protocol-backend")
 
 
-def _judge_handshakes(report: PodReport, place: str, certificates: Sequence[str | None]) -> AnswerVerdict:
+def _evaluate_handshakes(report: PodReport, place: str, certificates: Sequence[str | None]) -> AnswerVerdict:
     if certificates and set(certificates) <= {None, TIMED_OUT}:
         problem = "timed out during the TLS handshake" if TIMED_OUT in certificates else "does not use TLS"
         return AnswerVerdict("failed", f"{place} accepts connections, but {problem}", "protocol-tls")
     return AnswerVerdict("ok", f"{place} responds to pods in {report.cluster}{' over TLS' if certificates else ''}")
 
 
-def _judge_answers(report: PodReport, place: str, answers: Sequence[str], probe: PodProbe | None) -> AnswerVerdict:
+def _evaluate_responses(report: PodReport, place: str, answers: Sequence[str], probe: PodProbe | None) -> AnswerVerdict:
     if probe is None or set(answers) == {NO_PROGRAM}:
         return AnswerVerdict("ok", f"{place} accepts connections from pods in {report.cluster}")
     answer = next((candidate for candidate in answers if candidate not in (NO_ANSWER, NO_PROGRAM)), "")

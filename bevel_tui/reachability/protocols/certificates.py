@@ -1,7 +1,7 @@
-"""Certificates as text for evidence, and TLS contexts for CA certificates.
+"""Describe certificates for use as evidence, and create TLS contexts that trust a given CA certificate.
 
-All connections are verified. The unverified context only reads a certificate after a failed verification, or if no CA
-certificate is known.
+All connections are verified. The unverified context is only used to read a certificate after verification has failed,
+or when no CA certificate is known.
 """
 
 from __future__ import annotations
@@ -37,11 +37,11 @@ class ServerCertificate:
 
     @property
     def known_default(self) -> bool:
-        """Whether this is a gateway's default certificate for unknown names."""
+        """Whether this is the default certificate that a gateway serves for unknown hostnames."""
         return any(default_subject in self.subject.lower() for default_subject in _DEFAULTS)
 
     def evidence(self) -> tuple[str, ...]:
-        """One fact per line."""
+        """Return the certificate's details as lines of evidence."""
         expires = self.expires.strftime("%Y-%m-%d %H:%M UTC") if self.expires else "unknown"
         return (
             f"certificate subject: {self.subject or '(empty)'}",
@@ -53,12 +53,12 @@ class ServerCertificate:
 
 
 def read(der: bytes) -> ServerCertificate:
-    """Describe a DER certificate. If it cannot be parsed, the description has only the fingerprint. Never raises."""
+    """Parse a DER certificate. This never raises: if parsing fails, only the fingerprint is filled in."""
     from cryptography import x509
 
     fingerprint = hashlib.sha256(der).hexdigest()
     try:
-        # HAProxy Ingress serves a default certificate with the serial number 0, about which the library warns
+        # HAProxy Ingress serves a default certificate with serial number 0, which triggers a warning in the library.
         with warnings.catch_warnings(action="ignore"):
             parsed = x509.load_der_x509_certificate(der)
         names: list[str] = []
@@ -80,7 +80,7 @@ def read(der: bytes) -> ServerCertificate:
 
 
 def read_pem(pem: str) -> ServerCertificate | None:
-    """Describe the first certificate in a PEM text. None if there is none."""
+    """Parse the first certificate in PEM text, or return None if there is none."""
     begin = "-----BEGIN CERTIFICATE-----"
     end = "-----END CERTIFICATE-----"
     _, begin_marker, after_marker = pem.partition(begin)
@@ -93,7 +93,7 @@ def read_pem(pem: str) -> ServerCertificate | None:
 
 
 def days_left(certificate: ServerCertificate) -> float | None:
-    """Days until the certificate expires; negative after that."""
+    """Return the number of days until the certificate expires, which is negative if it has already expired."""
     if certificate.expires is None:
         return None
     return (certificate.expires - datetime.now(UTC)).total_seconds() / 86400
@@ -101,11 +101,13 @@ def days_left(certificate: ServerCertificate) -> float | None:
 
 @lru_cache(maxsize=256)
 def verifying_context(pem: str, *, check_name: bool, alpn: tuple[str, ...] = ()) -> ssl.SSLContext:
-    """A context that requires a certificate chain to `pem`. Raises ssl.SSLError or ValueError if `pem` has no
-    certificate. Callers share the context, so they must not change it.
+    """Return a TLS context that requires a certificate chain ending at `pem`.
 
-    The CA certificate may be an intermediate one, because an organization's CA Secret contains the direct issuer.
-    OpenSSL's strict mode (default since Python 3.13) is off, because Fabric CA omits extensions that it requires.
+    Raise ssl.SSLError or ValueError if `pem` contains no certificate. The context is cached, so callers must not modify
+    it.
+
+    The CA certificate may be an intermediate, because an organization's CA Secret contains the direct issuer. OpenSSL's
+    strict mode (the default since Python 3.13) is disabled, because it requires extensions that Fabric CA omits.
     """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
@@ -119,7 +121,7 @@ def verifying_context(pem: str, *, check_name: bool, alpn: tuple[str, ...] = ())
 
 
 def unverified_context(alpn: Sequence[str] = ()) -> ssl.SSLContext:
-    """A context without verification. Use it only to read a certificate."""
+    """Return a TLS context that does not verify the server. Use it only to read a certificate."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE

@@ -1,7 +1,7 @@
-"""Opens all connections of probes and resolvers.
+"""Open the connections for all probes and resolvers.
 
-An optional map redirects ``host:port`` to ``address:port``, like curl's --connect-to. The sandbox, tests on
-unprivileged ports and split networks use it. Evidence shows the redirection.
+An optional map redirects ``host:port`` to ``address:port``, like curl's --connect-to. It is used by the sandbox, by
+tests on unprivileged ports, and in split networks. Any redirection is shown in the evidence.
 """
 
 from __future__ import annotations
@@ -19,14 +19,15 @@ from bevel_tui.reachability.gateway_addresses import is_ip
 
 @dataclass(frozen=True, slots=True)
 class Dialer:
-    """Opens TCP connections. `routes` maps ``host:port`` in the network to ``address:port``."""
+    """Opens TCP connections. `routes` redirects a ``host:port`` of the ledger network to an ``address:port``."""
 
     routes: Mapping[str, str] = field(default_factory=dict)
-    #: the names of simulated clusters must not reach this machine's resolver, which may know a real host of that name
+    #: A simulated cluster's names must not be sent to this machine's resolver, which might know a real host with the
+    #: same name.
     is_simulated: bool = False
 
     def route(self, host: str, port: int) -> tuple[str, int]:
-        """The target of a connection to ``host:port``."""
+        """Return the address and port to dial for ``host:port``."""
         target = self.routes.get(f"{host}:{port}")
         if target is None:
             return host, port
@@ -42,13 +43,16 @@ class Dialer:
         server_name: str | None = None,
         timeout: float = 5.0,  # noqa: ASYNC109 - part of every caller's evidence
     ) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
-        """Open a connection, with a handshake if `tls` is given. Raises OSError, ssl.SSLError or TimeoutError."""
+        """Open a connection, with a TLS handshake if `tls` is given.
+
+        Raise OSError, ssl.SSLError or TimeoutError on failure.
+        """
         address, mapped = self.route(host, port)
         if self.is_simulated and not is_ip(address):
             raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
         if (
             self.is_simulated and not ip_address(address).is_loopback
-        ):  # a preset may state the address of a real gateway
+        ):  # the preset may contain the address of a real gateway
             raise ConnectionRefusedError(errno.ECONNREFUSED, "Connection refused")
         return await asyncio.wait_for(
             asyncio.open_connection(address, mapped, ssl=tls, server_hostname=server_name if tls is not None else None),

@@ -1,6 +1,6 @@
-"""The gRPC health check (grpc.health.v1.Health/Check) over an open connection.
+"""Run the gRPC health check (grpc.health.v1.Health/Check) over an open connection.
 
-Fabric's peers support it. Orderers of the versions that Bevel has images for (2.2 and 2.5) do not.
+Fabric peers support it, but orderers do not in the versions for which Bevel has images (2.2 and 2.5).
 """
 
 from __future__ import annotations
@@ -16,23 +16,27 @@ from bevel_tui.reachability.protocols.streams import ProbeError, Streams, Target
 PATH = "/grpc.health.v1.Health/Check"
 #: health.proto's ServingStatus
 _STATUS = {1: "serving", 2: "not serving", 3: "service unknown"}
-#: gRPC status codes of servers without the service, or with required authentication
-_SILENT = {"12": "not implemented", "7": "not permitted", "16": "not authenticated"}
+#: the gRPC status codes returned by servers that do not implement the service or that require authentication
+_NO_HEALTH_REPORT = {"12": "not implemented", "7": "not permitted", "16": "not authenticated"}
 
 
 @dataclass(frozen=True, slots=True)
 class GrpcHealth:
-    """A component's answer. `serving` is None if it does not report its health; `words` is the answer as text."""
+    """A component's health status.
+
+    `serving` is None if it does not report its health, and `words` describes the response.
+    """
 
     serving: bool | None
     words: str
 
 
 async def health(streams: Streams, target: Target, phases: dict[str, float]) -> GrpcHealth:
-    """Send the request and set ``phases["first-byte"]``.
+    """Send the health check request, and record ``phases["first-byte"]``.
 
-    Raises ProbeError: `timeout`, `closed` (before any HTTP/2 data) or `answer` (no HTTP/2 or no gRPC). If the server
-    closes the connection later, for example because it requires a client certificate, its health is unknown.
+    Raise ProbeError with the kind `timeout`, `closed` (before any HTTP/2 data arrived) or `answer` (the server does not
+    speak HTTP/2 or gRPC). If the server closes the connection later, for example because it requires a client
+    certificate, its health is reported as unknown.
     """
     from h2.exceptions import ProtocolError
 
@@ -41,7 +45,7 @@ async def health(streams: Streams, target: Target, phases: dict[str, float]) -> 
     try:
         try:
             async with asyncio.timeout(target.timeout):
-                # An empty HealthCheckRequest asks about the whole server.
+                # An empty HealthCheckRequest queries the health of the whole server.
                 response = await connection.exchange(PATH, b"")
         finally:
             if connection.first_read_at is not None:
@@ -66,8 +70,8 @@ def _read_health(response: GrpcResponse, target: Target, phases: dict[str, float
     if code == "0":
         status = _STATUS.get(read_number(response.message, 1), "unknown")
         return GrpcHealth(status == "serving", status)
-    if code in _SILENT:
-        return GrpcHealth(None, _SILENT[code])
+    if code in _NO_HEALTH_REPORT:
+        return GrpcHealth(None, _NO_HEALTH_REPORT[code])
     problem = response.headers.get("grpc-message") or (f"gRPC status {code}" if code else "no gRPC response")
     evidence = (*target.route, f"HTTP {response.headers.get(':status', 'none')}, grpc-status {code or 'none'}")
     raise ProbeError("answer", f"the health call failed: {problem}", evidence=evidence, phases=phases)

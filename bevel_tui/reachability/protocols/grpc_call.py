@@ -1,7 +1,7 @@
-"""gRPC calls with one request and one response, over a connection that the Dialer has opened and that is verified.
+"""Unary gRPC calls over a verified connection that the Dialer has opened.
 
-Messages are bytes: the caller encodes them. The library `h2` handles HTTP/2. A gRPC library would open its own
-connection, without the Dialer and the verified handshake.
+Messages are raw bytes, which the caller encodes. HTTP/2 is handled by the `h2` library, because a gRPC library would
+open its own connection, bypassing the Dialer and the verified handshake.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 class Status(IntEnum):
-    """The status codes of gRPC that callers tell apart."""
+    """The gRPC status codes that callers need to distinguish."""
 
     UNKNOWN = 2
     DEADLINE_EXCEEDED = 4
@@ -37,7 +37,7 @@ class Status(IntEnum):
 
 
 class GrpcError(Exception):
-    """A server's refusal of a call. `details` is a message google.rpc.Status, or empty."""
+    """A failed gRPC call. `details` is a serialized google.rpc.Status message, or empty."""
 
     def __init__(self, status: int, message: str, details: bytes = b"") -> None:
         super().__init__(message)
@@ -47,12 +47,12 @@ class GrpcError(Exception):
 
 
 def frame_message(message: bytes) -> bytes:
-    """A message with gRPC's five bytes: not compressed, and its length."""
+    """Prefix a message with gRPC's five-byte header, which holds the compression flag (off) and the length."""
     return b"\0" + len(message).to_bytes(4, "big") + message
 
 
 def send_within_window(connection: H2Connection, stream: int, data: bytes) -> bytes:
-    """Send as much of `data` as the other side's flow control allows, and return the rest."""
+    """Send as much of `data` as the peer's flow control window allows, and return the rest."""
     while size := min(len(data), connection.local_flow_control_window(stream), connection.max_outbound_frame_size):
         connection.send_data(stream, data[:size])
         data = data[size:]
@@ -61,7 +61,7 @@ def send_within_window(connection: H2Connection, stream: int, data: bytes) -> by
 
 @dataclass(slots=True)
 class GrpcResponse:
-    """What a server has sent for one call. `headers` includes the trailers."""
+    """The server's response to one call. `headers` includes the trailers."""
 
     headers: dict[str, str] = field(default_factory=dict)
     body: bytearray = field(default_factory=bytearray)
@@ -69,11 +69,11 @@ class GrpcResponse:
 
     @property
     def message(self) -> bytes:
-        """The body without gRPC's five bytes."""
+        """The body without gRPC's five-byte header."""
         return bytes(self.body[5:])
 
     def read_result(self, unanswered: GrpcError) -> bytes | GrpcError:
-        """The message or the server's refusal. `unanswered` if the server has sent no status."""
+        """Return the response message, the server's error, or `unanswered` if the server sent no status."""
         status = self.headers.get("grpc-status", "")
         if status == "0":
             return self.message
@@ -84,7 +84,7 @@ class GrpcResponse:
 
 
 class GrpcConnection:
-    """An open connection, for one caller at a time."""
+    """An open gRPC connection. It must not be used by several callers at once."""
 
     def __init__(self, streams: Streams, authority: str) -> None:
         from h2.config import H2Configuration
@@ -94,21 +94,24 @@ class GrpcConnection:
         self._authority = authority
         self._connection = H2Connection(H2Configuration(client_side=True, header_encoding="utf-8"))
         self._connection.initiate_connection()
-        #: the start of what the server has sent, as evidence if it is not HTTP/2
+        #: the first bytes from the server, kept as evidence in case it does not speak HTTP/2
         self.first_bytes = b""
         #: `time.perf_counter()` when the server first sent data or closed the connection
         self.first_read_at: float | None = None
         self.speaks_http2 = False
 
     async def call(self, path: str, request: bytes, seconds: float) -> bytes:
-        """The response to a request. Raises GrpcError, also if the time passes or the connection is lost."""
+        """Send a request and return the response.
+
+        Raise GrpcError if the call fails, times out or loses the connection.
+        """
         (result,) = await self.call_all(path, [request], seconds)
         if isinstance(result, GrpcError):
             raise result
         return result
 
     async def call_all(self, path: str, requests: Sequence[bytes], seconds: float) -> list[bytes | GrpcError]:
-        """Send several requests at the same time, and return the response or the error of each."""
+        """Send several requests concurrently, and return the response or error for each."""
         from h2.exceptions import H2Error
 
         responses = [GrpcResponse() for _ in requests]
@@ -123,9 +126,10 @@ class GrpcConnection:
         return [response.read_result(unanswered) for response in responses]
 
     async def exchange(self, path: str, request: bytes) -> GrpcResponse:
-        """Send a request and return the response with any status, or a part of it if the server closes the connection.
+        """Send a request and return the response whatever its status. It is partial if the server closes the
+        connection.
 
-        The caller limits the time. Raises h2's errors and OSError.
+        The caller must apply a timeout. Errors from h2 and OSError are propagated.
         """
         response = GrpcResponse()
         await self._transfer(path, [request], [response])
@@ -189,7 +193,10 @@ class GrpcConnection:
 
 @contextlib.asynccontextmanager
 async def connect_grpc(target: Target, pem: str) -> AsyncIterator[GrpcConnection]:
-    """Connect to a server whose certificate the CA in `pem` has issued for `target.host`. Raises ProbeError."""
+    """Connect to a server, and verify that the CA in `pem` issued its certificate for `target.host`.
+
+    Raise ProbeError on failure.
+    """
     phases: dict[str, float] = {}
     async with contextlib.AsyncExitStack() as stack:
         try:
@@ -197,5 +204,5 @@ async def connect_grpc(target: Target, pem: str) -> AsyncIterator[GrpcConnection
                 secured(target, tls.context(tls.Trust(pem), ("h2",)), phases, sni=target.host)
             )
         except ssl.SSLCertVerificationError as error:
-            raise ProbeError("other-ca", f"the certificate was refused: {error.verify_message}") from None
+            raise ProbeError("other-ca", f"the certificate was rejected: {error.verify_message}") from None
         yield GrpcConnection(streams, f"{target.host}:{target.port}")

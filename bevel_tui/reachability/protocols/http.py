@@ -1,4 +1,4 @@
-"""One HTTP request over a verified connection, and the gateway's part in the answer."""
+"""Send an HTTP request over a verified connection, and recognize error responses that come from the gateway."""
 
 from __future__ import annotations
 
@@ -57,14 +57,15 @@ def quote_response(response: Response, target: Target) -> tuple[str, ...]:
 
 
 def must_be_served(response: Response, target: Target, phases: dict[str, float]) -> None:
-    """Raise ProbeError if the request did not reach the component (HAProxy and Envoy).
+    """Raise ProbeError if the response shows that the gateway (HAProxy or Envoy) did not deliver the request to the
+    component.
 
-    404 comes from a gateway without the route, or from another server. 502 to 504 mean a route without a backend. Envoy
-    adds a header to answers from a backend.
+    A 404 comes from a gateway that has no such route, or from another server. 502 to 504 mean that the route has no
+    backend. Envoy adds a header to responses that do come from a backend.
     """
     if response.status == 404 and "x-envoy-upstream-service-time" not in response.headers:
         body = f": {response.first_line}" if response.first_line else ""
-        problem = f"the request for {target.host} gets HTTP 404{body}"
+        problem = f"the request for {target.host} returned HTTP 404{body}"
         raise ProbeError("route", problem, evidence=quote_response(response, target), phases=phases)
     if response.status in (502, 503, 504) and not as_json(response):
         problem = (

@@ -1,7 +1,7 @@
-"""A minimal HTTP/1.1 request over a connection of the Dialer.
+"""A minimal HTTP/1.1 client for connections opened by the Dialer.
 
-HTTP client libraries open their own connections. Probes need the Dialer, a host name that differs from the address,
-and times by phase. This module writes the request, and the standard library parses the response.
+HTTP client libraries open their own connections, but probes need the Dialer, a hostname that differs from the address,
+and per-phase timings. So this module writes the request itself, and uses the standard library to parse the response.
 """
 
 from __future__ import annotations
@@ -16,12 +16,12 @@ from email.message import Message
 
 from bevel_tui.reachability.protocols.streams import ProbeError, Streams, Target
 
-#: the largest response of a probe; a Fabric peer's metrics are the longest that probes read
+#: the maximum response size for a probe; the largest response that probes read is a Fabric peer's metrics page
 _LIMIT = 1024 * 1024
 
 
 class ResponseTooLongError(ProbeError):
-    """A response is longer than the caller accepts."""
+    """The response exceeds the caller's size limit."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,9 +67,10 @@ async def exchange(
     default_port: int = 80,
     limit: int = _LIMIT,
 ) -> Response:
-    """Send one request, read one response, and set ``phases["first-byte"]``.
+    """Send one request, read one response, and record ``phases["first-byte"]``.
 
-    Raises ProbeError: `timeout`, `closed` (without any data) or `answer` (not HTTP; ResponseTooLongError after `limit` bytes).
+    Raise ProbeError with the kind `timeout`, `closed` (no data was received) or `answer` (the response is not HTTP).
+    Raise ResponseTooLongError if the response exceeds `limit` bytes.
     """
     reader, writer = streams
     host = target.host if target.port == default_port else f"{target.host}:{target.port}"
@@ -87,7 +88,8 @@ async def exchange(
                 data += chunk
                 if len(data) > limit:
                     raise ResponseTooLongError("answer", f"the response is longer than {limit} bytes", phases=phases)
-                # each attempt copies all data, so a long response is only parsed when the server closes the connection
+                # Each parse attempt copies all data, so a long response is only parsed once the server closes the
+                # connection.
                 if not chunk or len(data) <= _LIMIT:
                     response = _parse_response(bytes(data), method, ended=not chunk)
                     if response is not None:
@@ -111,8 +113,8 @@ async def exchange(
     raise ProbeError("closed", "the connection was closed without a response", phases=phases)
 
 
-class _Wire:
-    """The part of a socket that `http.client` uses: a file to read."""
+class _FakeSocket:
+    """A fake socket that lets `http.client` parse a response from bytes."""
 
     def __init__(self, data: bytes) -> None:
         self._data = data
@@ -122,18 +124,18 @@ class _Wire:
 
 
 def _parse_response(data: bytes, method: str, *, ended: bool) -> Response | None:
-    """The response if `data` is complete, else None. Raises http.client.HTTPException for other protocols."""
+    """Parse a response, or return None if `data` is incomplete. Raise http.client.HTTPException if it is not HTTP."""
     if not data:
         return None
     if b"\r\n\r\n" not in data and not ended:
         if not b"HTTP/".startswith(data[:5]) and not data.startswith(b"HTTP/"):
             raise http.client.BadStatusLine(data[:40].decode("ascii", "replace"))
         return None
-    response = http.client.HTTPResponse(_Wire(data), method=method)  # type: ignore[arg-type]
+    response = http.client.HTTPResponse(_FakeSocket(data), method=method)  # type: ignore[arg-type]
     try:
         response.begin()
         if response.length is None and not response.chunked and not ended:
-            return None  # the end of the connection is the end of the body
+            return None  # the body continues until the connection is closed
         body = response.read()
     except http.client.IncompleteRead:
         return None

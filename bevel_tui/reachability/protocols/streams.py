@@ -1,4 +1,4 @@
-"""Connections for probes, with times by phase and classified failures."""
+"""Open connections for probes, timing each phase and classifying failures."""
 
 from __future__ import annotations
 
@@ -13,9 +13,10 @@ from typing import Literal
 
 from bevel_tui.reachability.protocols.dialer import Dialer
 
-#: kinds of failure. `closed`: closed after it was accepted; `route`: the answer is HTTP 404; `backend`:
-#: the route has no backend; `answer`: an unexpected answer, or the component reports a problem; `no-peers`, `halted`:
-#: a node without peers, a chain without new blocks; `unlisted`: a network map without some of the nodes
+#: The kinds of failure. `closed`: the connection was accepted and then closed. `route`: the response is HTTP 404.
+#: `backend`: the route has no backend. `answer`: the response is unexpected, or the component reports a problem.
+#: `no-peers`: a node has no peers. `halted`: a chain has no new blocks. `unlisted`: some nodes are missing from a
+#: network map.
 FailureKind = Literal[
     "refused", "timeout", "unreachable", "closed", "tls", "old-protocol", "other-ca", "wrong-name", "expired", "default-certificate", "trust",
     "route", "backend", "answer", "no-peers", "halted", "unlisted",
@@ -23,7 +24,9 @@ FailureKind = Literal[
 
 
 class ProbeError(Exception):
-    """The failure of a probe: kind, one sentence, facts, and the seconds of completed phases."""
+    """A failed probe, with the kind of failure, a one-sentence summary, evidence, and the duration of each completed
+    phase.
+    """
 
     def __init__(
         self,
@@ -44,10 +47,10 @@ class ProbeError(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Target:
-    """The target of a probe. `host` is sent in SNI and in the Host header; `via` (an address, or `host`) is the
-    connection's target.
+    """The target of a probe.
 
-    `sockets` limits open connections. Waiting for it does not count in measured times.
+    `host` is sent in SNI and in the Host header, and `via` is the address or hostname to connect to. `sockets` limits
+    the number of open connections. Time spent waiting for it is not included in the timings.
     """
 
     host: str
@@ -59,7 +62,7 @@ class Target:
 
     @property
     def route(self) -> tuple[str, ...]:
-        """A line of evidence if the Dialer's map redirects the connection."""
+        """A line of evidence describing the redirection, if the Dialer redirects this connection."""
         address, port = self.dialer.route(self.via, self.port)
         if (address, port) == (self.via, self.port):
             return ()
@@ -71,7 +74,10 @@ Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
 @contextlib.asynccontextmanager
 async def connected(target: Target, phases: dict[str, float]) -> AsyncIterator[Streams]:
-    """Open a TCP connection, close it at the end, and set ``phases["connect"]``. Raises ProbeError."""
+    """Open a TCP connection for the duration of the block, and record ``phases["connect"]``.
+
+    Raise ProbeError on failure.
+    """
     async with target.sockets or contextlib.nullcontext():
         try:
             with _measure(phases, "connect"):
@@ -81,7 +87,7 @@ async def connected(target: Target, phases: dict[str, float]) -> AsyncIterator[S
         try:
             yield reader, writer
         finally:
-            # abort instead of close, because a TLS peer that does not answer close_notify would delay the probe
+            # Abort rather than close, because a TLS peer that ignores close_notify would delay the probe.
             writer.transport.abort()
 
 
@@ -98,10 +104,11 @@ def _measure(phases: dict[str, float], name: str) -> Iterator[None]:
 async def secured(
     target: Target, context: ssl.SSLContext, phases: dict[str, float], *, sni: str | None = None
 ) -> AsyncIterator[Streams]:
-    """Open a TLS connection, and set the times of connect and tls in ``phases``. `sni` None sends no name.
+    """Open a TLS connection, and record the connect and tls timings in ``phases``. If `sni` is None, no server name is
+    sent.
 
-    Raises ProbeError (`tls`, `closed`, `timeout`...). ssl.SSLCertVerificationError is passed on, because the caller
-    decides about certificates that fail verification.
+    Raise ProbeError (`tls`, `closed`, `timeout`...) on failure. ssl.SSLCertVerificationError is propagated, so that the
+    caller can decide how to report a certificate that fails verification.
     """
     async with connected(target, phases) as (reader, writer):
         try:
@@ -135,17 +142,17 @@ def _explain_no_connection(error: OSError, target: Target) -> tuple[FailureKind,
     if isinstance(error, TimeoutError) and not error.errno:
         return "timeout", f"no response from {address} within {target.timeout:g} s"
     if isinstance(error, ConnectionRefusedError):
-        return "refused", f"{address} refuses the connection"
+        return "refused", f"{address} refused the connection"
     kind: FailureKind = "timeout" if error.errno == errno.ETIMEDOUT else "unreachable"
     return kind, f"{address} cannot be reached: {error.strerror or error}"
 
 
 @dataclass(frozen=True, slots=True)
 class ProbeResult:
-    """The success of a probe: one sentence, evidence, and seconds by phase. `warning`: there is a weakness, named by
-    `code`.
+    """A successful probe, with a one-sentence summary, evidence, and the duration of each phase in seconds.
 
-    `facts` are compared between clusters (chain id, genesis, certificate).
+    If `warning` is set, `code` identifies the issue. `facts` are compared across clusters (chain ID, genesis,
+    certificate).
     """
 
     words: str

@@ -1,7 +1,7 @@
-"""The TLS probe: a handshake with SNI, verified with the organization's own CA certificate.
+"""The TLS probe, which performs a handshake with SNI and verifies it against the organization's CA certificate.
 
-After a failed verification, a second handshake without verification reads the certificate, and a third one without
-SNI shows whether it is the gateway's default certificate.
+If verification fails, a second, unverified handshake reads the certificate, and a third one without SNI shows whether
+it is the gateway's default certificate.
 """
 
 from __future__ import annotations
@@ -20,15 +20,15 @@ from bevel_tui.tasks import gather_or_stop
 _NAME_MISMATCH = 62
 _ADDRESS_MISMATCH = 64
 _EXPIRED = 10
-#: a certificate that expires within this many days gives a warning
+#: warn if a certificate expires within this many days
 EXPIRY_WARNING = 30
 
 
 @dataclass(frozen=True, slots=True)
 class Trust:
-    """Requirements for a server's certificate: issued by `pem`, and valid for the host or one of `names`.
+    """Requirements for a server's certificate: it must be issued by `pem`, and be valid for the host or one of `names`.
 
-    `token` is a bearer token for HTTP requests. It belongs here, so that only a verified server gets it.
+    `token` is a bearer token for HTTP requests. It is stored here so that it is only ever sent to a verified server.
     """
 
     pem: str
@@ -37,14 +37,15 @@ class Trust:
 
     @property
     def headers(self) -> dict[str, str]:
-        """The HTTP header with the token, if there is one."""
+        """The Authorization header for the token, if there is a token."""
         return {"Authorization": f"Bearer {self.token}"} if self.token else {}
 
 
 async def tls(target: Target, trust: Trust | None, *, alpn: tuple[str, ...] = ()) -> ProbeResult:
-    """Do a handshake with SNI. Verify the certificate with `trust`, or only describe it if there is none.
+    """Perform a TLS handshake with SNI, and verify the certificate against `trust`. If `trust` is None, only describe
+    it.
 
-    Raises ProbeError. The evidence of a failed verification contains the server's certificate.
+    Raise ProbeError on failure. If verification fails, the evidence includes the server's certificate.
     """
     phases: dict[str, float] = {}
     verifying = context(trust, alpn)
@@ -61,7 +62,7 @@ async def tls(target: Target, trust: Trust | None, *, alpn: tuple[str, ...] = ()
         summary = "the TLS handshake succeeded (not verified, because no CA certificate is available)"
         return ProbeResult(summary, evidence, phases, facts=facts)
     if certificate and trust.names and not names_any_of(certificate, (target.host, *trust.names)):
-        summary = f"the certificate is not valid for {target.host}: it was issued for {', '.join(certificate.names) or 'nobody'}"
+        summary = f"the certificate is not valid for {target.host}: it was issued for {', '.join(certificate.names) or 'no hostname'}"
         raise ProbeError("wrong-name", summary, evidence=evidence, phases=phases)
     days_left = certificates.days_left(certificate) if certificate else None
     if days_left is not None and days_left < EXPIRY_WARNING:
@@ -89,13 +90,16 @@ def served_certificate(writer: asyncio.StreamWriter) -> ServerCertificate | None
 
 
 def names_any_of(certificate: ServerCertificate, hosts: tuple[str, ...]) -> bool:
-    """Whether the certificate contains one of the names. A wildcard stands for one label (RFC 6125)."""
+    """Return whether the certificate is valid for any of the hosts. A wildcard matches exactly one label (RFC 6125)."""
     names = {name.lower() for name in certificate.names}
     return any(host in names or f"*.{host.partition('.')[2]}" in names for host in (h.lower() for h in hosts))
 
 
 def _is_default_certificate(served: ServerCertificate, anonymous: ServerCertificate | None, host: str) -> bool:
-    """`anonymous` is the certificate for a handshake without a host name."""
+    """Return whether `served` is the gateway's default certificate.
+
+    `anonymous` is the certificate served without SNI.
+    """
     if served.known_default:
         return True
     return not names_any_of(served, (host,)) and anonymous is not None and anonymous.fingerprint == served.fingerprint
@@ -104,7 +108,7 @@ def _is_default_certificate(served: ServerCertificate, anonymous: ServerCertific
 async def wrong_certificate_error(
     target: Target, error: ssl.SSLCertVerificationError, phases: dict[str, float]
 ) -> ProbeError:
-    """The error for a wrong certificate, with a description of it."""
+    """Build the error for a certificate that failed verification, with the certificate's details as evidence."""
     certificate, anonymous = await gather_or_stop(
         _read_certificate(target, target.host), _read_certificate(target, None)
     )
@@ -115,7 +119,7 @@ async def wrong_certificate_error(
     kind: FailureKind = "other-ca"
     if error.verify_code in (_NAME_MISMATCH, _ADDRESS_MISMATCH):
         kind = "wrong-name"
-        certificate_names = ", ".join(certificate.names) if certificate and certificate.names else "nobody"
+        certificate_names = ", ".join(certificate.names) if certificate and certificate.names else "no hostname"
         problem = f"the certificate is not valid for {target.host}: it was issued for {certificate_names}"
     elif error.verify_code == _EXPIRED:
         kind = "expired"

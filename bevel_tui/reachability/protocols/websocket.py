@@ -1,4 +1,4 @@
-"""Messages of a WebSocket over a connection of the Dialer."""
+"""Receive WebSocket messages from a target, using the Dialer's routes."""
 
 from __future__ import annotations
 
@@ -8,17 +8,16 @@ from collections.abc import AsyncGenerator
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.reachability.protocols.tls import Trust, context
 
-#: seconds between two pings, which notice a silent connection and keep a gateway from closing it
+#: seconds between pings, which detect a dead connection and stop a gateway from closing an idle one
 _HEARTBEAT = 20.0
 #: the largest accepted message in bytes
 _LIMIT = 4 * 1024 * 1024
 
 
 async def receive_messages(target: Target, first_message: str, trust: Trust | None = None) -> AsyncGenerator[str]:
-    """Connect, over TLS if there is a `trust`, send `first_message`, and yield the text messages that arrive until the server closes the
-    connection.
+    """Connect, send `first_message`, and yield incoming text messages until the server closes the connection.
 
-    Raises ProbeError if there is no connection, or if it is lost.
+    TLS is used if `trust` is given. Raise ProbeError if the connection cannot be opened or is lost.
     """
     import aiohttp
 

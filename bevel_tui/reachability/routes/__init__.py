@@ -1,1 +1,1 @@
-"""Compare the routes in a cluster with the plan: the objects between the gateway and the ledger."""
+"""Compare a cluster's routes, which are the objects between the gateway and the ledger, with the plan."""

@@ -1,6 +1,6 @@
 """Find the object that breaks a path: the route, its backend, the gateway's certificate, or the published address.
 
-Pure: objects in, verdicts out.
+This module only evaluates the objects that it is given, and never reads from a cluster itself.
 """
 
 from __future__ import annotations
@@ -20,13 +20,15 @@ from bevel_tui.records.objects import JsonView, KubeObject, KubeService
 from bevel_tui.records.steps import Endpoint
 
 _REDEPLOY = (
-    "Deploy again to create a missing object. For a changed one, `bevel-tui diagnose` shows how to undo the change."
+    "Deploy again to create a missing object. If it was modified, `bevel-tui diagnose` shows how to undo the change."
 )
 
 
 class RouteChecker:
-    """Verdicts on the objects of one cluster. `kubectl` is the start of commands in remedies (``kubectl --context
-    x``)."""
+    """Checks the route objects of one cluster.
+
+    `kubectl` is the command prefix for remedies, such as ``kubectl --context x``.
+    """
 
     def __init__(self, edge: RouteObjects, kubectl: str = "kubectl") -> None:
         self.edge = edge
@@ -35,19 +37,22 @@ class RouteChecker:
     # ------------------------------------------------------------ the route
 
     def route(self, endpoint: Endpoint) -> CheckOutcome | None:
-        """Whether an object routes the endpoint to the planned Service. None: no access."""
+        """Check that an object routes the endpoint to the planned Service.
+
+        Return None if the routes could not be read.
+        """
         routes = [route for route in self.edge.routes if _is_route_for(endpoint, route)]
         kinds = [routes[0].kind] if routes else self._list_route_kinds(endpoint)
         planned = Backend.planned(endpoint.service)
         run = f"{self._kubectl} -n {planned.namespace} get {','.join(kinds).lower()}"
         if routes:
-            return self._judge_routes(endpoint, routes, planned, run)
+            return self._evaluate_routes(endpoint, routes, planned, run)
         if any(self.edge.of(kind) is None for kind in kinds):
             return None
         wanted = f"uses port {endpoint.port}" if endpoint.protocol == "tcp" else f"matches the host {endpoint.host}"
-        return _failed_verdict("route-missing", f"no {' or '.join(kinds)} {wanted}", run)
+        return _make_failure("route-missing", f"no {' or '.join(kinds)} {wanted}", run)
 
-    def _judge_routes(self, endpoint: Endpoint, routes: Sequence[Route], planned: Backend, run: str) -> CheckOutcome:
+    def _evaluate_routes(self, endpoint: Endpoint, routes: Sequence[Route], planned: Backend, run: str) -> CheckOutcome:
         served = [route for route in routes if self.edge.gateway == "ambassador" or route.gateway == self.edge.name]
         usable = [route for route in served if _fits_protocol(endpoint, route)]
         fault = _find_route_fault(endpoint, usable) if usable else self._explain_unusable(routes, served)
@@ -56,7 +61,7 @@ class RouteChecker:
         verdict = self._check_backend(endpoint, planned, usable, run)
         if verdict.passed and endpoint.probe == "ws" and not any(route.allows_websocket for route in usable):
             summary = f"{usable[0].words} does not allow WebSocket upgrades (allow_upgrade)"
-            return _failed_verdict("route-no-upgrade", summary, run, _route_lines(routes))
+            return _make_failure("route-no-upgrade", summary, run, _route_lines(routes))
         return verdict
 
     def _list_route_kinds(self, endpoint: Endpoint) -> Sequence[str]:
@@ -64,27 +69,29 @@ class RouteChecker:
         return [kind for kind in kinds if kind.startswith("TCP") == (endpoint.protocol == "tcp")] or list(kinds)
 
     def _explain_unusable(self, routes: Sequence[Route], served: Sequence[Route]) -> CheckOutcome:
-        """Either the gateway serves none of the routes, or those that it serves treat TLS wrongly."""
+        """Explain why no route is usable: either the gateway serves none of them, or those it serves have the wrong TLS
+        setting.
+        """
         if not served:
             route = routes[0]
-            choice = "has the class" if route.kind == "Ingress" else "names the Gateway"
-            return _failed_verdict("route-class", f"{route.words} {choice} {route.gateway} instead of {self.edge.name}")
+            choice = "has the class" if route.kind == "Ingress" else "refers to the Gateway"
+            return _make_failure("route-class", f"{route.words} {choice} {route.gateway} instead of {self.edge.name}")
         route = served[0]
         problem = (
             "passes TLS through, but the component uses plain HTTP"
             if route.passthrough
             else "does not pass TLS through"
         )
-        return _failed_verdict("route-passthrough", f"{route.words} {problem}")
+        return _make_failure("route-passthrough", f"{route.words} {problem}")
 
     def _check_backend(self, endpoint: Endpoint, planned: Backend, routes: Sequence[Route], run: str) -> CheckOutcome:
         for route in routes:
             if route.backend is not None and self._is_planned_backend(route.backend, planned):
-                facts = {"backend": endpoint.service}  # the target of the check route-backend
+                facts = {"backend": endpoint.service}  # the target of the route-backend check
                 return CheckOutcome("ok", f"{route.words} points to {planned}", _route_lines(routes), facts=facts)
         first = routes[0]
         summary = f"{first.words} points to {first.backend or 'nothing'}, but the plan specifies {planned}"
-        return _failed_verdict("route-elsewhere", summary, run, _route_lines(routes))
+        return _make_failure("route-elsewhere", summary, run, _route_lines(routes))
 
     def _is_planned_backend(self, route: Backend, planned: Backend) -> bool:
         if (route.namespace, route.service) != (planned.namespace, planned.service):
@@ -98,7 +105,7 @@ class RouteChecker:
     # ------------------------------------------------------------ the backend
 
     def backend(self, endpoint: Endpoint) -> CheckOutcome | None:
-        """Whether the Service has the port and a ready pod. None: no access."""
+        """Check that the Service has the port and a ready pod. Return None if the objects could not be read."""
         planned = Backend.planned(endpoint.service)
         if self.edge.of("Service") is None or self.edge.of("EndpointSlice") is None:
             return None
@@ -106,19 +113,20 @@ class RouteChecker:
         service = self.edge.find_service(planned.namespace, planned.service)
         run = f"{self._kubectl} -n {planned.namespace} describe service {planned.service}"
         if service is None:
-            return _failed_verdict("route-no-service", f"Service {service_name} does not exist", run)
+            return _make_failure("route-no-service", f"Service {service_name} does not exist", run)
         ports = {port.get("port"): port.get("name") for port in service.ports}
         if planned.port not in ports:
             had = ", ".join(str(port) for port in ports) or "none"
             summary = f"Service {service_name} has no port {planned.port}"
-            return _failed_verdict("route-no-port", summary, run, (f"its ports: {had}",))
+            return _make_failure("route-no-port", summary, run, (f"its ports: {had}",))
         ready, waiting = self._pods_behind(planned, ports[planned.port])
         if not ready:
             summary = f"no pod behind Service {service_name} is ready"
             fact = f"not ready: {', '.join(waiting)}" if waiting else "none of the Service's pods has an address yet"
             remedy = f"Find out why the Service's pods are not ready: {self._kubectl} -n {planned.namespace} get pods."
-            return _failed_verdict("route-nobody-ready", summary, run, (fact,), remedy)
-        return CheckOutcome("ok", f"{len(ready)} ready behind Service {service_name}", (f"ready: {', '.join(ready)}",))
+            return _make_failure("route-nobody-ready", summary, run, (fact,), remedy)
+        pods = "1 ready pod" if len(ready) == 1 else f"{len(ready)} ready pods"
+        return CheckOutcome("ok", f"Service {service_name} has {pods}", (f"ready: {', '.join(ready)}",))
 
     def _pods_behind(self, planned: Backend, port: str | None) -> tuple[list[str], list[str]]:
         ready: list[str] = []
@@ -140,19 +148,21 @@ class RouteChecker:
     # ------------------------------------------------------------ the gateway's own certificate
 
     def certificate(self, endpoint: Endpoint) -> CheckOutcome | None:
-        """Whether the gateway has a certificate for the host. None: it needs none (passthrough, plain), or this is
-        unknown."""
+        """Check that the gateway has a valid certificate for the host.
+
+        Return None if it needs none (TLS passthrough or plain text), or if the certificate could not be read.
+        """
         host = self._find_host(endpoint)
         if host is None:
             return None
         secret_key = secret_of(host)
         if secret_key is None and read_host_pattern(host) == "*":
             summary = f"{endpoint.host} has no Host resource: the gateway presents its own certificate through the catch-all {describe_host(host)}"
-            return _failed_verdict("route-no-host", summary, f"{self._kubectl} get host -A")
+            return _make_failure("route-no-host", summary, f"{self._kubectl} get host -A")
         if secret_key is None:
             summary = f"{describe_host(host)} has no certificate (tlsSecret)"
             run = f"{self._kubectl} -n {host.namespace} get {host.kind.lower()} {host.name} -o yaml"
-            return _failed_verdict("route-no-secret", summary, run)
+            return _make_failure("route-no-secret", summary, run)
         if secret_key not in self.edge.certificates:
             return None
         pem = self.edge.certificates[secret_key]
@@ -160,11 +170,14 @@ class RouteChecker:
         run = f"{self._kubectl} -n {secret_key[0]} describe secret {secret_key[1]}"
         if pem is None:
             summary = f"{describe_host(host)} refers to Secret {secret}, which contains no certificate (tls.crt)"
-            return _failed_verdict("route-no-secret", summary, run)
-        return _judge_certificate(endpoint, pem, secret, run)
+            return _make_failure("route-no-secret", summary, run)
+        return _evaluate_certificate(endpoint, pem, secret, run)
 
     def served(self, endpoint: Endpoint, fingerprint: str) -> CheckOutcome | None:
-        """Whether the gateway uses the certificate in its Secret. None: unknown."""
+        """Check that the gateway serves the certificate stored in its Secret.
+
+        Return None if that cannot be determined.
+        """
         verdict = self.certificate(endpoint)
         if verdict is None or not verdict.passed:
             return verdict
@@ -174,7 +187,7 @@ class RouteChecker:
         summary = f"the certificate that the gateway serves for {endpoint.host} differs from the one in its Secret"
         facts = (f"served SHA-256: {fingerprint}", *certificate.evidence())
         remedy = "The gateway has not loaded the certificate. Check the gateway's log, or restart its pods."
-        return _failed_verdict("route-stale-certificate", summary, f"{self._kubectl} get host -A", facts, remedy)
+        return _make_failure("route-stale-certificate", summary, f"{self._kubectl} get host -A", facts, remedy)
 
     def _stored_certificate(self, endpoint: Endpoint) -> ServerCertificate | None:
         host = self._find_host(endpoint)
@@ -183,7 +196,9 @@ class RouteChecker:
         return certificates.read_pem(pem) if pem else None
 
     def _find_host(self, endpoint: Endpoint) -> KubeObject | None:
-        """The Host whose certificate the gateway uses for an endpoint. None if the gateway does not terminate TLS."""
+        """Return the Host whose certificate the gateway uses for an endpoint, or None if the gateway does not terminate
+        TLS.
+        """
         if self.edge.gateway != "ambassador" or not endpoint.over_tls:
             return None
         return host_of(self.edge, endpoint.host)
@@ -191,8 +206,10 @@ class RouteChecker:
     # ------------------------------------------------------------ the address
 
     def address(self, endpoint: Endpoint, addresses: Sequence[str]) -> CheckOutcome | None:
-        """Whether an Ingress' status has the gateway's address, because external-dns uses it. None: no Ingress has an
-        address."""
+        """Check that the Ingress status has the gateway's address, because external-dns publishes that address.
+
+        Return None if no Ingress has an address.
+        """
         addresses_by_route: dict[str, list[str]] = {}
         for route in self.edge.routes:
             if route.serves(endpoint.host) and route.gateway == self.edge.name and (stated := _read_addresses(route)):
@@ -220,32 +237,32 @@ def _fits_protocol(endpoint: Endpoint, route: Route) -> bool:
 
 
 def _find_route_fault(endpoint: Endpoint, routes: Sequence[Route]) -> CheckOutcome | None:
-    """The reason why the gateway cannot apply routes that fit the endpoint."""
+    """Return the reason why the gateway cannot apply the routes that match the endpoint, if any."""
     if endpoint.protocol == "tcp" and len({route.backend for route in routes}) > 1:
         users = " and by ".join(route.words for route in routes)
         remedy = "Set a different port for one of the nodes (p2p port in the preset), or remove the outdated route."
-        return _failed_verdict("route-twice", f"port {endpoint.port} is used by {users}", remedy=remedy)
+        return _make_failure("route-twice", f"port {endpoint.port} is used by {users}", remedy=remedy)
     refusals = [describe_refusal(route.object) for route in routes if route.kind in GATEWAY_API_ROUTES]
     if refusals and all(refusals):
         summary = f"{routes[0].words} is not accepted: {refusals[0]}"
-        return _failed_verdict("route-refused", summary, remedy=advise_listener(routes[0]))
+        return _make_failure("route-refused", summary, remedy=advise_listener(routes[0]))
     return None
 
 
-def _judge_certificate(endpoint: Endpoint, pem: str, secret: str, run: str) -> CheckOutcome:
+def _evaluate_certificate(endpoint: Endpoint, pem: str, secret: str, run: str) -> CheckOutcome:
     certificate = certificates.read_pem(pem)
     if certificate is None:
-        return _failed_verdict("route-no-secret", f"tls.crt in Secret {secret} is not a certificate", run)
+        return _make_failure("route-no-secret", f"tls.crt in Secret {secret} is not a certificate", run)
     allowed = (endpoint.host, *endpoint.certificate_names)
     if not any(covers_host(name, allowed_name) for name in certificate.names for allowed_name in allowed):
-        summary = f"the certificate in Secret {secret} is not valid for {endpoint.host}: it was issued for {', '.join(certificate.names) or 'nobody'}"
-        return _failed_verdict("route-wrong-name", summary, run, certificate.evidence())
+        summary = f"the certificate in Secret {secret} is not valid for {endpoint.host}: it was issued for {', '.join(certificate.names) or 'no hostname'}"
+        return _make_failure("route-wrong-name", summary, run, certificate.evidence())
     if certificate.expires is not None and certificate.expires < datetime.now(UTC):
         summary = f"the certificate in Secret {secret} expired on {certificate.expires:%Y-%m-%d}"
         remedy = (
             "To renew the certificate, delete the Secret and deploy again, or store a new certificate in the Secret."
         )
-        return _failed_verdict("route-expired", summary, run, certificate.evidence(), remedy)
+        return _make_failure("route-expired", summary, run, certificate.evidence(), remedy)
     return CheckOutcome("ok", f"Secret {secret} contains the certificate for {endpoint.host}", certificate.evidence())
 
 
@@ -258,28 +275,29 @@ def _route_lines(routes: Sequence[Route]) -> tuple[str, ...]:
     return tuple(f"{r.words} -> {r.backend}{', TLS passed through' if r.passthrough else ''}" for r in routes)
 
 
-def _failed_verdict(
+def _make_failure(
     code: str, summary: str, command: str | None = None, evidence: tuple[str, ...] = (), remedy: str = _REDEPLOY
 ) -> CheckOutcome:
     return CheckOutcome("failed", summary, evidence, remedy, code=code, command=command)
 
 
-#: reads the present routes of a cluster; None: no access
+#: reads a cluster's current routes, or returns None if they cannot be read
 ReadEdge = Callable[[], Awaitable[RouteObjects | None]]
-#: there is nothing to compare: the check passes without a result
+#: the outcome when there is nothing to compare: the check passes, and no result is reported
 UNKNOWN = CheckOutcome("ok", "")
 
 
-#: runs a check (its id, its target and one attempt) once for all callers
+#: given a check's ID, target and attempt function, runs the check once and shares the outcome with all callers
 SharedCheck = Callable[[str, str, Callable[[], Awaitable[CheckOutcome]]], Awaitable[CheckOutcome]]
 _RouteQuestion = Callable[[RouteChecker], CheckOutcome | None]
 
 
 @dataclass(frozen=True, slots=True)
 class ObjectChecks:
-    """Object checks of one cluster. `addresses` are the gateway's; `kubectl` is the start of commands in remedies.
+    """Runs the checks on one cluster's route objects.
 
-    Each attempt reads the objects again. Each result is reported once.
+    `addresses` are the gateway's addresses, and `kubectl` is the command prefix for remedies. Each attempt rereads the
+    objects, and each result is reported once.
     """
 
     read: ReadEdge | None
@@ -288,41 +306,47 @@ class ObjectChecks:
     kubectl: str
 
     async def cause(self, endpoint: Endpoint) -> CheckOutcome | None:
-        """The object that differs from the plan, if there is one. It causes the failures of later checks."""
+        """Return the outcome for the first object that differs from the plan, if any.
+
+        It explains the failures of later checks.
+        """
         if self.read is None or await self.read() is None:
             return None
         address = f"{endpoint.host}:{endpoint.port}" if endpoint.protocol == "tcp" else endpoint.host
-        route = await self._check("route-object", address, lambda judge: judge.route(endpoint))
+        route = await self._check("route-object", address, lambda checker: checker.route(endpoint))
         if not route.passed:
             return route
-        backend = await self._check("route-backend", endpoint.service, lambda judge: judge.backend(endpoint))
+        backend = await self._check("route-backend", endpoint.service, lambda checker: checker.backend(endpoint))
         certificate = await self._certificate(endpoint)
-        await self._check("route-address", address, lambda judge: judge.address(endpoint, self.addresses))
+        await self._check("route-address", address, lambda checker: checker.address(endpoint, self.addresses))
         return next((verdict for verdict in (backend, certificate) if not verdict.passed), None)
 
-    async def served(self, endpoint: Endpoint, shaken: CheckOutcome) -> None:
-        """Whether the certificate from a handshake is the one that the gateway should use."""
-        if self.read is not None and "certificate" in shaken.facts:
-            fingerprint = shaken.facts["certificate"]
-            await self._check("route-certificate", endpoint.host, lambda judge: judge.served(endpoint, fingerprint))
+    async def served(self, endpoint: Endpoint, handshake: CheckOutcome) -> None:
+        """Check that the certificate seen in a handshake is the one that the gateway should serve."""
+        if self.read is not None and "certificate" in handshake.facts:
+            fingerprint = handshake.facts["certificate"]
+            await self._check("route-certificate", endpoint.host, lambda checker: checker.served(endpoint, fingerprint))
 
     async def _certificate(self, endpoint: Endpoint) -> CheckOutcome:
-        """Report the certificate only if it is wrong. `served` checks later whether the gateway uses it."""
-        if (await self._judge(lambda judge: judge.certificate(endpoint))).passed:
+        """Check the stored certificate, but only report a failure.
+
+        `served` later checks that the gateway actually uses it.
+        """
+        if (await self._evaluate(lambda checker: checker.certificate(endpoint))).passed:
             return UNKNOWN
-        return await self._check("route-certificate", endpoint.host, lambda judge: judge.certificate(endpoint))
+        return await self._check("route-certificate", endpoint.host, lambda checker: checker.certificate(endpoint))
 
     async def _check(self, check: str, target: str, question: _RouteQuestion) -> CheckOutcome:
-        return await self.ask(check, target, lambda: self._judge(question))
+        return await self.ask(check, target, lambda: self._evaluate(question))
 
-    async def _judge(self, question: _RouteQuestion) -> CheckOutcome:
+    async def _evaluate(self, question: _RouteQuestion) -> CheckOutcome:
         edge = await self.read() if self.read is not None else None
         return (None if edge is None else question(RouteChecker(edge, self.kubectl))) or UNKNOWN
 
 
-async def report_as_consequence(asking: Awaitable[CheckOutcome], cause: CheckOutcome | None) -> CheckOutcome:
-    """A failure behind a wrong object, reported as its consequence."""
-    verdict = await asking
+async def report_as_consequence(pending_check: Awaitable[CheckOutcome], cause: CheckOutcome | None) -> CheckOutcome:
+    """Await a check. If it fails and `cause` is a misconfigured object, mark it as skipped and refer to that cause."""
+    verdict = await pending_check
     if verdict.passed or cause is None:
         return verdict
     return replace(verdict, status="skipped", words=f"{verdict.words}, because {cause.words}", remedy=None, code=None)

@@ -1,4 +1,4 @@
-"""The objects between a cluster's gateway and its nodes, as the checks have read them. Pure."""
+"""A snapshot of the objects between a cluster's gateway and its ledger nodes, as read by the checks."""
 
 from __future__ import annotations
 
@@ -15,10 +15,12 @@ BACKENDS = (("v1", "Service"), ("discovery.k8s.io/v1", "EndpointSlice"))
 
 @dataclass(frozen=True)
 class RouteObjects:
-    """The objects of one cluster by kind, from the relevant namespaces. Kinds without access are missing.
+    """The route objects of one cluster, by kind, from the relevant namespaces. Kinds that could not be read are
+    omitted.
 
-    `certificates` are PEM texts by (namespace, Secret) for the Secrets in Hosts and Ingresses; None: no such Secret,
-    or no certificate in it. `name` is the `Route.gateway` of the routes that the gateway serves.
+    `certificates` holds the PEM text of each Secret that a Host or Ingress refers to, by (namespace, name). The value
+    is None if the Secret is missing or has no certificate. `name` is the `Route.gateway` of the routes that this
+    gateway serves.
     """
 
     gateway: str
@@ -27,33 +29,33 @@ class RouteObjects:
     name: str = "haproxy"
 
     def of(self, kind: str) -> tuple[Object, ...] | None:
-        """All objects of a kind. None: no access."""
+        """Return all objects of a kind, or None if that kind could not be read."""
         return self.objects.get(kind)
 
     def find_service(self, namespace: str, name: str) -> KubeService | None:
-        """The Service with this name."""
+        """Return the Service with this namespace and name, or None if it does not exist."""
         services = map(KubeService, self.of("Service") or ())
         return next((service for service in services if (service.namespace, service.name) == (namespace, name)), None)
 
     @cached_property
     def routes(self) -> tuple[Route, ...]:
-        """The routes in the objects, of any class or Gateway."""
+        """All routes defined by the objects, regardless of their class or Gateway."""
         kinds = GATEWAYS[self.gateway].route_kinds
         return tuple(route for kind in kinds for route in read_routes(kind, self.of(kind) or ()))
 
 
 def describe_host(host: KubeObject) -> str:
-    """``Host namespace/name``."""
+    """Return a Host's display name, in the form ``Host namespace/name``."""
     return f"{host.kind} {host.namespace or ''}/{host.name}"
 
 
 def read_host_pattern(host: KubeObject) -> str:
-    """The names that a Host serves."""
+    """Return the hostname pattern that a Host serves."""
     return host.spec.text("hostname") or "*"
 
 
 def host_of(edge: RouteObjects, name: str) -> KubeObject | None:
-    """The Host for a name: an exact match, or else the longest wildcard."""
+    """Return the Host for a hostname, preferring an exact match and then the longest wildcard."""
 
     def rank(host: KubeObject) -> tuple[bool, int]:
         pattern = read_host_pattern(host)
@@ -64,7 +66,7 @@ def host_of(edge: RouteObjects, name: str) -> KubeObject | None:
 
 
 def secret_of(host: Object) -> tuple[str, str] | None:
-    """The (namespace, name) of a Host's certificate."""
+    """Return the (namespace, name) of a Host's TLS Secret, or None if it has none."""
     host = KubeObject(host)
     secret = host.spec.part("tlsSecret")
     if not secret.flag("name"):
