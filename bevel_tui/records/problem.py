@@ -9,7 +9,7 @@ Every command loads this module to print errors, so it must not have heavy impor
 
 from __future__ import annotations
 
-from dataclasses import KW_ONLY, dataclass
+from dataclasses import KW_ONLY, dataclass, replace
 from typing import Literal
 
 Severity = Literal["error", "warning", "info"]
@@ -43,6 +43,18 @@ class Problem:
     effect: str = ""
     #: whether the problem persists until someone intervenes, so that there is no point in waiting
     is_final: bool = False
+    #: if a cluster would reject part of a plan: that cluster, and the ID of the first affected step
+    cluster: str = ""
+    step: str = ""
+
+    @property
+    def is_certain(self) -> bool:
+        """Whether the problem blocks a deployment rather than just causing a warning."""
+        return self.severity == "error"
+
+    def at_step(self, cluster: str, step: str) -> Problem:
+        """Return a copy of the problem that is attributed to a step of the plan."""
+        return replace(self, cluster=cluster, step=step)
 
 
 class ProblemError(Exception):

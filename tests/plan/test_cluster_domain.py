@@ -16,6 +16,7 @@ from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.cluster_domain import find_other_domain, judge_cluster_domain
+from bevel_tui.plan.decide.obstacle import format_obstacle
 from bevel_tui.plan.running.running import Forbidden
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.service_names import has_short_names
@@ -170,7 +171,7 @@ def test_only_ledgers_that_need_the_default_domain_are_refused(ledger, gateway, 
 def test_the_remedy_offers_short_names_only_where_they_are_possible():
     world = make_world(coredns=OTHER_DOMAIN)
     (new,) = find_obstacles(world, make_preset("besu", service_names="full"))
-    assert str(new) == (
+    assert format_obstacle(new) == (
         "the cluster domain is lab.internal, but the addresses of the nodes contain names that end in cluster.local "
         "[POD-RESOLVE]. Set `platform.service_names: short` in the preset."
     )
@@ -179,7 +180,7 @@ def test_the_remedy_offers_short_names_only_where_they_are_possible():
     world.stop(make_preset("besu"))
     (stopped,) = find_obstacles(world, make_preset("besu"))
     assert (running.is_certain, stopped.is_certain) == (False, True)
-    assert stopped.problem.remedy == running.problem.remedy != new.problem.remedy
+    assert stopped.remedy == running.remedy != new.remedy
 
 
 @pytest.mark.parametrize("host", ["db.shop", "db.shop.svc", "db.shop.svc.cluster.local.", "db.shop.svc.lab.internal"])

@@ -13,10 +13,10 @@ from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.operations.deploy.step_readers import list_step_readers
 from bevel_tui.plan.decide.decision import list_unsettled
-from bevel_tui.plan.decide.obstacle import Obstacle
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.admission import AdmissionTrial
 from bevel_tui.plan.decide.steps.step_actions import PlannedCharts
+from bevel_tui.records.problem import Problem
 
 
 def list_deployment_readers(
@@ -37,7 +37,7 @@ def list_deployment_readers(
     return readers
 
 
-async def _try_admission(tools: StepTools, question: AdmissionTrial) -> list[Obstacle]:
+async def _try_admission(tools: StepTools, question: AdmissionTrial) -> list[Problem]:
     """Run the admission checks. If the run will execute, render every chart first to catch errors before any change."""
     proposal = question.proposal
     if not list_unsettled(proposal.decisions):

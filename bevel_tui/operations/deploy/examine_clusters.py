@@ -41,10 +41,8 @@ async def _examine_proposal(proposal: Proposal, tools: StepTools) -> list[Answer
         summary = "; ".join(error.details) or error.message
         answers.append(_answer(subject="permissions", status="failed", summary=summary, remedy=error.remedy))
     for obstacle in proposal.obstacles:
-        summary = f"{obstacle.problem.cause} [{obstacle.code}]"
+        summary = f"{obstacle.cause} [{obstacle.code}]"
         status = "failed" if obstacle.is_certain else "warning"
-        answers.append(
-            _answer(subject=obstacle.cluster, status=status, summary=summary, remedy=obstacle.problem.remedy)
-        )
+        answers.append(_answer(subject=obstacle.cluster, status=status, summary=summary, remedy=obstacle.remedy))
     passing = [name for name in tools.clusters if all(obstacle.cluster != name for obstacle in proposal.obstacles)]
     return answers + [_answer(subject=name, status="ok", summary="passed all admission checks") for name in passing]

@@ -35,7 +35,7 @@ from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, is_harm
 from bevel_tui.plan.decide.effects.removed_objects import add_removal_effects
 from bevel_tui.plan.decide.gate_table import Refusal
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
-from bevel_tui.plan.decide.obstacle import Obstacle
+from bevel_tui.plan.decide.obstacle import format_obstacle
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removal_listing import list_removals
 from bevel_tui.plan.decide.steps import external_dns_credentials
@@ -50,6 +50,7 @@ from bevel_tui.records.effects import GENESIS, SETTING_KEPT, USER_STAYS, Effect,
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.masking import harmless_values
 from bevel_tui.records.objects import JsonView
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, ReleaseStep, SecretValue, Step
 from bevel_tui.records.text.differing_parts import cut_to_difference
 from bevel_tui.records.trees import map_leaves
@@ -265,7 +266,7 @@ async def preview_deployment(
         async with compare_deployment(network, options or RunOptions(), parts, plan) as (proposal, tools):
             changes = await _list_changes(proposal, tools)
     warnings = [
-        make_effect(obstacle.code, obstacle.cluster, str(obstacle).rstrip("."), "warning")
+        make_effect(obstacle.code, obstacle.cluster, format_obstacle(obstacle).rstrip("."), "warning")
         for obstacle in proposal.obstacles
         if not obstacle.is_certain
     ]
@@ -337,13 +338,16 @@ async def _list_step_changes(proposal: Proposal, tools: StepTools, refused_names
     return changes
 
 
-def _add_obstacles(changes: list[Change], obstacles: Iterable[Obstacle]) -> list[Change]:
+def _add_obstacles(changes: list[Change], obstacles: Iterable[Problem]) -> list[Change]:
     """Add a refusal for each certain obstacle, and append the uncertain ones to their step's cause as warnings."""
     for obstacle in obstacles:
         if obstacle.is_certain:
-            changes = [*changes, Change(obstacle.step, "refuse", str(obstacle), "refuse", obstacle=obstacle.code)]
+            changes = [
+                *changes,
+                Change(obstacle.step, "refuse", format_obstacle(obstacle), "refuse", obstacle=obstacle.code),
+            ]
         else:
-            warning = f"; warning: {obstacle}"
+            warning = f"; warning: {format_obstacle(obstacle)}"
             changes = [replace(c, cause=c.cause + warning) if c.step == obstacle.step else c for c in changes]
     return changes
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable
 
-from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
+from bevel_tui.plan.decide.obstacle import make_problem
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each
 from bevel_tui.platforms.common.service_names import SETTING, has_short_names
@@ -17,6 +17,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.cluster_dns import COREDNS, DEFAULT_DOMAIN, list_cluster_domains
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 #: RKE2 uses its own ConfigMap name. k3s and AKS import extra rules from coredns-custom, and a node-local cache can
@@ -49,7 +50,7 @@ def find_other_domain(running: Running, cluster: str) -> str | None:
     return next(iter(list_cluster_domains(configuration)), None)
 
 
-def judge_cluster_domain(proposal: Proposal, cluster: str, changing: Iterable[ReleaseStep]) -> list[Obstacle]:
+def judge_cluster_domain(proposal: Proposal, cluster: str, changing: Iterable[ReleaseStep]) -> list[Problem]:
     """Return an obstacle if the DNS names of the changing releases would not resolve in the cluster."""
     network = proposal.network
     releases = [step for step in changing if step.organization]
@@ -66,7 +67,7 @@ def judge_cluster_domain(proposal: Proposal, cluster: str, changing: Iterable[Re
     # nodes that already use these names may be resolving them in a way that the Corefile does not show
     is_certain = bool(stored_in) and not (was_stored and proposal.was_deployed)
     problem = make_problem(_CODE, cause, _USE_SHORT_NAMES if can_change else _SERVE_BOTH, is_certain=is_certain)
-    return [Obstacle(cluster, releases[0].id, problem)]
+    return [problem.at_step(cluster, releases[0].id)]
 
 
 def refuse_restore_to_other_domain(network: Network, running: Running, cluster: str) -> None:

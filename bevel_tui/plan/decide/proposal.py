@@ -14,7 +14,6 @@ from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.decision import Decision, ReturningNodes
 from bevel_tui.plan.decide.gate_table import Refusal
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, list_added_steps
-from bevel_tui.plan.decide.obstacle import Obstacle
 from bevel_tui.plan.decide.shared_gateways import OtherNetworks
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.running.running import Running, RunningNamespace
@@ -26,6 +25,7 @@ from bevel_tui.records.effects import Effect, ShownEffects
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.permit import Permit
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep, NamespaceStep, Step
 
 #: builds the plan for a network and its recorded state
@@ -154,7 +154,7 @@ class Proposal:
     conflict: BevelError | None = None
     #: why the clusters would reject the steps: missing permissions or credentials, or blocking `obstacles`
     rejection: BevelError | None = None
-    obstacles: tuple[Obstacle, ...] = ()
+    obstacles: tuple[Problem, ...] = ()
     #: the namespaces that are being deleted. Their contents are unreliable, so the steps have not been decided yet
     terminating: tuple[NamespaceStep, ...] = ()
     #: the steps that may create keys, uninstall or delete. Empty if the command is refused

@@ -102,7 +102,7 @@ def _find_problem(node: _PoolMember, nodes: Sequence[_PoolMember]) -> CheckResul
         return _make_result(
             node,
             "ledger-behind",
-            f"it is behind: it has {node.size} transactions, but {most_advanced.result.target} has {most_advanced.size}",
+            f"the node is behind, with {node.size} transactions to {most_advanced.size} at {most_advanced.result.target}",
             (),
             "Check the node's log to see whether it can reach the other nodes at the addresses in the genesis. A node that has just started "
             "catches up automatically.",

@@ -118,7 +118,7 @@ def _find_problem(node: FinalizedBlock, most_advanced: FinalizedBlock) -> CheckR
         return None
     elif most_advanced.age <= HALTED:
         code = "ledger-behind"
-        summary = f"it is behind: its latest finalized block is {node.number}, but {most_advanced.target} is at block {most_advanced.number}"
+        summary = f"the node has finalized block {node.number}, but {most_advanced.target} is already at block {most_advanced.number}"
         remedy = "Check whether the node has peers (ledger-health), and read its log. A node that has just started catches up automatically."
     else:
         code = "ledger-halted"

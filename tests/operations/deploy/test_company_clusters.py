@@ -175,7 +175,7 @@ def judge_empty_cluster(server, *, is_new=True, **fields):
     )
     releases = [PlannedRelease(s, is_new, s.id, ()) for s in build(network).steps if isinstance(s, ReleaseStep)]
     running = Running("net", answers={ApiServerOf("east"): server, ObjectList("east", "v1", "Node"): ()})
-    return [obstacle.problem for obstacle in judge_provider(running, network, releases)]
+    return judge_provider(running, network, releases)
 
 
 EKS = ApiServer("v1.34.1-eks-3cfe0ce")

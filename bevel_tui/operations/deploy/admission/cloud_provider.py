@@ -23,7 +23,7 @@ from bevel_tui.network.rules.load_balancers import (
     has_aws_scheme,
 )
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease
-from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
+from bevel_tui.plan.decide.obstacle import make_problem
 from bevel_tui.plan.running.running import Forbidden, Question, Running
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.records.problem import Problem
@@ -62,7 +62,7 @@ async def read_api_server(client: ClusterClient) -> ApiServer:
     return ApiServer(version.get("gitVersion", ""), client.server, groups)
 
 
-def judge_provider(running: Running, network: Network, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def judge_provider(running: Running, network: Network, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Return the provider-specific obstacles to installing new releases. All `releases` must be in the same cluster."""
     new_steps = [release.step for release in releases if release.is_new]
     if not new_steps or network.gateway.type == "none":
@@ -84,7 +84,7 @@ def judge_provider(running: Running, network: Network, releases: Sequence[Planne
         is_internal = is_eks_auto_mode(nodes) or not server.groups.isdisjoint((_CONTROLLER, _AUTO_MODE))
         problems += _check_scheme(cluster, is_internal=is_internal)
         problems += _check_hairpin(cluster, has_controller=_CONTROLLER in server.groups)
-    return [Obstacle(cluster.name, new_steps[0].id, problem) for problem in problems]
+    return [problem.at_step(cluster.name, new_steps[0].id) for problem in problems]
 
 
 def _check_scheme(cluster: Cluster, *, is_internal: bool) -> Iterator[Problem]:

@@ -30,9 +30,10 @@ from bevel_tui.operations.deploy.admission.planned_workloads import (
     build_pod,
     is_created_now,
 )
-from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
+from bevel_tui.plan.decide.obstacle import make_problem
 from bevel_tui.plan.running.running import Question
 from bevel_tui.records.objects import Object, Pod, Workload
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_all
 
@@ -168,11 +169,11 @@ class DryRun:
     admitted: Mapping[tuple[str, str], Pod]
     denials: tuple[_Denial, ...]
 
-    def list_obstacles(self) -> list[Obstacle]:
+    def list_obstacles(self) -> list[Problem]:
         """Return one obstacle for each policy that rejected an object."""
         return [self._describe(denials, self.namespace) for denials in _group_by_policy(self.denials)]
 
-    def list_general_obstacles(self, planned: str, has_own_level: bool) -> list[Obstacle]:
+    def list_general_obstacles(self, planned: str, has_own_level: bool) -> list[Problem]:
         """Return warnings for the rejections that probably also apply to `planned`, a namespace yet to be created.
 
         `has_own_level` means that the namespace used for the dry run has its own Pod Security label.
@@ -182,13 +183,11 @@ class DryRun:
         obstacles = []
         for denials in _group_by_policy(general):
             obstacle = self._describe(denials, planned)
-            cause = (
-                f"{obstacle.problem.cause} (tested in namespace {self.namespace} because {planned} does not exist yet)"
-            )
-            obstacles.append(replace(obstacle, problem=replace(obstacle.problem, cause=cause, severity="warning")))
+            cause = f"{obstacle.cause} (tested in namespace {self.namespace} because {planned} does not exist yet)"
+            obstacles.append(replace(obstacle, cause=cause, severity="warning"))
         return obstacles
 
-    def _describe(self, denials: Sequence[_Denial], namespace: str) -> Obstacle:
+    def _describe(self, denials: Sequence[_Denial], namespace: str) -> Problem:
         code = denials[0].code
         # The suggested Pod Security level must admit every pod in the namespace.
         worst = max(denials, key=lambda denial: (denial.is_certain, find_least_level(denial.message) == "privileged"))
@@ -212,7 +211,7 @@ class DryRun:
         subjects = list(dict.fromkeys(denial.subject for denial in (worst, *denials)))
         more = f" and {len(subjects) - _MAX_LISTED_OBJECTS} more" if len(subjects) > _MAX_LISTED_OBJECTS else ""
         cause = f"{', '.join(subjects[:_MAX_LISTED_OBJECTS])}{more} cannot create pods in namespace {namespace}: {why}"
-        return Obstacle(self.cluster, worst.step, make_problem(code, cause, remedy, is_certain=worst.is_certain))
+        return make_problem(code, cause, remedy, is_certain=worst.is_certain).at_step(self.cluster, worst.step)
 
 
 def _group_by_policy(denials: Iterable[_Denial]) -> list[list[_Denial]]:

@@ -15,7 +15,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.operations.deploy.admission.planned_workloads import WORKLOADS, PlannedRelease
 from bevel_tui.operations.deploy.admission.quotas import Usage, measure_pod, select_replaced_pods
-from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
+from bevel_tui.plan.decide.obstacle import make_problem
 from bevel_tui.plan.pod_settings import has_restricted_pods
 from bevel_tui.plan.running import capacity
 from bevel_tui.plan.running.running import Running
@@ -37,7 +37,7 @@ _TRANSIENT_TAINT = re.compile(
 )
 
 
-def judge_new_releases(running: Running, network: Network, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def judge_new_releases(running: Running, network: Network, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Return the obstacles to scheduling the pods of new releases. All `releases` must be in the same cluster.
 
     The result is empty if the user is not allowed to list nodes.
@@ -61,7 +61,7 @@ def judge_new_releases(running: Running, network: Network, releases: Sequence[Pl
     elif resource := find_lacking_resource(nodes, workloads):
         can_grow = capacity.can_grow(running, cluster.name)
         problems.append(_describe_shortage(network, cluster, nodes, resource, can_grow=can_grow))
-    return [Obstacle(cluster.name, first.id, problem) for problem in problems]
+    return [problem.at_step(cluster.name, first.id) for problem in problems]
 
 
 def _list_workloads(releases: Iterable[PlannedRelease]) -> list[Workload]:
@@ -83,7 +83,7 @@ def _describe_taints(taints: Sequence[str], *, can_grow: bool) -> Problem:
     return make_problem("POD-SCHED-TAINT", cause, remedy, is_certain=not can_grow)
 
 
-def judge_free_room(running: Running, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def judge_free_room(running: Running, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Warn if a cluster's new and resized pods do not fit alongside the pods that are already running.
 
     The result is empty if the user is not allowed to list nodes and pods.
@@ -105,7 +105,7 @@ def judge_free_room(running: Running, releases: Sequence[PlannedRelease]) -> lis
         f"running pods leave too little {_RESOURCE_NAMES[resource]} for this deployment, so its pods would stay Pending"
     )
     remedy = "Add nodes, remove other pods, or lower the requests in `pods.resources`."
-    return [Obstacle(cluster, growing[0].step.id, make_problem(_CODES[resource], cause, remedy, is_certain=False))]
+    return [make_problem(_CODES[resource], cause, remedy, is_certain=False).at_step(cluster, growing[0].step.id)]
 
 
 def _needs_more_capacity(release: PlannedRelease, placed: Sequence[Pod]) -> bool:

@@ -15,11 +15,12 @@ from dataclasses import dataclass
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.diagnosis.messages.admission_refusals import find_refusal
-from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
+from bevel_tui.plan.decide.obstacle import make_problem
 from bevel_tui.plan.running.running import Forbidden, Question, Running, pair_each
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.labels import HOME, MANAGED_BY, network_labels
 from bevel_tui.records.objects import MutableObject
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import NamespaceStep, ReleaseStep, Step
 from bevel_tui.records.text.shell import kubectl, quoted
 
@@ -67,7 +68,7 @@ async def try_namespace(client: ClusterClient, trial: NamespaceTrial) -> str:
     return ""
 
 
-def judge_new_namespaces(running: Running, cluster: str, steps: Sequence[Step]) -> list[Obstacle]:
+def judge_new_namespaces(running: Running, cluster: str, steps: Sequence[Step]) -> list[Problem]:
     """Return an obstacle for each policy that rejects a new namespace. `steps` are the cluster's pending steps."""
 
     def find_message(trial: NamespaceTrial) -> str:
@@ -103,19 +104,19 @@ def _list_trials(network: str, cluster: str, steps: Sequence[Step]) -> list[Name
     return list({trial.name: trial for trial in trials}.values())
 
 
-def _describe(context: str, step: Step, refused: dict[NamespaceTrial, str]) -> Obstacle:
+def _describe(context: str, step: Step, refused: dict[NamespaceTrial, str]) -> Problem:
     message = next(iter(refused.values()))
     cause = f"the cluster rejects the new namespaces {', '.join(trial.name for trial in refused)}: {message}"
     if "failed calling webhook" in message:
         problem = make_problem("WL-CREATE", cause, "Check that the webhook's pods are running.", is_certain=False)
-        return Obstacle(step.cluster, step.id, problem)
+        return problem.at_step(step.cluster, step.id)
     remedy = "Ask the cluster's administrator to create them; bevel-tui then uses them as they are."
     command = write_creation(context, refused, message)
     if command:
         remedy = f"Create them with the metadata that the policy requires; bevel-tui then uses them as they are. Replace each VALUE and run:\n{command}\n"
     elif len(refused) > 1 or next(iter(refused)).name != HOME:
         remedy += " To use a different namespace, set `organizations[].namespace` in the preset."
-    return Obstacle(step.cluster, step.id, make_problem("WH-DENIED", cause, remedy))
+    return make_problem("WH-DENIED", cause, remedy).at_step(step.cluster, step.id)
 
 
 def write_creation(context: str, trials: Iterable[NamespaceTrial], message: str) -> str:

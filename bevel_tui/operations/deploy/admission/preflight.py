@@ -20,13 +20,13 @@ from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelea
 from bevel_tui.operations.deploy.admission.volumes import list_planned_volumes
 from bevel_tui.plan.chart_manifests import find_behaviour, manifests
 from bevel_tui.plan.decide.decision import will_change
-from bevel_tui.plan.decide.obstacle import Obstacle
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running.running import Forbidden, NoAnswer, Question, Running
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.objects import KubeObject, KubeService, Object
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import in_context
 
@@ -62,7 +62,7 @@ def _read_objects(running: Running, cluster: str) -> ClusterFacts:
     return ClusterFacts(partial(_list_if_readable, running, cluster))
 
 
-def judge_same_cluster(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def judge_same_cluster(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Report a cluster that appears twice in the preset.
 
     A run that changed both entries would block on its own Lease.
@@ -77,7 +77,7 @@ def judge_same_cluster(proposal: Proposal, cluster: str, releases: Sequence[Plan
     if step is None:
         return []
     is_certain = {cluster, aliases[0]} <= changing_steps.keys() and _has_same_machines(running, aliases[0], cluster)
-    return [Obstacle(cluster, step, describe_same_cluster(aliases[0], cluster, is_certain=is_certain))]
+    return [describe_same_cluster(aliases[0], cluster, is_certain=is_certain).at_step(cluster, step)]
 
 
 def _has_same_machines(running: Running, *clusters: str) -> bool:
@@ -96,16 +96,16 @@ def _identify_machine(node: KubeObject) -> tuple[str, ...]:
     return node.uid, node.status.text("nodeInfo", "bootID"), *list_node_addresses(node)
 
 
-def judge_ip_family(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def judge_ip_family(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Warn if new releases would be installed in an IPv6-only cluster."""
     step = next((release.step for release in releases if release.is_new), None)
     if step is None:
         return []
     problem = check_ip_family(_read_objects(proposal.running, cluster))
-    return [Obstacle(cluster, step.id, problem)] if problem else []
+    return [problem.at_step(cluster, step.id)] if problem else []
 
 
-def judge_storage(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def judge_storage(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Report new claims that could not be bound to a volume.
 
     They share a StorageClass, so only the first is checked.
@@ -123,10 +123,10 @@ def judge_storage(proposal: Proposal, cluster: str, releases: Sequence[PlannedRe
     if problem is None:
         return []
     remedy = in_context(problem.remedy, running.clusters[cluster].context)
-    return [Obstacle(cluster, step.id, replace(problem, remedy=remedy))]
+    return [replace(problem, remedy=remedy).at_step(cluster, step.id)]
 
 
-def judge_load_balancer(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def judge_load_balancer(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Report any gateway installed by bevel-tui whose Service has no address yet and may never get one."""
     running = proposal.running
     obstacles = []
@@ -147,7 +147,7 @@ def judge_load_balancer(proposal: Proposal, cluster: str, releases: Sequence[Pla
         )
         problem = check_load_balancer(facts, [port.number("port") for port in service.ports], ref).problem
         if problem:
-            obstacles.append(Obstacle(cluster, step.id, problem))
+            obstacles.append(problem.at_step(cluster, step.id))
     return obstacles
 
 

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal
 
 from bevel_tui.operations.deploy.admission.planned_workloads import WORKLOADS, PlannedRelease, is_created_now
-from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
+from bevel_tui.plan.decide.obstacle import make_problem
 from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.volumes import get_size, list_claims
 from bevel_tui.records.objects import ContainerSpec, KubeObject, Pod, PodSpec
@@ -30,7 +30,7 @@ _REMEDIES = {
 
 def judge_quotas(
     running: Running, releases: Sequence[PlannedRelease], admitted: Mapping[tuple[str, str], Pod]
-) -> list[Obstacle]:
+) -> list[Problem]:
     """Return an obstacle for each quota that the changing releases of one namespace would exceed.
 
     `admitted` comes from `DryRun.admitted`. Raises Forbidden.
@@ -45,7 +45,7 @@ def judge_quotas(
     long_running, job = _sum_planned(releases, admitted)
     long_running.subtract(_sum_replaced(releases, map(Pod, namespace.pods), map(KubeObject, namespace.claims)))
     problems = [problem for quota in unscoped for problem in _check_quota(namespace.name, quota, long_running, job)]
-    return [Obstacle(first.cluster, first.id, problem) for problem in problems]
+    return [problem.at_step(first.cluster, first.id) for problem in problems]
 
 
 def _check_quota(namespace: str, quota: KubeObject, long_running: Usage, job: Usage) -> Iterator[Problem]:

@@ -27,16 +27,16 @@ from bevel_tui.operations.deploy.admission.volumes import PatchTrial, judge_volu
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.cluster_domain import judge_cluster_domain
 from bevel_tui.plan.decide.decision import list_unsettled
-from bevel_tui.plan.decide.obstacle import Obstacle
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.masked_json import MASK
 from bevel_tui.plan.route_chart import list_needs
 from bevel_tui.plan.running.running import Forbidden, Running, collect_each, select_each
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.problem import Problem
 
 
-async def find_obstacles(proposal: Proposal, tools: StepTools, rendered: Mapping[str, str | None]) -> list[Obstacle]:
+async def find_obstacles(proposal: Proposal, tools: StepTools, rendered: Mapping[str, str | None]) -> list[Problem]:
     """Return the obstacles that the deployment would run into in its clusters.
 
     `rendered` holds the manifests that Helm has already rendered. Raises BevelError.
@@ -53,7 +53,7 @@ async def find_obstacles(proposal: Proposal, tools: StepTools, rendered: Mapping
     return [_mask_secrets(obstacle, tools.secrets.values()) for obstacle in obstacles]
 
 
-def _check_admission(releases: Sequence[PlannedRelease], proposal: Proposal) -> list[Obstacle]:
+def _check_admission(releases: Sequence[PlannedRelease], proposal: Proposal) -> list[Problem]:
     """Apply each check to each cluster's share of `releases`, the changing releases that have pods.
 
     Raises Forbidden or NoAnswer.
@@ -78,31 +78,31 @@ def _check_admission(releases: Sequence[PlannedRelease], proposal: Proposal) -> 
     return collect_each(call, [partial(rule, proposal, name, by_cluster[name]) for rule in rules for name in names])
 
 
-def _check_volumes(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def _check_volumes(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     return judge_volumes(proposal.running, cluster, [release.step for release in releases], proposal.former_steps)
 
 
-def _check_nodes(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def _check_nodes(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     obstacles = judge_new_releases(proposal.running, proposal.network, releases)
     is_unschedulable = any(obstacle.code.startswith("POD-SCHED-") for obstacle in obstacles)
     return obstacles if is_unschedulable else obstacles + judge_free_room(proposal.running, releases)
 
 
-def _check_domain(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def _check_domain(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     return judge_cluster_domain(proposal, cluster, [release.step for release in releases])
 
 
-def _check_provider(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def _check_provider(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     return judge_provider(proposal.running, proposal.network, releases)
 
 
-def _check_new_namespaces(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def _check_new_namespaces(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     unsettled = list_unsettled(proposal.decisions)
     steps = [step for step in proposal.plan.steps if step.cluster == cluster and step.id in unsettled]
     return judge_new_namespaces(proposal.running, cluster, steps)
 
 
-def _check_namespaces(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def _check_namespaces(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     running = proposal.running
     names = dict.fromkeys(str(release.step.namespace) for release in releases)
     missing = tuple(select_each(lambda name: running.namespace(cluster, name).manifest is None, names))
@@ -110,7 +110,7 @@ def _check_namespaces(proposal: Proposal, cluster: str, releases: Sequence[Plann
     if missing:
         questions.append(DryRunsOf(cluster, TRIAL_NAMESPACE, missing))
 
-    def check_namespace(question: DryRunsOf) -> list[Obstacle]:
+    def check_namespace(question: DryRunsOf) -> list[Problem]:
         dry_run = running.answer(question)
         if question.planned == missing:
             return dry_run.list_general_obstacles(missing[0], _has_own_level(running, cluster, TRIAL_NAMESPACE))
@@ -129,7 +129,7 @@ def _has_own_level(running: Running, cluster: str, namespace: str) -> bool:
     return False
 
 
-def _check_gateway(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Obstacle]:
+def _check_gateway(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Check the existing gateway if a release with routes will change, or if the gateway has rejected its routes."""
     network = proposal.network
     unsettled_ids = list_unsettled(proposal.decisions)
@@ -142,7 +142,7 @@ def _check_gateway(proposal: Proposal, cluster: str, releases: Sequence[PlannedR
     problems = judge_gateway(
         proposal.running, network, network.cluster(cluster), nodes, _list_namespaces(proposal, cluster)
     )
-    return [Obstacle(cluster, first.id, problem) for problem in dict.fromkeys(problems)]
+    return [problem.at_step(cluster, first.id) for problem in dict.fromkeys(problems)]
 
 
 def _list_namespaces(proposal: Proposal, cluster: str) -> frozenset[str]:
@@ -151,10 +151,10 @@ def _list_namespaces(proposal: Proposal, cluster: str) -> frozenset[str]:
     return frozenset(str(step.namespace) for step in steps if step.cluster == cluster and step.organization)
 
 
-def _mask_secrets(obstacle: Obstacle, secrets: Sequence[str]) -> Obstacle:
+def _mask_secrets(obstacle: Problem, secrets: Sequence[str]) -> Problem:
     """Mask secrets in the obstacle's cause, because policies quote the fields that they reject."""
-    cause = obstacle.problem.cause
+    cause = obstacle.cause
     for secret in secrets:
         if secret:
             cause = cause.replace(secret, MASK)
-    return replace(obstacle, problem=replace(obstacle.problem, cause=cause))
+    return replace(obstacle, cause=cause)

@@ -21,10 +21,11 @@ from bevel_tui.clusters.volume_expansion import (
     list_planned_claims,
 )
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.decide.obstacle import Obstacle, make_problem
+from bevel_tui.plan.decide.obstacle import make_problem
 from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each, pair_each
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, get_size
 from bevel_tui.records.objects import KubeObject, Object, Workload
+from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 from bevel_tui.records.text.quantities import quantity
 from bevel_tui.records.text.shell import kubectl, quoted
@@ -57,7 +58,7 @@ async def try_patch(access: ConnectedCluster, trial: PatchTrial) -> str:
 
 def judge_volumes(
     running: Running, cluster: str, steps: Sequence[ReleaseStep], former_steps: Sequence[Step] = ()
-) -> list[Obstacle]:
+) -> list[Problem]:
     """Return the obstacles to updating the claims of one cluster's changing releases.
 
     `former_steps` are the steps of the previous deployment. They supply the claim templates of StatefulSets that were
@@ -66,11 +67,11 @@ def judge_volumes(
     former = {step.id: step for step in former_steps if isinstance(step, ReleaseStep)}
     claims = list_planned_volumes(running, cluster, steps)
 
-    def check_claim(claim: tuple[ReleaseStep, PlannedClaim]) -> Obstacle | None:
+    def check_claim(claim: tuple[ReleaseStep, PlannedClaim]) -> Problem | None:
         step, planned = claim
         installed = planned.installed or _find_previous_template(former.get(step.id), planned)
         problem = _check_template(step, planned, installed) or _check_expansion(running, cluster, planned)
-        return Obstacle(cluster, step.id, make_problem("PVC-RESIZE", *problem)) if problem else None
+        return make_problem("PVC-RESIZE", *problem).at_step(cluster, step.id) if problem else None
 
     return [obstacle for obstacle in apply_to_each(check_claim, claims) if obstacle is not None]
 

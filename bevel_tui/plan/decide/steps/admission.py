@@ -8,15 +8,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
-from bevel_tui.plan.decide.obstacle import Obstacle
+from bevel_tui.plan.decide.obstacle import format_obstacle
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.running.running import Question
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
+from bevel_tui.records.problem import Problem
 
 
 @dataclass(frozen=True, slots=True)
-class AdmissionTrial(Question[Sequence[Obstacle]]):
+class AdmissionTrial(Question[Sequence[Problem]]):
     """Query for what the clusters would reject, using dry runs of the decided steps' rendered charts."""
 
     is_large = True
@@ -34,7 +35,9 @@ def judge_obstacles(proposal: Proposal) -> Proposal:
             proposal, rejection=error
         )  # Helm's error may quote a password, which can only be masked using the decisions
     warnings = [
-        Notice(level="warning", cluster=each.cluster, text=str(each)) for each in obstacles if not each.is_certain
+        Notice(level="warning", cluster=each.cluster, text=format_obstacle(each))
+        for each in obstacles
+        if not each.is_certain
     ]
     proposal = replace(proposal, obstacles=tuple(obstacles)).add_notices(warnings)
     certain = [obstacle for obstacle in obstacles if obstacle.is_certain]
@@ -43,7 +46,7 @@ def judge_obstacles(proposal: Proposal) -> Proposal:
     rejection = BevelError(
         Code.NOT_ADMITTED,
         "The clusters would reject part of this deployment. Nothing was changed.",
-        details=tuple(f"cluster {each.cluster}: {each.problem.cause} [{each.code}]" for each in certain),
-        remedy=" ".join(dict.fromkeys(each.problem.remedy for each in certain)),
+        details=tuple(f"cluster {each.cluster}: {each.cause} [{each.code}]" for each in certain),
+        remedy=" ".join(dict.fromkeys(each.remedy for each in certain)),
     )
     return replace(proposal, rejection=rejection)
