@@ -53,6 +53,7 @@ FIRST_CAUSES = {
     "fabric-hung-gateway": "GW-DOWN gateway west",
     "fabric-lost-package": "LEDGER-REQUESTS nodes supplychain/peer0",
     "fabric-maintenance-mode": "LEDGER-REQUESTS nodes supplychain/peer0",
+    "fabric-packet-loss": "NET-PARTITION link east>west west>east",
     "fabric-partition.snapshot": "NET-PARTITION link east>west west>east",
     "fabric-peer-disk-full": "PVC-FULL nodes carrier/peer0",
     "fabric-read-only-orderers": "POD-CRASH nodes supplychain/orderer1",
@@ -212,3 +213,10 @@ def test_a_raised_memory_limit_is_not_blamed_for_a_later_fault():
 def test_a_volume_that_cannot_be_expanded_is_not_just_raised_in_the_preset():
     (root,) = diagnose(load(REAL / "fabric-peer-disk-full.json.gz")).roots
     assert root.remedy.startswith("StorageClass standard does not allow volume expansion.")
+
+
+def test_a_lossy_link_is_not_called_a_partition():
+    snapshot = load(REAL / "fabric-packet-loss.json.gz")
+    health = judge_health(snapshot, snapshot.networks[0])
+    assert (health.cuts, len(health.packet_losses)) == (frozenset(), 2)
+    assert health.answer != "yes"

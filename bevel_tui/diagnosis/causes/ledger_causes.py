@@ -105,12 +105,21 @@ class LedgerCauses:
         return list({root.id: root for root in map(self._find_root, on_path)}.values())
 
     def is_unknown_log(self, finding: Finding) -> bool:
-        """Return whether a finding merely quotes an unrecognized log line from a running pod of an impaired ledger.
+        """Return whether a finding merely quotes an unrecognized log line from one of the ledger's running pods.
 
-        Such a line is not accepted as the cause of a broken path.
+        Such a line is not accepted as the cause of a broken path, nor as a fault in a ledger that passes every test.
         """
         is_own = finding.namespace in self.network.namespaces.get(finding.cluster, ())
-        return finding.code == "POD-LOG" and is_own and self.health.is_impaired and lacks_remedy(finding)
+        if finding.code != "POD-LOG" or not is_own or not lacks_remedy(finding):
+            return False
+        return self.health.is_impaired or self._is_proven_healthy(finding)
+
+    def _is_proven_healthy(self, log: Finding) -> bool:
+        """Return whether the ledger works, no check has failed, and the node that logged an error is responding."""
+        has_failed_check = any(check.status == "failed" for check in self._graph.snapshot.checks)
+        responding = {(state.node.namespace, state.pod) for state in self.health.nodes if state.has_answered}
+        is_working = self.health.answer == "yes" and not self.health.reason
+        return is_working and not has_failed_check and (log.namespace, log.name) in responding
 
     def list_affected_pods(self, symptom: Finding) -> list[PathPod]:
         """Return the pods on the part of the path that a symptom affects."""

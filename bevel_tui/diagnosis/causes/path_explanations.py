@@ -64,7 +64,8 @@ def _add_exclusions(ledger: LedgerCauses, symptom: Finding) -> Finding:
     sentences += [f"Not measured: {join_names(unmeasured)}."] if unmeasured else []
     busy = sorted({one.pod.pod_spec.node_name for one in pods if is_machine_busy(one)})
     if busy:
-        sentences.append(f"CPU is also exhausted on machine {join_names(busy, most=3)}.")
+        noun = "machine" if len(busy) == 1 else "machines"
+        sentences.append(f"CPU is also exhausted on {noun} {join_names(busy, most=3)}.")
     gateways = [one.pod for one in pods if one.state is None]
     if symptom.code == "NET-CLOSED" and gateways and all(pod.is_ready for pod in gateways):
         symptom = replace_remedy(symptom, get_advice(symptom) + _CHECK_KUBE_PROXY)

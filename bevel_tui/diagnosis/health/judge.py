@@ -7,7 +7,7 @@ from dataclasses import replace
 from itertools import permutations
 
 from bevel_tui.diagnosis.health.model import BrokenLink, Health, Verdict, describe_failures, rank_verdict
-from bevel_tui.diagnosis.health.packet_loss import find_packet_losses
+from bevel_tui.diagnosis.health.packet_loss import find_packet_losses, has_intermittent_relays
 from bevel_tui.diagnosis.health.partitions import (
     add_splits,
     count_seen,
@@ -33,6 +33,8 @@ NETWORK_FACT = "network"
 _SUBMISSION_STEPS = frozenset({"ordering", "pool"})
 #: the roles of nodes that exist to serve clients
 _CLIENT_ROLES = frozenset({"peer", "member"})
+#: the links that keep a node from serving any client
+_UNUSABLE = frozenset({"pod", "program", "download"})
 
 
 def judge_health(snapshot: Snapshot, network: NetworkFacts) -> Health:
@@ -120,9 +122,11 @@ def _evaluate_paths(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShap
     links = tuple(PathJudge(snapshot, network, shape, health).find_broken_links())
     unreached = find_unreached(snapshot, health.nodes, links)
     health = replace(health, broken_links=links)
+    health = replace(health, packet_losses=tuple(find_packet_losses(snapshot, network, health)))
+    if health.packet_losses and has_intermittent_relays(health.nodes):
+        unreached = frozenset()  # the link is lossy rather than cut, so a lost request proves nothing
     if not list_other_ledgers(snapshot):  # nodes of different ledgers reject each other even if the link works
         health = add_splits(health, shape, unreached)
-    health = replace(health, packet_losses=tuple(find_packet_losses(snapshot, network, health)))
     judge = ServiceJudge(snapshot, shape, health, unreached)
     services = [(service, judge.judge_service(service)) for service in judge.list_services()]
     entries = _list_entry_nodes(judge, shape)
@@ -255,8 +259,8 @@ def _describe_restriction(health: Health) -> str:
     if health.blocked:
         return f"not from {join_names(health.blocked, most=3)}: {health.organizations[health.blocked[0]].reason}"
     fault = _describe_fault(health)
-    down_roles = {state.node.role for state in health.nodes if state.state == "down"}
-    if down_roles and down_roles <= _CLIENT_ROLES and not health.is_split:
+    unusable_roles = {broken.state.node.role for broken in health.broken_links if broken.link in _UNUSABLE}
+    if unusable_roles and unusable_roles <= _CLIENT_ROLES and not (health.is_split or health.packet_losses):
         return f"{fault}, so clients must use another node"
     if fault:
         return fault

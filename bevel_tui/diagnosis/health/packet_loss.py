@@ -6,10 +6,11 @@ these retries. Ledger nodes only reach another cluster through its gateway, so t
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from itertools import permutations
 
 from bevel_tui.diagnosis.health.model import Health, PacketLoss
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
 
@@ -33,6 +34,12 @@ def find_packet_losses(snapshot: Snapshot, network: NetworkFacts, health: Health
             counts = connections[address]
             if counts.retransmitting >= max(_MIN_CONNECTIONS, _MIN_SHARE * counts.total):
                 yield PacketLoss(source.cluster, target.cluster, address, counts)
+
+
+def has_intermittent_relays(states: Sequence[NodeState]) -> bool:
+    """Return whether some requests from one organization to another got a response while others did not."""
+    outcomes = {(one.organization, one.partner, one.state) for state in states for one in state.relayed}
+    return any(state == "silent" and (source, target, "answers") in outcomes for source, target, state in outcomes)
 
 
 def _list_gateway_addresses(snapshot: Snapshot, network: NetworkFacts, cluster: ClusterSnapshot) -> set[str]:

@@ -140,7 +140,7 @@ def without_usage(lines: Iterable[str]) -> list[str]:
     for raw_line in _without_source_code(lines):
         line = shorten_line(_VERBOSE.sub("", remove_escape_codes(raw_line)))
         is_usage = bool(_USAGE.match(line)) or (is_usage and _continues_usage(line))
-        if not is_usage and _has_message(line):
+        if not is_usage and has_message(line):
             indentation = " " if kept_lines and _is_announced(line, kept_lines[-1]) else ""
             kept_lines.append(indentation + _DETAIL.sub(" ", line.rstrip()))
         elif kept_lines and _RUNTIME_ERROR.search(kept_lines[-1]) and (frame := _FUNCTION.match(line)):
@@ -152,7 +152,8 @@ def _continues_usage(line: str) -> bool:
     return not line or line[0].isspace() or _HEADING.match(line) is not None
 
 
-def _has_message(line: str) -> bool:
+def has_message(line: str) -> bool:
+    """Return whether a line is more than a stack frame, a decoration or blank."""
     return bool(line.strip()) and not _FRAME.match(line) and not _DECORATION.match(line)
 
 

@@ -294,7 +294,8 @@ def _report_partition(network: NetworkFacts, health: Health) -> Iterator[Finding
     remedy = _advise_on_partition(nodes, failed_stages=failures.keys())
     clause = _describe_partition(health)
     command = bevel_tui_command(network.name, "check")
-    yield _report_at(place, PARTITION, network.name, clause, remedy, command, _list_node_evidence(nodes))
+    evidence = [*_list_node_evidence(nodes), *_list_retransmissions(health)]
+    yield _report_at(place, PARTITION, network.name, clause, remedy, command, evidence)
 
 
 def _list_unanswered_requests(states: Sequence[NodeState]) -> list[tuple[NodeState, ProgramAnswer]]:
