@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.state_labels import plural
 
 if TYPE_CHECKING:
@@ -19,11 +20,21 @@ def list_signed_effects(preview: Preview) -> list[tuple[str, str]]:
     rows = [(_choose_sign(effect), str(effect)) for effect in preview.effects]
     rows.sort(key=lambda row: _SIGNS.index(row[0]))
     if not preview.changes:
-        return [("•", "nothing would change")]
+        return [*(("!", warning) for warning in describe_unready_nodes(preview)), ("•", "nothing would change")]
     if not any(effect.code.startswith("nodes-") for effect in preview.effects):
         steps = sum(change.group != "refuse" for change in preview.changes)
         rows += [("•", f"no nodes restart; the run makes {plural(steps, 'change')} to other objects")] if steps else []
     return rows
+
+
+def describe_unready_nodes(preview: Preview) -> list[str]:
+    """Return a warning about the nodes that are not ready, or an empty list if there are none."""
+    if not preview.unready_nodes:
+        return []
+    verb = "is" if len(preview.unready_nodes) == 1 else "are"
+    return [
+        f"{join_names(preview.unready_nodes, most=3)} {verb} not ready; deploy restarts failing pods and waits for them"
+    ]
 
 
 def list_effect_lines(preview: Preview) -> list[str]:

@@ -7,7 +7,7 @@ import json
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
-from bevel_tui.views.effects import list_effect_lines
+from bevel_tui.views.effects import describe_unready_nodes, list_effect_lines
 from bevel_tui.views.state_labels import clean, plural
 
 if TYPE_CHECKING:
@@ -44,7 +44,7 @@ def text(network: str, preview: Preview) -> str:
     if preview.changes:
         lines = ["Effects:", *(f"  {line}" for line in list_effect_lines(preview)), *_change_lines(preview.changes)]
     else:
-        lines += [f"Warning: {effect}" for effect in preview.effects]
+        lines += [f"Warning: {effect}" for effect in (*preview.effects, *describe_unready_nodes(preview))]
     return "\n".join(clean(line) for line in (*lines, *list_remarks(network, preview))) + "\n"
 
 

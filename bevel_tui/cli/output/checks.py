@@ -43,7 +43,10 @@ def verdict(results: Iterable[CheckResult]) -> ExitCode:
 def counts_in_words(results: Iterable[CheckResult]) -> str:
     """Summarize the results as, for example, ``26 ok, 1 warning, 2 failed``."""
     counts = Counter(result.status for result in results)
-    return ", ".join(f"{counts[state]} {word(state)}" for state in _ORDER if counts[state]) or "none"
+    labels = {state: word(state) for state in _ORDER}
+    if counts["warning"] > 1:
+        labels["warning"] = "warnings"
+    return ", ".join(f"{counts[state]} {labels[state]}" for state in _ORDER if counts[state]) or "none"
 
 
 def text(

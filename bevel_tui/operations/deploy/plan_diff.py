@@ -214,6 +214,8 @@ class Preview:
     corrections: tuple[AvailableCorrection, ...] = ()
     #: Descriptions of the manual changes that the run would leave in place.
     manual_changes: tuple[str, ...] = ()
+    #: The unchanged nodes that are not ready. A deployment restarts their failing pods, and waits for them.
+    unready_nodes: tuple[str, ...] = field(default=(), kw_only=True)
     #: The value to pass as `RunOptions.shown` once the user has confirmed this preview.
     shown: ShownEffects | None = field(default=None, compare=False, repr=False, kw_only=True)
 
@@ -277,8 +279,17 @@ async def preview_deployment(
         (*describe_maintenance(proposal.network), *(n.text for n in proposal.notices if n.code == SETTING_KEPT)),
         list_available_corrections(proposal.decisions),
         tuple(notice.text for notice in proposal.notices if notice.code == "manual-change-stays"),
+        unready_nodes=tuple(_list_unready_nodes(proposal)),
         shown=describe_shown(proposal),
     )
+
+
+def _list_unready_nodes(proposal: Proposal) -> Iterator[str]:
+    for step in proposal.plan.steps:
+        decision = proposal.decisions.get(step.id)
+        is_node = isinstance(step, ReleaseStep) and bool(step.endpoints)
+        if is_node and decision is not None and decision.action == "none" and not decision.ready:
+            yield f"{step.organization}/{step.id.rpartition('/')[2]}"
 
 
 async def preview_removal(network: Network, options: RunOptions) -> Preview:

@@ -11,10 +11,11 @@ from textual import on, work
 from textual.app import ComposeResult
 from textual.containers import Horizontal, Vertical
 
+from bevel_tui.diagnosis.logs.log_lines import has_message
 from bevel_tui.records.errors import BevelError
 from bevel_tui.ui.dashboard.base_screen import RowTable
 from bevel_tui.ui.dashboard.findings_tab import draw_cause
-from bevel_tui.ui.dashboard.log_box import draw_message
+from bevel_tui.ui.dashboard.log_box import LogEntry, draw_message
 from bevel_tui.ui.dashboard.snapshot_source import REDRAW_PERIOD, SnapshotSource
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.lines import Lines
@@ -171,7 +172,9 @@ class NodesTab(Horizontal):
         canvas = Canvas(box.room)
         room = max(1, box.content_region.height - 1)
         title = canvas.fit((f"Logs: {row.name}" if row is not None else "", "bold"))
-        lines = [line for entry in list(self._log)[-room:] for line in draw_message(entry, canvas)]
+        # A stack trace would push the error that it belongs to out of this small pane.
+        messages = [entry for entry in self._log if has_message(LogEntry.parse(entry).text)]
+        lines = [line for entry in messages[-room:] for line in draw_message(entry, canvas)]
         box.show([title, *lines[-room:]])
 
 

@@ -105,9 +105,11 @@ def _format_ranges(ports: Iterable[int]) -> str:
 
 def list_doubts(wanted: Mapping[str, Footprint], rows: Mapping[str, SurveyRow | None]) -> list[str]:
     """Return warnings about clusters that may not meet the network's requirements."""
-    return [
-        f"{name}: {text}" for name, footprint in wanted.items() for text in _find_warnings(footprint, rows.get(name))
-    ]
+    clusters_by_warning: dict[str, list[str]] = {}
+    for name, footprint in wanted.items():
+        for warning in _find_warnings(footprint, rows.get(name)):
+            clusters_by_warning.setdefault(warning, []).append(name)
+    return [f"{', '.join(names)}: {warning}" for warning, names in clusters_by_warning.items()]
 
 
 def draw_summary(
