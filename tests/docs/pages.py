@@ -1,4 +1,4 @@
-"""The pages of the documentation, and the blocks of shell and the commands in them, as data."""
+"""Extract shell blocks, commands and file edits from the documentation."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _FENCE = re.compile(
 )
 _ANY_FENCE = re.compile(r"^```(?P<kind>\w*)\n.*?^```$", re.MULTILINE | re.DOTALL)
 _EDIT = re.compile(r'^<!-- edit (?P<file>\S+): (?P<old>".*?") -> (?P<new>".*?") -->$', re.MULTILINE)
-#: a line of an indented block that is a command, and not a table of words
+#: a command in an indented code block
 _INDENTED = re.compile(r"^ {4}((?:bevel-tui|kubectl|helm|git|python|\.venv/bin/\S+)(?: .*)?)$", re.MULTILINE)
 #: a step of a CI job
 _STEP = re.compile(r"^\s+(?:- )?run: (.+)$", re.MULTILINE)
@@ -24,7 +24,7 @@ _SPAN = re.compile(r"`((?:bevel-tui|kubectl bevel)(?: [^`]*)?)`")
 
 @dataclass(frozen=True)
 class Block:
-    """A fenced block of shell. `mark` is the HTML comment before it: ``run``, ``background``, ``test``..."""
+    """A fenced shell block. `mark` is the HTML comment before it: ``run``, ``background``, ``test``..."""
 
     page: Path
     line: int
@@ -38,7 +38,7 @@ class Block:
 
 @dataclass(frozen=True)
 class Edit:
-    """A change of a file that the page asks its reader for; the last place with `old` is meant."""
+    """A file edit that the page asks the reader to make. It replaces the last occurrence of `old`."""
 
     line: int
     file: str
@@ -46,7 +46,7 @@ class Edit:
     new: str
 
     def apply(self, folder: Path) -> None:
-        """Do as the reader does. Raises AssertionError when the file has no such text."""
+        """Apply the edit. Raises AssertionError if the file does not contain the old text."""
         path = folder / self.file
         before, found, after = path.read_text(encoding="utf-8").rpartition(self.old)
         assert found, f"{self.file} has no {self.old!r}"
@@ -55,7 +55,7 @@ class Edit:
 
 @dataclass(frozen=True)
 class Command:
-    """One command as it stands in a page, without the comment behind it. `mark` is its block's."""
+    """A command as written in a page, without its trailing comment. `mark` comes from its block."""
 
     page: Path
     line: int
@@ -68,14 +68,14 @@ class Command:
 
 
 def blocks(page: Path) -> Iterator[Block]:
-    """The page's shell blocks, in order."""
+    """Yield the page's shell blocks in order."""
     text = page.read_text(encoding="utf-8")
     for match in _FENCE.finditer(text):
         yield Block(page, text.count("\n", 0, match.start()) + 1, match["mark"] or "", match["body"])
 
 
 def edits(page: Path) -> Iterator[Edit]:
-    """The page's comments of the form ``edit FILE: "old" -> "new"``, in order."""
+    """Yield the page's comments of the form ``edit FILE: "old" -> "new"``, in order."""
     text = page.read_text(encoding="utf-8")
     for match in _EDIT.finditer(text):
         old, new = (json.loads(match[part]) for part in ("old", "new"))
@@ -83,7 +83,7 @@ def edits(page: Path) -> Iterator[Edit]:
 
 
 def commands(page: Path) -> list[Command]:
-    """Every command of the page, in order: lines of shell blocks, of indented blocks, and steps of CI jobs."""
+    """Return the commands in the page's shell blocks, indented blocks and CI steps, in order."""
     text = page.read_text(encoding="utf-8")
     found = []
     for match in _FENCE.finditer(text):
@@ -98,18 +98,18 @@ def commands(page: Path) -> list[Command]:
                 found.append(Command(page, line, bare(step[1])))
     plain = _ANY_FENCE.sub(lambda fence: re.sub(r"[^\n]", "", fence[0]), text)
     for match in _INDENTED.finditer(plain):
-        # columns: what stands behind two blanks is an explanation, unless it is an option
+        # text after two or more spaces is an explanation, unless it is an option
         shown = re.split(r"\s{2,}(?![\s-])", match[1])[0]
         found.append(Command(page, plain.count("\n", 0, match.start()) + 1, bare(re.sub(r"\s+", " ", shown))))
     return sorted(found, key=lambda command: command.line)
 
 
 def mentions(page: Path) -> list[Command]:
-    """Commands inside sentences, in backticks."""
+    """Return the commands that appear as inline code."""
     text = _ANY_FENCE.sub(lambda fence: re.sub(r"[^\n]", "", fence[0]), page.read_text(encoding="utf-8"))
     return [Command(page, text.count("\n", 0, m.start()) + 1, " ".join(m[1].split())) for m in _SPAN.finditer(text)]
 
 
 def bare(line: str) -> str:
-    """A line of shell without its comment."""
+    """Strip the comment from a shell line."""
     return re.sub(r"(^|\s+)#.*$", "", line).strip()

@@ -1,6 +1,8 @@
-"""Where the commands of the documentation are typed: simulated clusters under every context that the pages name, a home,
-and the files that a command reads. Each command runs in the way that its user would see: on a terminal where it asks or
-draws screens, in this process where it does neither (starting Python eighty times would be most of the work)."""
+"""The environment in which the documentation's commands run: simulated clusters, a home directory and input files.
+
+Commands that prompt or draw screens run in a terminal. The others run in-process, because starting Python for each one
+would take most of the time.
+"""
 
 from __future__ import annotations
 
@@ -38,13 +40,13 @@ from tests.ui.terminal import terminal
 
 SPEED = "50"
 PRESET = "besu-two-clusters"
-#: simulated cluster -> the names that pages have for it
+#: simulated cluster -> the context names that the pages use for it
 CONTEXTS = {
     "bevel-east": ["east", "gke_project_europe-west1_east", "carrier-cluster"],
     "bevel-west": ["west", "gke_project_us-east1_west"],
     "alone": ["kind-kind", "minikube", "default", "do-fra1-east"],
 }
-#: what a page calls something whose name only the reader knows
+#: placeholder in a page -> the value to substitute
 WORDS = {
     "FILE": "my-network.yaml",
     "NAME": "east",
@@ -56,7 +58,7 @@ WORDS = {
 
 @dataclass
 class Stage:
-    """A folder with a home in it; the sandbox's kubeconfig; what was printed last."""
+    """A home directory, the sandbox's kubeconfig, and the output of the last command."""
 
     home: Path
     kubeconfig: Path
@@ -69,9 +71,9 @@ class Stage:
         return {
             **places,
             "HOME": str(self.home),
-            "BEVEL_TUI_TEST_CACHE": os.environ["BEVEL_TUI_TEST_CACHE"],  # programs that are built already
+            "BEVEL_TUI_TEST_CACHE": os.environ["BEVEL_TUI_TEST_CACHE"],  # prebuilt binaries
             "KUBECONFIG": str(self.kubeconfig),
-            "KUBECACHEDIR": str(self.home / ".cache" / "kube"),  # a reader's kubectl and helm: theirs, not ours
+            "KUBECACHEDIR": str(self.home / ".cache" / "kube"),  # isolate the cache of kubectl and helm
             "PATH": os.pathsep.join(path),
             **guard_environment(ROOT),
             "GITHUB_STEP_SUMMARY": str(self.home / "summary.md"),
@@ -82,10 +84,10 @@ class Stage:
     # ------------------------------------------------------------ files
 
     def lay(self) -> None:
-        """The files that a page's commands read, as they would be; nothing that they write."""
+        """Reset the files that a page's commands read, and remove those that they write."""
         for made in ("my-network.yaml", "network.yaml", "deploy", "use", "connection"):
             self.forget(made)
-        # on a busy machine, simulated nodes can need more than the default timeout to answer
+        # on a busy machine, simulated nodes can need more than the default timeout to respond
         preset = (ROOT / "presets" / f"{PRESET}.yaml").read_text() + "probe:\n  timeout: 30\n"
         (self.home / "my-network.yaml").write_text(preset)
         (self.home / "network.yaml").write_text(preset)
@@ -95,11 +97,11 @@ class Stage:
         shutil.copy(self.runs()[-1] / "events.jsonl", self.home / "events.jsonl")
 
     def runs(self) -> list[Path]:
-        """The folders of the runs of this home, in their order."""
+        """Return the run folders, oldest first."""
         return sorted((self.home / ".state" / "bevel-tui" / "runs").iterdir())
 
     def forget(self, name: str) -> None:
-        """Remove a file or folder, as whoever follows a page for the first time has none."""
+        """Remove a file or folder that a first-time reader would not have."""
         path = self.home / name
         if path.is_dir():
             shutil.rmtree(path)
@@ -109,20 +111,20 @@ class Stage:
     # ------------------------------------------------------------ commands
 
     def words(self, command: Command) -> str:
-        """The command with what only its reader knows."""
+        """Return the command with its placeholders filled in."""
         text = command.text.replace("PATH", str(self.kubeconfig))
         text = re.sub(r"\b(FILE|NAME|CONTEXT|NAMESPACE|NETWORK)\b", lambda word: WORDS[word[0]], text)
         run = self.runs()[-1].name
         text = re.sub(r"report RUN\b", f"report {run}", text).replace("20261127T05", run[:-2])
-        if "sha256:..." in text:  # what the sender tells
+        if "sha256:..." in text:  # the digest that the sender would provide
             text = text.replace("sha256:...", api.open_bundle(self.home / "bundle.yaml").digest)
         return text
 
     def run(self, command: Command, monkeypatch: pytest.MonkeyPatch, capture: Callable[[], str]) -> int:
-        """Type it; its exit code. What it says is kept in `printed` (not that of screens)."""
+        """Run the command and return its exit code. Its output is stored in `printed`, except for screens."""
         text = self.words(command)
         words = shlex.split(text)
-        self._make_room(words)
+        self._remove_outputs(words)
         if words[0] != "bevel-tui" or re.search(r"[>|&;]", re.sub(r"'[^']*'", "", text)):
             return self._shell(text)
         arguments = words[1:]
@@ -137,8 +139,8 @@ class Stage:
             return self._answered(arguments)
         return self._here(arguments, monkeypatch, capture)
 
-    def _make_room(self, words: list[str]) -> None:
-        """What a command writes is not there when it is typed for the first time."""
+    def _remove_outputs(self, words: list[str]) -> None:
+        """Remove the command's output files, which would not exist on a first run."""
         for flag, value in itertools.pairwise(words):
             if (
                 flag in {"-o", "--output", "--file", "--folder", "--to", ">"}
@@ -152,9 +154,9 @@ class Stage:
             monkeypatch.setenv(name, value)
         monkeypatch.chdir(self.home)
         if arguments[0] == "export":
-            monkeypatch.setattr(api, "private_charts", placeholders)  # Bevel's own are not on every machine
+            monkeypatch.setattr(api, "private_charts", placeholders)  # Bevel's charts may be unavailable
         if arguments[0] == "doctor":
-            arguments = [*arguments, "--offline"]  # it would ask this machine's resolvers, and download the charts
+            arguments = [*arguments, "--offline"]  # it would query this machine's resolvers, and download the charts
         try:
             main(None, arguments)
         except SystemExit as end:
@@ -176,7 +178,7 @@ class Stage:
         return done.returncode
 
     def _answered(self, arguments: list[str]) -> int:
-        """On a terminal of 80x24, with a yes to the one question."""
+        """Run the command in an 80x24 terminal and confirm its prompt."""
         master, slave = pty.openpty()
         fcntl.ioctl(slave, termios.TIOCSWINSZ, struct.pack("HHHH", 24, 80, 0, 0))
         process = subprocess.Popen(
@@ -194,14 +196,14 @@ class Stage:
         try:
             while block := os.read(master, 65536):
                 said += block
-        except OSError:  # the other end is closed: the program has ended
+        except OSError:  # the other end is closed: the process has exited
             pass
         os.close(master)
         self.printed = said.decode(errors="replace")
         return process.wait()
 
     def _until_interrupted(self, arguments: list[str], words: str) -> int:
-        """Ctrl-C once it has said what it goes on with."""
+        """Run the command, and send Ctrl+C once it prints `words`."""
         process = subprocess.Popen(
             [sys.executable, "-m", "bevel_tui", *arguments],
             cwd=self.home,
@@ -222,7 +224,7 @@ class Stage:
         return process.wait()
 
     def _screen(self, arguments: list[str]) -> int:
-        """Look at the first screen and leave it."""
+        """Wait for the first screen, then quit."""
         plain = "--plain" in arguments
         with terminal(self.home, *arguments, environ=self.environ) as screen:
             screen.wait("New network" if plain else "bevel-tui")
@@ -234,14 +236,14 @@ class Stage:
 
 
 async def placeholders(network: Network, options: object, **_: object) -> dict[str, Mapping[str, bytes]]:
-    """For `api.private_charts`: the charts that simulated clusters get."""
+    """Replace `api.private_charts` with the placeholder charts that simulated clusters use."""
     plan = build(network)
     charts = ReleaseCharts(manifests=manifests, simulated={cluster.name: True for cluster in network.clusters})
     return {step.id: await charts.tree(step) for step in plan.steps if isinstance(step, ReleaseStep)}
 
 
 def tools() -> list[str]:
-    """Folders of kubectl and helm, where the tests have them."""
+    """Return the folders that contain kubectl and helm, if they are available."""
     try:
         return [str(binaries.kubectl().parent), str(binaries.helm("4").parent)]
     except binaries.BinaryMissingError:
@@ -250,7 +252,7 @@ def tools() -> list[str]:
 
 @contextmanager
 def clusters(folder: Path) -> Iterator[Path]:
-    """The simulated clusters; a kubeconfig with all their names."""
+    """Start the simulated clusters, and yield a kubeconfig with all their context names."""
     program = [sys.executable, "-m", "bevel_tui.sandbox", f"--contexts={','.join(CONTEXTS)}", f"--speed={SPEED}"]
     domains = [f"--domain={side}.example.test" for side in ("east", "west")]
     process = subprocess.Popen(

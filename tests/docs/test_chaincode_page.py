@@ -1,4 +1,4 @@
-"""The preset and the commands of docs/chaincode.md on a simulated cluster, and a second deployment with changed code."""
+"""Run the preset and commands in docs/chaincode.md on a simulated cluster, then redeploy with changed code."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ def run_here(arguments: list[str]) -> object:
 
 
 async def type_command(line: str, capfd: pytest.CaptureFixture[str]) -> str:
-    """A deployment handles signals, so it needs a process. Other commands save its start."""
+    """Run a command. Deployments handle signals and need a subprocess; the rest run in-process, which is faster."""
     arguments = shlex.split(line)[1:]
     if "deploy" in arguments:
         environment = {**os.environ, **guard_environment()}

@@ -1,4 +1,4 @@
-"""The commands of docs/clusters.md for clouds, with simulated clusters that have each provider's nodes and load balancers."""
+"""Run the cloud commands in docs/clusters.md on clusters that simulate each provider's nodes and load balancers."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ AUTO, OWN_DOMAIN = (command.text for command in commands(ROOT / "docs" / "cluste
 (WRITE_EKS_PRESET,) = (
     command.text for command in commands(ROOT / "docs" / "clusters.md") if "> eks.yaml" in command.text
 )
-#: a label of the provider's nodes, and what such a node offers to pods
+#: a label that identifies the provider's nodes, and their allocatable CPU and memory
 EKS = ("eks.amazonaws.com/nodegroup", "1930m", "6900Mi")
 AKS = ("kubernetes.azure.com/cluster", "1900m", "4900Mi")
 GKE = ("cloud.google.com/gke-nodepool", "940m", "2867Mi")
@@ -73,7 +73,7 @@ async def cloud(tmp_path: Path, bevel: Run) -> AsyncIterator[Cloud]:  # noqa: F8
         yield Cloud((east, west), running.kubeconfig, bevel)
 
 
-async def test_eks_refuses_domain_auto_and_takes_an_own_domain(cloud: Cloud, tmp_path: Path) -> None:
+async def test_eks_refuses_domain_auto_and_accepts_a_custom_domain(cloud: Cloud, tmp_path: Path) -> None:
     await cloud.shape_nodes(*EKS)
     assert "--domain west=west.YOUR-DOMAIN" in await cloud.run(AUTO, REFUSED)
     assert await cloud.list_balancers() == []
@@ -88,7 +88,7 @@ async def test_eks_refuses_domain_auto_and_takes_an_own_domain(cloud: Cloud, tmp
 
 
 @pytest.mark.repeated
-async def test_aks_takes_the_command_as_it_stands(cloud: Cloud) -> None:
+async def test_the_command_works_unchanged_on_aks(cloud: Cloud) -> None:
     await cloud.shape_nodes(*AKS)
     await cloud.run(AUTO, 0)
 

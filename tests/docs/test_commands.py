@@ -1,4 +1,4 @@
-"""Every command in the documentation is run: here, by the test of the tutorial, or for a reason that is said."""
+"""Run every command in the documentation, except those that `NOT_HERE` lists or that another test runs."""
 
 from __future__ import annotations
 
@@ -15,46 +15,46 @@ from tests.docs.stage import PRESET, Stage, clusters
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
-#: a command -> why it is not run here
+#: command pattern -> why it is not run here
 NOT_HERE = {
     r"curl -s localhost:8548 ": "it needs kubectl port-forward, which simulated clusters refuse",
     r"bevel-tui deploy .*--local": "clusters in containers: .ci/published-images runs it",
-    r"bevel-tui (contract .* \./assets$|destroy fabric-two-clusters --purge-data)": "the network of --local",
-    r"kubectl get prometheus ": "the types of the Prometheus operator",
-    r"bevel-tui export .*alert-rules": "the preset of the page: tests/operations/export/test_alert_rules.py exports one",
-    r"bevel-tui (deploy .*--domain |presets .* eks\.yaml)": "clusters of a cloud: tests/docs/test_clusters_page.py",
-    r"kubectl .*(corda-passwords|fabric-passwords|substrate-genesis|substrate-sudo)": "another ledger than Besu",
+    r"bevel-tui (contract .* \./assets$|destroy fabric-two-clusters --purge-data)": "needs the network that --local creates",
+    r"kubectl get prometheus ": "needs the Prometheus operator's CRDs",
+    r"bevel-tui export .*alert-rules": "needs monitoring: tests/operations/export/test_alert_rules.py exports one",
+    r"bevel-tui (deploy .*--domain |presets .* eks\.yaml)": "cloud clusters: tests/docs/test_clusters_page.py",
+    r"kubectl .*(corda-passwords|fabric-passwords|substrate-genesis|substrate-sudo)": "needs a ledger other than Besu",
     r"kubectl .*dns-credentials --from-file": "a file with the reader's credentials",
     r"\.venv/bin/python client\.py": "the environment is not installed: tests/operations/ledger/test_sandbox.py runs both commands",
     r"solc ": "a compiler: the stage has its output",
     r"bevel-tui contract .*--registry": "a Fabric network: tests/docs/test_chaincode_page.py runs it",
     r"bevel-tui adopt ": "a network that others deployed: tests/operations/adopt deploys some",
     r"curl -s http://member-carrier|printf 'Authorization": "a name in the reader's own DNS",
-    r"kubectl .* port-forward |kubectl .* exec besu-node": "a container that runs",
+    r"kubectl .* port-forward |kubectl .* exec besu-node": "needs a running container",
     r"age-keygen |bevel-tui backup .*age1\.\.\.|bevel-tui restore ": (
-        "a key of the reader: tests/operations/backup/test_sealed_backup.py and test_restore.py make theirs"
+        "needs the reader's key: tests/operations/backup/test_sealed_backup.py and test_restore.py generate one"
     ),
     r"bevel-tui cleanup |.*(--context (spare|old-west)|west=new-west)": (
-        "a further cluster: tests/operations/backup/test_drill_and_move.py runs the drill and the move"
+        "needs another cluster: tests/operations/backup/test_drill_and_move.py runs the drill and the move"
     ),
     r"bevel-tui renew ": "a Fabric network, and Besu's is deployed here: tests/operations/renewal/test_renewal.py renews one",
     r"pip install \./bevel-tui$": "the wheel, which tests/package installs in empty environments",
-    r'echo "\$KUBECONFIG_TEXT"': "would write over the kubeconfig of the other commands with a secret of the reader",
+    r'echo "\$KUBECONFIG_TEXT"': "would overwrite the kubeconfig that the other commands use",
     r"python3 -m venv": "installs: .ci/run takes these lines from the page itself, and tests/package installs the wheel",
-    r"\.venv/bin/pip install": "belongs to the installation",
+    r"\.venv/bin/pip install": "part of the installation",
     r"bevel-tui demo$": ".ci/run takes it from the README, and tests/ui/test_demo.py walks its screens",
     r"\.venv/bin/pytest": "the tests themselves",
-    r"\.venv/bin/python (benchmarks|tests/plan/regenerate)": "for whoever changes the program; writes into the clone",
-    r"git (diff|pull)": "for whoever changes the program",
+    r"\.venv/bin/python (benchmarks|tests/plan/regenerate)": "for contributors; writes to the clone",
+    r"git (diff|pull)": "needs a Git clone",
     r"export KUBECONFIG=PATH": "tests/docs/test_tutorial.py",
     r"bevel-tui deploy \S+ --sandbox$": (
         "minutes for all platforms: tests/control_plane/test_presets.py types `--preset` for each platform, "
         "tests/docs/test_tutorial.py `--sandbox`, and tests/sandbox/test_whole.py deploys every preset"
     ),
 }
-#: marks of blocks that other tests run as they stand
+#: markers of blocks that other tests run verbatim
 RUN_ELSEWHERE = {"run", "background", "test"}
-#: exit codes that are as documented, where they are not 0. What is wrong at this moment is no matter of the page
+#: accepted exit codes, if not just 0. Whether `diagnose` currently finds a problem is irrelevant to the page
 CODES = {"bevel-tui setup --plain": {130}, "bevel-tui diagnose": {0, 7}}
 
 
@@ -65,9 +65,9 @@ def why_not(command: Command) -> str | None:
 
 
 def to_run() -> dict[Path, list[Command]]:
-    """What is run of each page: every command once, in order, and what takes the network away at the very end."""
+    """Return the commands to run for each page, in order and without duplicates. `destroy` commands come last."""
     found: dict[str, Command] = {}
-    # this page takes the network away, so it comes last
+    # this page destroys the network, so it comes last
     for page in sorted(PAGES, key=lambda page: page.name == "day-two.md"):
         for command in commands(page):
             if why_not(command) is None:
@@ -83,9 +83,9 @@ RUN = to_run()
 
 @pytest.fixture(scope="module")
 def stage(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stage]:
-    """Clusters with the network that the pages speak of, deployed as the README says."""
+    """Start simulated clusters and deploy the network that the pages refer to."""
     if shutil.which("tmux") is None:
-        pytest.skip("tmux is not installed, on which the screens are looked at")
+        pytest.skip("tmux is required to inspect the screens")
     home = tmp_path_factory.mktemp("docs")
     with clusters(home) as kubeconfig:
         made = Stage(home, kubeconfig)
@@ -108,10 +108,10 @@ def test_the_commands_of_a_page(
         assert code in wanted, f"{command.name}\nended with {code}\n{stage.printed}"
 
 
-def test_reasons_are_not_older_than_the_pages() -> None:
+def test_every_skip_pattern_matches_a_command() -> None:
     texts = [command.text for page in PAGES for command in commands(page)]
     assert [pattern for pattern in NOT_HERE if not any(re.match(pattern, text) for text in texts)] == []
 
 
-def test_there_are_many() -> None:
+def test_most_commands_are_run() -> None:
     assert sum(map(len, RUN.values())) > 50

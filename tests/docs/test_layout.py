@@ -1,4 +1,4 @@
-"""The layout of the code, and the pages that describe it."""
+"""Check the code layout and the pages that describe it."""
 
 from __future__ import annotations
 
@@ -40,4 +40,4 @@ def test_contributing_stays_within_1000_words():
 def test_no_two_classes_share_a_name():
     sources = (path.read_text("utf-8") for path in PACKAGE.rglob("*.py"))
     counts = Counter(name for source in sources for name in re.findall(r"^class (\w+)", source, re.MULTILINE))
-    assert {name for name, count in counts.items() if count > 1} == {"Answer", "Place"}  # the API has released these
+    assert {name for name, count in counts.items() if count > 1} == {"Answer", "Place"}  # part of the released API

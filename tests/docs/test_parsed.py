@@ -1,5 +1,4 @@
-"""Every `bevel-tui` command that a page names, also inside a sentence, and every one that the program's own messages
-tell people to type, is one that the command line takes."""
+"""Check that the CLI accepts every `bevel-tui` command in the documentation and in the program's own messages."""
 
 from __future__ import annotations
 
@@ -16,21 +15,21 @@ from bevel_tui.cli import cli
 from bevel_tui.cli.common.command_names import COMMANDS
 from tests.docs.pages import PAGES, ROOT, commands, mentions
 
-#: a command in a text of the program: where one can begin, and up to the end of its clause
+#: a command in one of the program's messages, up to the end of its clause
 _SAID = re.compile(
     r"(?:^ *|[:$] +|[(`]|\b[Rr]un |&& )bevel-tui ([a-z-]+(?: [^`\n]*?)?)(?=[.,;:](?:\s|$)|[)`\n]|  | \(| &&|$)",
     re.MULTILINE,
 )
-#: texts that leave a part of the command open
+#: commands that are deliberately incomplete
 _SKETCH = re.compile(r"\.\.\.|[{(]|^contract VALUE")
-#: what the program puts into a text
+#: stands in for a value that is interpolated at runtime
 _VALUE = "VALUE"
 
 
 def documented() -> list[tuple[str, str]]:
     found = {}
     for page in PAGES:
-        if page.name == "commands.md":  # made from the command line itself
+        if page.name == "commands.md":  # generated from the CLI
             continue
         for command in (*commands(page), *mentions(page)):
             text = re.sub(r"^kubectl bevel (--context \S+ -n \S+) (\w+)", r"bevel-tui \2 \1", command.text)
@@ -40,7 +39,7 @@ def documented() -> list[tuple[str, str]]:
 
 
 def read_texts(source: Path) -> Iterator[str]:
-    """The strings of a module without its docstrings, or the lines of a table of messages."""
+    """Yield a module's strings, excluding docstrings, or the lines of a TOML message table."""
     text = source.read_text(encoding="utf-8")
     if "bevel-tui " not in text:
         return
@@ -61,7 +60,7 @@ def said() -> list[tuple[str, str]]:
     found = {}
     for source in sorted(path for suffix in ("py", "toml") for path in (ROOT / "bevel_tui").rglob(f"*.{suffix}")):
         for match in (match for text in read_texts(source) for match in _SAID.finditer(text)):
-            # "bevel-tui deletes the pod" is a sentence, and options may follow a word without a blank
+            # "bevel-tui deletes the pod" is a sentence, and options may follow a word without a space
             line = re.sub(rf"(?<=[^ =]){_VALUE}", "", match[1])
             if not _SKETCH.search(line) and (line.split()[0] in COMMANDS or re.match(r"\S+ --", line)):
                 found.setdefault(f"bevel-tui {line}", str(source.relative_to(ROOT)))
@@ -69,12 +68,12 @@ def said() -> list[tuple[str, str]]:
 
 
 def words(line: str) -> list[str]:
-    """The arguments, without redirection and what comes behind a pipe or ||."""
+    """Return the arguments up to the first redirection, pipe or ||."""
     return shlex.split(re.split(r" >>? | \|\|? ", line)[0])[1:]
 
 
 @pytest.mark.parametrize(("where", "line"), documented() + said())
-def test_the_command_line_takes_it(where: str, line: str) -> None:
+def test_the_cli_accepts_the_command(where: str, line: str) -> None:
     arguments = words(line)
     command: click.Command = cli
     ctx = click.Context(cli, info_name="bevel-tui")
@@ -86,14 +85,14 @@ def test_the_command_line_takes_it(where: str, line: str) -> None:
     try:
         taken(command, ctx, arguments)
     except click.BadOptionUsage as error:
-        # what follows is put in when the program says it
+        # the argument is appended at runtime
         assert where.endswith(".py") and "requires an argument" in error.message
     except click.UsageError as error:
         pytest.fail(f"{where}: {line}: {error.format_message()}")
 
 
 def taken(command: click.Command, parent: click.Context, arguments: list[str]) -> None:
-    """Parse as the program does, without calling it. Raises click.UsageError for options and choices that are not."""
+    """Parse the arguments without running the command. Raises click.UsageError for unknown options and choices."""
     ctx = click.Context(command, info_name="x", parent=parent)
     options, rest, _ = command.make_parser(ctx).parse_args(list(arguments))
     takes_network = "[FILE|NETWORK]" in command.collect_usage_pieces(ctx) and not isinstance(options.get("preset"), str)
@@ -106,7 +105,7 @@ def taken(command: click.Command, parent: click.Context, arguments: list[str]) -
 
 
 @pytest.mark.parametrize("arguments", [["--presett", "x"], ["--preset", "x", "-o", "xml"]])
-def test_what_is_wrong_is_found(arguments: list[str]) -> None:
+def test_invalid_arguments_are_rejected(arguments: list[str]) -> None:
     ctx = click.Context(cli, info_name="bevel-tui")
     plan = cli.get_command(ctx, "plan")
     assert plan is not None
@@ -114,6 +113,6 @@ def test_what_is_wrong_is_found(arguments: list[str]) -> None:
         taken(plan, ctx, arguments)
 
 
-def test_there_are_some() -> None:
+def test_commands_are_found() -> None:
     assert len(documented()) > 60
     assert len(said()) > 50

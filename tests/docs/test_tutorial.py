@@ -1,4 +1,4 @@
-"""The tutorial is typed as it stands, in a folder and a home of its own."""
+"""Run the tutorial verbatim, in a temporary working and home directory."""
 
 from __future__ import annotations
 
