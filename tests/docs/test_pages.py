@@ -1,4 +1,4 @@
-"""What the documentation points to is there, and every page can be found from the README."""
+"""Check the documentation's links and length, and that every page is reachable from the README."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.docs.pages import PAGES, ROOT
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
-def test_links_lead_somewhere(page: Path) -> None:
+def test_links_resolve(page: Path) -> None:
     text = re.sub(r"```.*?```", "", page.read_text(encoding="utf-8"), flags=re.DOTALL)
     for target in re.findall(r"\]\(([^)\s]+)\)", text):
         if re.match(r"[a-z]+:", target):
@@ -27,8 +27,8 @@ def test_links_lead_somewhere(page: Path) -> None:
             assert anchor in anchors | explicit, f"{page.name}: {target}"
 
 
-def test_the_readme_leads_to_every_page() -> None:
-    """By itself or by a page that it leads to."""
+def test_every_page_is_reachable_from_the_readme() -> None:
+    """Links through other pages count too."""
     seen: set[Path] = set()
     todo = [ROOT / "README.md"]
     while todo:
@@ -50,5 +50,5 @@ def test_the_readme_and_the_wizard_agree_about_ledgers() -> None:
 
 def test_the_manual_stays_short() -> None:
     pages = [page.read_text(encoding="utf-8") for page in (ROOT / "docs").glob("*.md")]
-    assert len(pages) <= 21
-    assert sum(len(page.split()) for page in pages) <= 21_000
+    assert len(pages) <= 26
+    assert sum(len(page.split()) for page in pages) <= 20_000

@@ -1,4 +1,4 @@
-"""The presets on the page Production do what the page says."""
+"""Check that the example presets in the production guides work as described."""
 
 from __future__ import annotations
 
@@ -11,13 +11,17 @@ import yaml
 from bevel_tui.network.load import parse_document
 from tests.plan.test_pod_settings import find_pods, is_restricted, list_containers, list_releases, make_document
 
-PAGE = (Path(__file__).parents[2] / "docs/production.md").read_text(encoding="utf-8")
-EXAMPLES = re.findall(r"```yaml\n(.*?)```", PAGE, re.DOTALL)
+DOCS = Path(__file__).parents[2] / "docs"
+EXAMPLES = [
+    example
+    for page in ("production.md", "scheduling.md", "restricted-networks.md")
+    for example in re.findall(r"```yaml\n(.*?)```", (DOCS / page).read_text(encoding="utf-8"), re.DOTALL)
+]
 PRESETS = [text for text in EXAMPLES if text.startswith("apiVersion")]
 
 
 @pytest.mark.parametrize("number", [0, 1], ids=["fabric", "besu"])
-def test_preset_gives_restricted_pods_from_the_own_registry(number: int) -> None:
+def test_preset_gives_restricted_pods_from_the_private_registry(number: int) -> None:
     document = parse_document(PRESETS[number])
     assert document.warnings == ()
     for pod in find_pods(document.network).values():
