@@ -1,5 +1,5 @@
-"""Simulations of the ledgers. Each folder has the name of its folder in `platforms/`.
+"""Ledger simulations, with one folder per ledger, named after the matching folder in `platforms/`.
 
-The sandbox loads three optional modules of a folder: `programs` (`CONTAINERS`), `services` (`SERVICES`) and `faults`
-(`FAULTS`).
+The sandbox loads three optional modules from each folder: `programs` (`CONTAINERS`), `services` (`SERVICES`) and
+`faults` (`FAULTS`).
 """

@@ -1,1 +1,1 @@
-"""The simulation of Besu."""
+"""Besu simulation for the sandbox."""

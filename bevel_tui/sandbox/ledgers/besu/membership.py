@@ -1,4 +1,4 @@
-"""The simulated Jobs of `besu.membership_chart`: announce_nodes.sh and admit_nodes.sh."""
+"""Simulates the Jobs of `besu.membership_chart`, which run announce_nodes.sh and admit_nodes.sh."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from bevel_tui.records.objects import JsonView
 from bevel_tui.sandbox.ledgers.ethereum.programs import ask_node
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
-_PAUSE = 2.0
+_POLL_SECONDS = 2.0
 
 Node = dict[str, Any]
 
@@ -23,7 +23,7 @@ async def _read_text(context: PodContext, name: str, key: str, default: str = ""
     return (await context.read_value("ConfigMap", name, key, quiet=True)).decode() or default
 
 
-async def _apply(context: PodContext, name: str, nodes: list[Node], *marks: str) -> None:
+async def _write_nodes(context: PodContext, name: str, nodes: list[Node], *marks: str) -> None:
     data = {NODES_KEY: json.dumps(nodes), **dict.fromkeys(marks, "yes")}
     if await context.read("ConfigMap", name, quiet=True) is None:
         await context.write("ConfigMap", name, data)
@@ -45,17 +45,17 @@ async def _describe_nodes(context: PodContext) -> list[Node] | None:
 
 
 async def announce(context: PodContext) -> None:
-    """Write the organization's nodes into a ConfigMap, after the validators among them have the ledger."""
+    """Write the organization's nodes to a ConfigMap once its validators have synced the ledger."""
     await context.log_and_flush("Waiting for the keys of the nodes.")
     while (nodes := await _describe_nodes(context)) is None:
-        await context.world.clock.sleep(_PAUSE)
+        await context.world.clock.sleep(_POLL_SECONDS)
     for url in context.env.get("SYNCED_URLS", "").split():
         await context.log_and_flush(
             f"Waiting until {url} has the ledger. It must reach the p2p ports of the founder's nodes."
         )
         while _call(context, url, "eth_blockNumber") in (None, "0x0"):
-            await context.world.clock.sleep(_PAUSE)
-    await _apply(context, context.env["ANNOUNCEMENT"], nodes, context.env["SET_NAME"])
+            await context.world.clock.sleep(_POLL_SECONDS)
+    await _write_nodes(context, context.env["ANNOUNCEMENT"], nodes, context.env["SET_NAME"])
 
 
 async def _list_nodes(context: PodContext) -> list[Node]:
@@ -74,29 +74,29 @@ async def _list_nodes(context: PodContext) -> list[Node]:
 
 
 async def _store_nodes(context: PodContext, nodes: list[Node], pending: list[Node]) -> bool:
-    kept = [node for node in nodes if node["isWanted"] or node in pending]
+    retained = [node for node in nodes if node["isWanted"] or node in pending]
     keys = {node["enode"].partition("@")[0] for node in nodes if node["enode"]}
 
-    def enter_peers(data: dict[str, str]) -> dict[str, str]:
+    def update_peers(data: dict[str, str]) -> dict[str, str]:
         others = {peer for peer in json.loads(data["static-nodes.json"]) if peer.partition("@")[0] not in keys}
-        peers = sorted(others | {node["enode"] for node in kept if node["enode"]})
+        peers = sorted(others | {node["enode"] for node in retained if node["enode"]})
         return {**data, "static-nodes.json": json.dumps(peers)}
 
-    if not await context.edit("besu-peers", enter_peers):
+    if not await context.edit("besu-peers", update_peers):
         return False
-    await _apply(context, context.env["KNOWN"], kept)
+    await _write_nodes(context, context.env["KNOWN"], retained)
     return True
 
 
 async def admit(context: PodContext) -> None:
-    """Let the organization's nodes connect and vote, until the validators are those of the preset."""
+    """Add peers to the organization's nodes and cast their votes until the validator set matches the preset."""
     nodes = await _list_nodes(context)
     urls = context.env["URLS"].split()
     vote = context.env.get("VOTE_METHOD")
     stored = None
     while True:
-        answers = (_call(context, url, context.env["LIST_METHOD"], "latest") for url in urls)
-        validators = next(filter(None, answers), None)
+        responses = (_call(context, url, context.env["LIST_METHOD"], "latest") for url in urls)
+        validators = next(filter(None, responses), None)
         pending = [
             node
             for node in nodes
@@ -117,4 +117,4 @@ async def admit(context: PodContext) -> None:
                     _call(context, url, vote, node["address"], node["isWanted"])
         if stored == []:
             return
-        await context.world.clock.sleep(_PAUSE)
+        await context.world.clock.sleep(_POLL_SECONDS)

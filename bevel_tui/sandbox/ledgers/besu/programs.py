@@ -1,5 +1,8 @@
-"""Simulated containers of the Besu charts: the genesis Job, the nodes' hooks and their start (besu-genesis,
-besu-node), and the Job that confirms a change of the rules."""
+"""Simulates the containers of the Besu charts.
+
+This covers the genesis Job (besu-genesis), node hooks and node startup (besu-node), and the Job that confirms a rule
+change.
+"""
 
 from __future__ import annotations
 
@@ -23,11 +26,14 @@ from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.ledgers.ethereum.programs import NodeKey, new_key, read_number, read_password
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
-_PAUSE = 2.0
+_POLL_SECONDS = 2.0
 
 
 async def genesis(context: PodContext) -> None:
-    """generate-genesis: create genesis, validators' keys and static nodes. A secondary genesis creates nothing."""
+    """Simulate generate-genesis, which creates the genesis file, the validator keys and the static node list.
+
+    A secondary genesis release creates nothing.
+    """
     await vault_token(context)
     if "--consensus " not in context.args:
         context.log("Secondary Genesis, config maps are created from local files.")
@@ -48,7 +54,7 @@ async def genesis(context: PodContext) -> None:
     nodes = []
     for number, key in enumerate(keys, start=1):
         name = f"besu-node-validator-{number}"
-        # the genesis Job writes `accountAdddress`, with three d
+        # The real genesis Job misspells this key as `accountAdddress`.
         await context.write("Secret", f"{name}-keys", _make_secret_data(context, key, "accountAdddress"))
         await context.write("ConfigMap", f"{name}-address", {"address": key.address})
         nodes.append(f"enode://{key.public}@{name}.{context.namespace}:30303?discport=0")
@@ -82,7 +88,7 @@ def _make_genesis(context: PodContext, consensus: str, keys: list[NodeKey]) -> d
 
 
 def _merge_objects(target: dict[str, Any], additions: dict[str, object]) -> None:
-    """Merge like jq's operator ``*``."""
+    """Merge `additions` into `target` recursively, like jq's ``*`` operator."""
     for key, addition in additions.items():
         if isinstance(addition, dict) and isinstance(target.get(key), dict):
             _merge_objects(target[key], addition)
@@ -107,11 +113,11 @@ def _make_secret_data(context: PodContext, key: NodeKey, address_key: str) -> di
 # ---------------------------------------------------------------- nodes
 
 
-async def node_keys(context: PodContext) -> None:
-    """The pre-install hook: create keys unless they exist, and add this node to besu-peers.
+async def create_node_keys(context: PodContext) -> None:
+    """Simulate the pre-install hook, which creates the node's keys if they are missing and adds it to besu-peers.
 
-    The hook first deletes every entry that matches the release's name as a regular expression, so ``validator-1``
-    also deletes ``validator-10``. It changes the ConfigMap without a lock.
+    The hook first deletes every entry that matches the release name as a regular expression, so ``validator-1`` also
+    deletes ``validator-10``. It updates the ConfigMap without locking.
     """
     await vault_token(context)
     name = f"besu-node-{context.release}"
@@ -161,12 +167,18 @@ async def _update_bootnodes(context: PodContext, entry: str) -> None:
 
 
 def list_other_nodes(context: PodContext, raw: bytes) -> list[str]:
-    """The entries of a node list that do not match the release's name as a regular expression, like jq's test."""
+    """Return the entries of a JSON node list, except those that match the release name.
+
+    The name is treated as a regular expression, as in jq's ``test``.
+    """
     return [node for node in programs.parse_nodes(context, raw) if not re.search(context.release, node)]
 
 
-async def node_cleanup(context: PodContext) -> None:
-    """The pre-delete hook: delete this node's entries. The keys are deleted only if the chart's values require it."""
+async def clean_up_node(context: PodContext) -> None:
+    """Simulate the pre-delete hook, which removes the node from the peer and bootnode lists.
+
+    The node's keys are deleted only if the chart values request it.
+    """
     name = f"besu-node-{context.release}"
     context.log(f"{name} Pre Delete hook ...")
     for configmap, key in (("besu-peers", "static-nodes.json"), ("besu-bootnodes", "bootnodes-json")):
@@ -189,8 +201,8 @@ async def node_cleanup(context: PodContext) -> None:
     context.log("Completed")
 
 
-#: options of config.toml with whole numbers, with the type in Besu's error message for another value
-_WHOLE_NUMBERS = {
+#: Integer options in config.toml, mapped to the type that Besu's error message shows for an invalid value.
+_INTEGER_OPTIONS = {
     "tx-pool-layer-max-capacity": "a long",
     "p2p-port": "an int",
     "rpc-http-port": "an int",
@@ -200,14 +212,17 @@ _WHOLE_NUMBERS = {
 
 
 def refusal(config: str, genesis: str) -> str | None:
-    """Besu's error message for an invalid configuration. None if Besu starts. [besu, TomlConfigFileDefaultProvider]"""
+    """Return Besu's error message for an invalid configuration, or None if Besu would start.
+
+    [besu, TomlConfigFileDefaultProvider]
+    """
     try:
         options = tomllib.loads(config)
     except tomllib.TOMLDecodeError as error:
         return f"Invalid TOML configuration: {error}"
     if "tx-pool-max-size" in options and str(options.get("tx-pool", "layered")).lower() == "layered":
         return "Could not use legacy transaction pool options with layered implementation"  # [TransactionPoolOptions]
-    for name, type_name in _WHOLE_NUMBERS.items():
+    for name, type_name in _INTEGER_OPTIONS.items():
         if not isinstance(options.get(name, 0), int):
             written = re.search(rf"^{name}\s*=\s*(\S+)", config, re.MULTILINE)
             return f"Invalid value for option '--{name}': '{written and written[1]}' is not {type_name}"
@@ -218,8 +233,8 @@ def refusal(config: str, genesis: str) -> str | None:
     return None
 
 
-async def start(context: PodContext) -> None:
-    """besu: read the configuration, and fail if it is invalid."""
+async def start_node(context: PodContext) -> None:
+    """Simulate the startup of the besu container, which fails if its configuration is invalid."""
     problem = refusal(context.text("/etc/besu/config.toml"), context.text("/etc/genesis/genesis.json"))
     problem = problem or release_refusals.find_refusal(context)
     if problem is not None:
@@ -230,7 +245,10 @@ async def start(context: PodContext) -> None:
 
 
 async def confirm_rules(context: PodContext) -> None:
-    """confirm_rules.sh: confirm a change of the rules in time, and wait for it. The sandbox skips the wait when all nodes have the confirmation."""
+    """Simulate confirm_rules.sh, which confirms a rule change before its deadline and waits for it to take effect.
+
+    The sandbox skips the wait once all nodes have the confirmation.
+    """
     ledger = context.world.ledger(Ledger)
     secret = context.env["SECRET"]
     if await context.read("Secret", secret, quiet=True) is None:
@@ -239,34 +257,34 @@ async def confirm_rules(context: PodContext) -> None:
         await context.write("Secret", secret, {CONFIRMED_KEY: "yes"})
     await context.log_and_flush("Waiting for the first block with the new rules.")
     for url in context.env["URLS"].split():
-        while not _has_changed(context, ledger, urlsplit(url).netloc):
-            await context.world.clock.sleep(_PAUSE)
+        while not _uses_new_rules(context, ledger, urlsplit(url).netloc):
+            await context.world.clock.sleep(_POLL_SECONDS)
     await context.log_and_flush("The blocks follow the new rules.")
 
 
-def _has_changed(context: PodContext, ledger: Ledger, address: str) -> bool:
+def _uses_new_rules(context: PodContext, ledger: Ledger, address: str) -> bool:
     component = context.find_component(address)
     node = None if component is None else ledger.node(component.site, component.pod)
     if node is None:
         return False
-    moment = int(context.env["CHANGE_TIME"])
+    change_time = int(context.env["CHANGE_TIME"])
     secret = context.env["SECRET"]
     others = [other for other in ledger.nodes() if other.chain == node.chain and secret in str(other.pod["spec"])]
     if all(other.site.view.get("Secret", other.pod["metadata"]["namespace"], secret) for other in others):
-        ledger.skip_to(moment)
-    return ledger.rule_clock.has_passed(moment) and ledger.gets_blocks(node)
+        ledger.skip_to(change_time)
+    return ledger.rule_clock.has_passed(change_time) and ledger.gets_blocks(node)
 
 
-#: by the names in the charts' tables of pods
+#: Simulated containers, keyed by the names used in the charts' pod tables.
 CONTAINERS = {
     **programs.CONTAINERS,
     f"role {ledger_script.ROLE}": ledger_pod.print_ledger,
-    "besu-node": start,
+    "besu-node": start_node,
     "besu-announce": membership.announce,
     "besu-admit": membership.admit,
     "besu-confirm": confirm_rules,
     "besu-genesis": genesis,
-    "besu-node-keys": node_keys,
-    "besu-node-cleanup": node_cleanup,
+    "besu-node-keys": create_node_keys,
+    "besu-node-cleanup": clean_up_node,
     "besu-genesis-cleanup": jobs.delete_named_objects,
 }

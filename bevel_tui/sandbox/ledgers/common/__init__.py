@@ -1,1 +1,1 @@
-"""What the simulations of all ledgers share."""
+"""Code shared by all ledger simulations."""

@@ -1,7 +1,8 @@
-"""The blocks of a simulated chain, and how many of them each node has.
+"""Tracks the blocks of a simulated chain and the height of each node.
 
-Validators with empty volumes begin at block 0, although nodes elsewhere may have later blocks. The two groups then have
-different blocks with the same numbers. When they are connected, all nodes keep the longest chain.
+Validators with empty volumes start at block 0, even if disconnected nodes already have later blocks. This forks the
+chain, so the two groups have different blocks at the same heights. Once they reconnect, all nodes adopt the longest
+chain.
 """
 
 from __future__ import annotations
@@ -16,10 +17,11 @@ from bevel_tui.sandbox.workloads.shared_state import Site
 
 @dataclass(eq=False, slots=True)
 class Branch:
-    """The blocks after block `fork` of `parent`. `name` is empty for the first branch of a chain.
+    """A branch of a chain, consisting of the blocks that follow block `fork` of `parent`.
 
-    `made` is the number of its newest block at the nominal time `changed`, with the finished part of the next one. At that
-    time the validators started or stopped, as `making` says.
+    `name` is empty for the chain's first branch. `making` is true while the validators produce blocks, and `changed` is
+    the simulated time at which they last started or stopped. `made` is the height at that time, including the completed
+    fraction of the next block.
     """
 
     name: str = ""
@@ -30,18 +32,18 @@ class Branch:
     making: bool = False
 
     def newest(self, now: float, period: float) -> float:
-        """The number of the newest block, with the finished part of the next one."""
+        """Return the height of the branch at `now`, including the completed fraction of the next block."""
         return self.made + ((now - (self.changed or 0.0)) / period if self.making else 0.0)
 
     def turn(self, making: bool, now: float, period: float) -> None:
-        """Let the validators start or stop."""
+        """Start or stop block production on this branch."""
         if making != self.making:
             self.made = self.newest(now, period)
             self.making = making
             self.changed = now
 
     def of(self, number: int) -> Branch:
-        """The branch in which block `number` was made."""
+        """Return the branch on which block `number` was produced, which is either this branch or an ancestor."""
         branch = self
         while branch.parent is not None and number <= branch.fork:
             branch = branch.parent
@@ -50,36 +52,36 @@ class Branch:
 
 @dataclass(slots=True)
 class Blocks:
-    """All branches of a chain. `period` is the time between two blocks in seconds. Nodes are known by their volumes."""
+    """All branches of a chain, with each node identified by its volume. `period` is the block interval in seconds."""
 
     period: float
     first: Branch = field(default_factory=Branch)
-    #: volume -> the branch and the number of its newest block
+    #: Maps each volume to the branch and number of its latest block.
     copies: dict[str, tuple[Branch, int]] = field(default_factory=dict)
-    #: the volumes of the nodes that are connected to enough validators
+    #: The volumes of the nodes that are connected to a quorum of validators.
     front: frozenset[str] = frozenset()
     _forks: int = 0
 
     def copy(self, volume: str) -> tuple[Branch, int]:
-        """The branch and the number of the newest block in a volume. An empty volume has only block 0."""
+        """Return the branch and number of the latest block in a volume. An empty volume has only block 0."""
         return self.copies.get(volume, (self.first, 0))
 
     def update(self, groups: Collection[tuple[frozenset[str], bool]], now: float) -> None:
-        """Give each node the blocks that it has at the nominal time `now`.
+        """Advance every node to the block that it has at the simulated time `now`.
 
-        `groups` are the volumes of connected nodes, each with whether their validators can make blocks. At most one group
-        can.
+        Each item of `groups` pairs the volumes of a set of connected nodes with whether their validators can produce
+        blocks. At most one group can produce blocks.
         """
-        for volume in self.front:  # until now they have got each block
+        for volume in self.front:  # These nodes have received every block so far.
             branch, _ = self.copy(volume)
             self.copies[volume] = (branch, int(branch.newest(now, self.period)))
         growing_branches = {branch for branch, _ in self.copies.values() if branch.making}
         self.front = frozenset()
         active = None
-        for volumes, makes in groups:
+        for volumes, has_quorum in groups:
             branch, newest = max((self.copy(volume) for volume in volumes), key=lambda copy: copy[1])
-            if makes:
-                if int(branch.newest(now, self.period)) > newest:  # only nodes elsewhere have the later blocks
+            if has_quorum:
+                if int(branch.newest(now, self.period)) > newest:  # Only disconnected nodes have the later blocks.
                     self._forks += 1
                     branch = Branch(f"/{self._forks}", branch, newest, float(newest))
                 self.front = volumes
@@ -93,18 +95,18 @@ class Blocks:
 
 @dataclass(slots=True)
 class NodeVolumes:
-    """The volume of each node, which identifies its blocks."""
+    """Tracks which volume each node uses, because blocks are stored per volume."""
 
-    #: pod UID -> the UID of the claim for the node's volume
+    #: Maps a pod UID to the UID of the node's volume claim.
     _claims: dict[str, str] = field(default_factory=dict)
-    #: the key of a node -> the UID of its last claim
+    #: Maps a node key to the UID of the node's most recent claim.
     _last: dict[str, str] = field(default_factory=dict)
 
     def identify(self, blocks: Blocks, site: Site, pod: Object, key: str) -> str:
-        """The UID of a node's claim, or of its pod if it has no volume. `key` identifies the node.
+        """Return the UID of a node's volume claim, or of its pod if it has no volume. `key` identifies the node.
 
-        A claim that is older than its StatefulSet is new to the ledger only if a backup was restored. Its volume has
-        the blocks of the node's former one.
+        If an unknown claim is older than its StatefulSet, it was restored from a backup, so it inherits the blocks of
+        the node's previous volume.
         """
         meta = pod["metadata"]
         if meta["uid"] in self._claims:
@@ -113,8 +115,8 @@ class NodeVolumes:
         if not claim_objects or claim_objects[0] is None:
             return str(meta["uid"])
         claim = str(claim_objects[0]["metadata"]["uid"])
-        former = self._last.get(key)
-        if claim not in blocks.copies and former in blocks.copies and is_restored(site.view, pod, claim_objects[0]):
-            blocks.copies[claim] = blocks.copies[former]
+        previous = self._last.get(key)
+        if claim not in blocks.copies and previous in blocks.copies and is_restored(site.view, pod, claim_objects[0]):
+            blocks.copies[claim] = blocks.copies[previous]
         self._claims[meta["uid"]] = self._last[key] = claim
         return claim

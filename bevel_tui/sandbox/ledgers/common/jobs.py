@@ -1,4 +1,4 @@
-"""Simulated Jobs that several charts share: clean-up, access to Vault, and the certificates of tlscert-gen."""
+"""Simulates Jobs that several charts share, such as cleanup, Vault access and tlscert-gen."""
 
 from __future__ import annotations
 
@@ -22,7 +22,10 @@ _KINDS = {"secret": "Secret", "configmap": "ConfigMap"}
 
 
 def named_objects(script: str) -> list[tuple[str, str]]:
-    """Kinds and names of the objects that a clean-up script deletes, in its order, without names from variables."""
+    """Return the kind and name of each object that a cleanup script deletes, in script order.
+
+    Names that come from shell variables are skipped.
+    """
     deletions = [(match.start(), "Secret", match.group(1)) for match in _FUNCTION.finditer(script)]
     for match in _KUBECTL.finditer(script):
         arguments = re.sub(r"(--namespace|-n)[ =]+\S+", "", match.group(2)).replace('"', "").split()
@@ -35,16 +38,16 @@ def named_objects(script: str) -> list[tuple[str, str]]:
 
 
 async def delete_named_objects(context: PodContext) -> None:
-    """Delete the objects in the rendered script. The chart's values can leave it without any."""
+    """Delete the objects listed in the rendered cleanup script. Depending on the chart values, there may be none."""
     for kind, name in named_objects(context.args):
         if await context.read(kind, name) is not None:
             await context.remove(kind, name)
 
 
 async def vault_mgmt(context: PodContext) -> None:
-    """bevel-vault-mgmt: bind a Vault auth path to the pod's namespace.
+    """Simulate bevel-vault-mgmt, which binds a Vault auth path to the pod's namespace.
 
-    The sandbox has no Vault. It behaves like an unsealed one, without a key-value store.
+    The sandbox does not run Vault. It imitates an unsealed Vault that has no key-value store.
     """
     if context.world.vault_program is not None:
         await context.world.vault_program(context, "manage")
@@ -60,16 +63,16 @@ async def vault_mgmt(context: PodContext) -> None:
 
 
 async def vault_token(context: PodContext) -> None:
-    """``vaultBevelFunc init``: log in if the chart was installed for HashiCorp Vault."""
+    """Simulate ``vaultBevelFunc init``, which logs in if the chart was installed for HashiCorp Vault."""
     if context.env.get("VAULT_TYPE") == "hashicorp":
         await vault_login(context)
 
 
 async def vault_login(context: PodContext) -> None:
-    """Log in to Vault with the pod's account. The auth path must be bound to the namespace."""
-    refused = 'Vault token API call response: {{"errors":["{}"]}}\nError: Failed to obtain Vault token.'
+    """Log in to Vault with the pod's service account. The auth path must be bound to the pod's namespace."""
+    error_template = 'Vault token API call response: {{"errors":["{}"]}}\nError: Failed to obtain Vault token.'
     if not context.has_token:
-        raise context.fail(refused.format("missing jwt"))
+        raise context.fail(error_template.format("missing jwt"))
     if context.world.vault_program is not None:
         await context.world.vault_program(context, "login")
         return
@@ -77,11 +80,11 @@ async def vault_login(context: PodContext) -> None:
     path = context.env.get("KUBERNETES_AUTH_PATH", "")
     bound = context.world.vault.get(path)
     if bound is None or bound[:2] != (context.site.name, context.namespace) or bound[2] not in {"", context.account}:
-        raise context.fail(refused.format("permission denied"))
+        raise context.fail(error_template.format("permission denied"))
 
 
 def refuse_long_name(context: PodContext, host: str) -> None:
-    """Fail as openssl does with a common name that is too long."""
+    """Fail with openssl's error message if `host` is too long for a common name."""
     if len(host) > COMMON_NAME:
         raise context.fail(
             "problems making Certificate Request\n40B7:error:06800097:asn1 encoding routines:ASN1_mbstring_ncopy:string too "
@@ -90,8 +93,10 @@ def refuse_long_name(context: PodContext, host: str) -> None:
 
 
 async def tls_certs(context: PodContext) -> None:
-    """tlscert-gen: create a root and a certificate for the node's name at the gateway, in Secret
-    ``<name>-tls-certs``."""
+    """Simulate tlscert-gen, which creates a root CA and a certificate for the node's external hostname.
+
+    The certificates are stored in the Secret ``<name>-tls-certs``.
+    """
     await vault_token(context)
     host = context.env.get("EXTERNAL_URL", "")
     if not host:
@@ -111,8 +116,8 @@ async def tls_certs(context: PodContext) -> None:
     context.log("Final value of AMBASSADORTLS_CERT_WRITTEN:true")
 
 
-async def shown_certificate(context: PodContext) -> None:
-    """The Job that connects until a server shows a certificate (`wait_for_certificate_job`)."""
+async def wait_for_certificate(context: PodContext) -> None:
+    """Simulate `wait_for_certificate_job`, which polls a server until it presents the expected certificate."""
     server, expected_fingerprint = context.arguments
     result = "refused it does not answer with TLS: Connection refused"
     for _ in range(PATIENCE // 2):
@@ -129,8 +134,10 @@ async def shown_certificate(context: PodContext) -> None:
 
 
 async def write_vault(context: PodContext) -> None:
-    """The Job that writes certificates into Vault (`vault_job`). The sandbox checks only the login and does not store
-    the entries."""
+    """Simulate `vault_job`, which writes certificates to Vault.
+
+    The sandbox only checks the login and does not store the entries.
+    """
     try:
         await vault_login(context)
     except ContainerFailed:
@@ -142,7 +149,7 @@ async def write_vault(context: PodContext) -> None:
 
 
 async def volume_copy(context: PodContext) -> None:
-    """Run as long as the pod, for the commands that read and write its volumes."""
+    """Keep the container running so that commands can read and write the pod's volumes."""
     await context.world.clock.sleep(365 * 86400.0)
 
 
@@ -169,14 +176,14 @@ def _sign_data(key: bytes, digest: str, data: bytes) -> bytes:
     raise ValueError("neither EC nor RSA")
 
 
-#: by the names in the charts' tables of pods
+#: Simulated containers, keyed by the names used in the charts' pod tables.
 CONTAINERS = {
     "role volume-copy": volume_copy,
     "tls-certs": tls_certs,
     "vault-mgmt": vault_mgmt,
     "vault-login": vault_token,
-    # Jobs of bevel-tui, by their role
+    # bevel-tui's own Jobs are keyed by role.
     "role signing": sign,
-    "role shown-certificate": shown_certificate,
+    "role shown-certificate": wait_for_certificate,
     "role vault-certificates": write_vault,
 }

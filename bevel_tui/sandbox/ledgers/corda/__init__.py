@@ -1,1 +1,1 @@
-"""The simulation of Corda."""
+"""Corda simulation for the sandbox."""

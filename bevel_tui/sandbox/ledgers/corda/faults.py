@@ -1,4 +1,4 @@
-"""Faults of Corda's releases for the sandbox, each with the expected diagnosis."""
+"""Faults that the sandbox can inject into Corda releases, each with its expected diagnosis."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Simulated containers of open-source Corda: keys, certificates, registration, and the start of a node.
+"""Simulates the containers of open-source Corda: key and certificate generation, registration and node startup.
 
-Key stores do not have Java's format. They contain real certificates, but no private keys, because no later step reads
-them.
+Simulated keystores are not in Java's format. They contain real certificates but no private keys, because no later step
+reads the keys.
 """
 
 from __future__ import annotations
@@ -30,21 +30,21 @@ from bevel_tui.sandbox.workloads.fake_containers import PodContext, request
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
 
 NODE_CONF = "/opt/corda/etc/node.conf"
-#: validity in days with ``openssl req -x509`` by default
+#: The default validity of ``openssl req -x509``, in days.
 DAYS = 30
-#: validity in days of the certificates of the services' database, and of a node's first one
-_YEAR = 365
-_TRIES = 10
-_PAUSE = 5.0
-#: seconds after which a patched notary repeats its registration
-_NOTARY_PAUSE = 10.0
-#: number of repeated requests for the truststore by the patched hook, and the seconds between them
-_DOWNLOADS = 59
-_DOWNLOAD_PAUSE = 5.0
+#: The validity of the network services' database certificates and of a node's initial certificate, in days.
+_YEAR_DAYS = 365
+_MAX_ATTEMPTS = 10
+_RETRY_SECONDS = 5.0
+#: Seconds between the registration attempts of a patched notary.
+_NOTARY_RETRY_SECONDS = 10.0
+#: How often the patched hook retries the truststore download, and the seconds between retries.
+_DOWNLOAD_RETRIES = 59
+_DOWNLOAD_RETRY_SECONDS = 5.0
 
 
-def certificate_subject(context: PodContext, file: str) -> str:
-    """The ``-subj`` of the command that makes a certificate file."""
+def read_certificate_subject(context: PodContext, file: str) -> str:
+    """Return the ``-subj`` option of the command that creates the certificate `file`."""
     for line in context.args.splitlines():
         match = re.search(r"-subj '([^']*)'", line)
         if match and re.search(rf"-out {re.escape(file)}(?:\s|$)", line):
@@ -52,8 +52,8 @@ def certificate_subject(context: PodContext, file: str) -> str:
     raise context.fail(f"no command makes {file}")
 
 
-def certificate_days(context: PodContext, file: str) -> int:
-    """The lifetime in days that the command for a certificate file gives."""
+def read_certificate_days(context: PodContext, file: str) -> int:
+    """Return the ``-days`` option of the command that creates the certificate `file`."""
     return int(context.search(rf"-days (\d+) .*-out {re.escape(file)}(?:\s|$)", f"no command makes {file}")[1])
 
 
@@ -61,7 +61,7 @@ def certificate_days(context: PodContext, file: str) -> int:
 
 
 async def tls_certs(context: PodContext) -> None:
-    """corda-certs-gen: create self-signed certificates, one for each Secret, and keep existing Secrets."""
+    """Simulate corda-certs-gen, which creates a self-signed certificate for each Secret that does not exist yet."""
     await vault_token(context)
     host = context.env.get("EXTERNAL_URL", "")
     match = re.search(r"openssl req -x509 -days (\d+)", context.args)
@@ -75,7 +75,7 @@ async def tls_certs(context: PodContext) -> None:
     )
     for secret, file in secret_files:
         for name in names[file]:
-            if len(name) > 64:  # the limit for common names; openssl creates no certificate
+            if len(name) > 64:  # openssl rejects longer common names.
                 raise context.fail(
                     f'string too long:maxsize=64\nerror: open {file}.crt: no such file or directory: "{name}"'
                 )
@@ -88,8 +88,8 @@ async def tls_certs(context: PodContext) -> None:
 # ---------------------------------------------------------------- network service
 
 
-async def network_keys(context: PodContext) -> None:
-    """The hook of the network service: create the certificates of the root, doorman, network map and database."""
+async def create_network_keys(context: PodContext) -> None:
+    """Simulate the network service's hook, which creates the root, doorman, network map and database certificates."""
     await vault_token(context)
     if not context.files.get("/home/openssl.conf"):
         raise context.fail("Can't open /home/openssl.conf for reading, No such file or directory")
@@ -98,17 +98,19 @@ async def network_keys(context: PodContext) -> None:
         return
     context.log(f"Creating certificates for {context.release} ...")
     age = context.world.certificate_age
-    days = certificate_days(context, "cordarootca.pem")
-    root, root_key = create_authority(make_subject(certificate_subject(context, "cordarootca.pem")), (), days, age=age)
-    days = certificate_days(context, "cordadoormanca.pem")
+    days = read_certificate_days(context, "cordarootca.pem")
+    root, root_key = create_authority(
+        make_subject(read_certificate_subject(context, "cordarootca.pem")), (), days, age=age
+    )
+    days = read_certificate_days(context, "cordadoormanca.pem")
     doorman, _ = issue_certificate(make_subject("", "Corda Doorman CA"), (), root, root_key, days, age=age)
-    days = certificate_days(context, "cordanetworkmap.pem")
+    days = read_certificate_days(context, "cordanetworkmap.pem")
     network_map, _ = issue_certificate(make_subject("", "Network Map"), (), root, root_key, days, age=age)
-    # in an older network, the certificates of the database were renewed each year
-    name = make_subject(certificate_subject(context, "mongoCA.crt"))
-    age = age % _YEAR
-    database_ca, database_ca_key = create_authority(name, (), _YEAR, age=age)
-    database, database_key = issue_certificate(name, (), database_ca, database_ca_key, _YEAR, age=age)
+    # Assume that an older network has renewed its database certificates every year.
+    name = make_subject(read_certificate_subject(context, "mongoCA.crt"))
+    age = age % _YEAR_DAYS
+    database_ca, database_ca_key = create_authority(name, (), _YEAR_DAYS, age=age)
+    database, database_key = issue_certificate(name, (), database_ca, database_ca_key, _YEAR_DAYS, age=age)
     data = {
         "nmskeystore": key_store(network_map, name="nms"),
         "doormankeystore": key_store(doorman, name="doorman"),
@@ -122,24 +124,24 @@ async def network_keys(context: PodContext) -> None:
     context.log("Completed ...")
 
 
-async def database(context: PodContext) -> None:
-    """mongod: it does not start with an expired certificate (mongodb/mongo: ssl_manager_openssl.cpp)."""
+async def start_database(context: PodContext) -> None:
+    """Simulate mongod, which fails to start with an expired certificate (mongodb/mongo: ssl_manager_openssl.cpp)."""
     certificate = base64.b64decode(context.files.get("/certs/mongodb.pem", b""))
     if certificate and x509.load_pem_x509_certificate(certificate).not_valid_after_utc < datetime.now(UTC):
         raise context.fail("The provided SSL certificate is expired or not yet valid.")
 
 
-async def service(context: PodContext) -> None:
-    """Doorman and network map: they connect to the database and verify its certificate."""
+async def start_service(context: PodContext) -> None:
+    """Simulate the doorman or network map, which connects to the database and verifies its certificate."""
     trust = base64.b64decode(context.files.get("/certs/mongoCA.crt", b""))
     if not context.files.get("/secret/tls.crt"):
         return
     host = f"{context.env.get('DB_URL', '')}.{context.namespace}.svc"
-    for _ in range(_TRIES):
+    for _ in range(_MAX_ATTEMPTS):
         try:
             component = in_cluster(context.world, context.site, host, 27017)
         except Unreachable:
-            await context.world.clock.sleep(_PAUSE)
+            await context.world.clock.sleep(_RETRY_SECONDS)
             continue
         if component and component.certificate and not signed_by(base64.b64decode(component.certificate), trust):
             raise context.fail(
@@ -152,11 +154,11 @@ async def service(context: PodContext) -> None:
 # ---------------------------------------------------------------- nodes
 
 
-async def node_keys(context: PodContext) -> None:
-    """The hook of a node: create its keys, and download the network's root certificate from the network map.
+async def create_node_keys(context: PodContext) -> None:
+    """Simulate a node's hook, which creates its keys and downloads the root certificate from the network map.
 
-    Bevel's script ignores the exit code of wget. After a failure, the truststore is an empty file, and only the
-    registration fails. The patched script repeats the request, and replaces a Secret with an empty truststore.
+    Bevel's script ignores wget's exit code, so a failed download leaves an empty truststore and goes unnoticed until
+    registration fails. The patched script retries the download, and it replaces a Secret whose truststore is empty.
     """
     await vault_token(context)
     secret = f"{context.release}-certs"
@@ -167,15 +169,15 @@ async def node_keys(context: PodContext) -> None:
     if secret_data is not None:
         await context.remove("Secret", secret)
     context.log(f"Creating certificates for {context.release} ...")
-    name = make_subject(certificate_subject(context, "node.cer"))
-    certificate, key = create_authority(name, (), _YEAR, age=context.world.certificate_age)
+    name = make_subject(read_certificate_subject(context, "node.cer"))
+    certificate, key = create_authority(name, (), _YEAR_DAYS, age=context.world.certificate_age)
     url = context.search(r"wget (?:--\S+ )*(https?:\S+)", "wget: missing URL")[1]
     truststore = await _download_truststore(context, url)
-    for _ in range(_DOWNLOADS if is_patched else 0):
+    for _ in range(_DOWNLOAD_RETRIES if is_patched else 0):
         if truststore:
             break
         await context.flush()
-        await context.world.clock.sleep(_DOWNLOAD_PAUSE)
+        await context.world.clock.sleep(_DOWNLOAD_RETRY_SECONDS)
         truststore = await _download_truststore(context, url)
     if is_patched and not truststore:
         raise context.fail(f"Error: no truststore from the network map at {url}")
@@ -186,7 +188,7 @@ async def node_keys(context: PodContext) -> None:
 
 
 async def _download_truststore(context: PodContext, url: str) -> bytes:
-    """Download the truststore once. Empty after a failure."""
+    """Try once to download the truststore, and return empty bytes on failure."""
     try:
         reply = await request(context, "GET", url)
     except Unreachable as error:
@@ -199,22 +201,25 @@ async def _download_truststore(context: PodContext, url: str) -> bytes:
 
 
 async def db_healthcheck(context: PodContext) -> None:
-    """db-healthcheck: try to connect ten times, with five seconds between attempts."""
+    """Simulate db-healthcheck, which tries to connect to the database ten times at five-second intervals."""
     match = context.search(r"DB_NODE=([A-Za-z0-9.-]+):(\d+)", "no DB_NODE in the script")
-    for attempt in range(1, _TRIES + 1):
+    for attempt in range(1, _MAX_ATTEMPTS + 1):
         try:
             if in_cluster(context.world, context.site, f"{match[1]}.{context.namespace}.svc", int(match[2])):
                 context.log("DB up and running!")
                 return
         except Unreachable:
             context.log(f"Retry attempted {attempt} times, retrying after 5 seconds")
-        await context.world.clock.sleep(_PAUSE)
-    raise context.fail(f"Retry attempted {_TRIES + 1} times, no DB up and running. Giving up!")
+        await context.world.clock.sleep(_RETRY_SECONDS)
+    raise context.fail(f"Retry attempted {_MAX_ATTEMPTS + 1} times, no DB up and running. Giving up!")
 
 
 def read_setting(context: PodContext, name: str) -> str:
-    """A setting in node.conf. Corda Enterprise mounts it. In open-source Corda, init-nodeconf writes it into the volume
-    that all containers share."""
+    """Return the value of a setting in node.conf.
+
+    Corda Enterprise mounts the file. In open-source Corda, init-nodeconf writes it to a volume that all containers
+    share.
+    """
     text = context.text(NODE_CONF)
     for container in context.pod["spec"].get("initContainers") or ():
         if container["name"] == "init-nodeconf":
@@ -224,16 +229,15 @@ def read_setting(context: PodContext, name: str) -> str:
 
 
 def read_trusted_certificates(context: PodContext) -> bytes | None:
-    """The certificates that the scripts import into Java's truststore. None if the services use plain HTTP."""
+    """Return the certificates that the scripts import into Java's truststore, or None for plain HTTP."""
     certificates = [context.files.get(f"/certs/{service_name}/tls.crt", b"") for service_name in ("nms", "doorman")]
     return b"\n".join(certificates) if any(certificates) else None
 
 
 async def register(context: PodContext, truststore: bytes, key: str = "") -> None:
-    """Register with a doorman or identity manager. `key` identifies the node's key if the service accepts only one for a
-    name.
+    """Register the node with a doorman or identity manager, or raise Unreachable with Corda's error message.
 
-    Raises Unreachable with Corda's error message.
+    Pass `key` to identify the node's key if the service accepts only one key per legal name.
     """
     url = read_setting(context, "doormanURL")
     name = read_setting(context, "myLegalName")
@@ -261,14 +265,15 @@ async def register(context: PodContext, truststore: bytes, key: str = "") -> Non
         raise Unreachable("The Root CA returned back from the registration process does not match the expected Root CA")
 
 
-async def registration(context: PodContext) -> None:
-    """init-registration: register the node, unless the Secret contains the stores of an earlier registration.
+async def run_registration(context: PodContext) -> None:
+    """Simulate init-registration, which registers the node unless its Secret has keystores from an earlier
+    registration.
 
-    Bevel's script succeeds even if the registration fails. The patched script fails.
+    If registration fails, Bevel's script still succeeds, whereas the patched script fails.
     """
-    checked = "sslkeystore.jks ] || exit 1" in context.args
-    earlier = context.files.get("/opt/corda/certificates/truststore.jks")
-    if earlier or (earlier is not None and not checked):
+    checks_result = "sslkeystore.jks ] || exit 1" in context.args
+    existing_truststore = context.files.get("/opt/corda/certificates/truststore.jks")
+    if existing_truststore or (existing_truststore is not None and not checks_result):
         context.log(f"Initial Registration already complete for {context.release} ...")
         return
     context.log("Initial registration start ...")
@@ -276,7 +281,7 @@ async def registration(context: PodContext) -> None:
     try:
         await register(context, truststore)
     except Unreachable as error:
-        if checked:
+        if checks_result:
             raise context.fail(f"{error}\nError in initial-registration") from None
         context.log(str(error))
     context.log("Initial Registration Complete")
@@ -288,7 +293,10 @@ def _digest_key(context: PodContext) -> str:
 
 
 async def publish(context: PodContext) -> None:
-    """Read the network's parameters and publish the node, as at each start. Raises ContainerFailed."""
+    """Fetch the network parameters and publish the node to the network map, as Corda does on every start.
+
+    Raise ContainerFailed if either request fails.
+    """
     url = read_setting(context, "networkMapURL")
     name = read_setting(context, "myLegalName")
     addresses = [read_setting(context, "p2pAddress"), read_setting(context, "additionalP2PAddresses")]
@@ -303,11 +311,11 @@ async def publish(context: PodContext) -> None:
         raise context.fail(f"{error}\n{message}") from None
 
 
-async def node(context: PodContext) -> None:
-    """The node. It fails without a registration or a network map."""
+async def start_node(context: PodContext) -> None:
+    """Simulate the startup of a node, which fails if the node is not registered or cannot reach the network map."""
     node = f"{context.site.name}/{context.namespace}/{context.release}"
     zones = context.world.ledger(Zones).all.values()
-    # a restored node has its registration in its key store, in whichever cluster it runs
+    # A restored node carries its registration in its keystore, so it can run in any cluster.
     key = _digest_key(context)
     zone = next((each for each in zones if node in each.identities.values() or key in each.keys.values()), None)
     if zone is None:
@@ -325,7 +333,7 @@ async def node(context: PodContext) -> None:
 
 
 async def _start_java(context: PodContext) -> None:
-    """Wait until the node listens. The kubelet kills it if the probes of its container allow less time."""
+    """Wait for the node to start listening, or fail with exit code 137 if the container's probes time out first."""
     container = next(each for each in context.pod["spec"]["containers"] if each["name"] == context.container)
     needed = allowed = context.world.ledger(Zones).start_seconds
     probe = container.get("startupProbe") or container.get("livenessProbe")
@@ -337,15 +345,17 @@ async def _start_java(context: PodContext) -> None:
         raise context.fail("", 137)
 
 
-async def logs(context: PodContext) -> None:
-    """corda-logs: register a notary with the network map. Without the patches, it tries only once, and then stores the
-    node's keys."""
+async def run_logs_container(context: PodContext) -> None:
+    """Simulate corda-logs, which registers a notary with the network map.
+
+    The unpatched script tries only once and then stores the node's keys.
+    """
     variables = dict(
         re.findall(r"^\s*(NMS_USER_ID|NMS_USER_PASSWORD|url|section)=(\S+)\s*$", context.args, re.MULTILINE)
     )
     if "url" in variables:
         section = variables["section"]
-        # the script determines the notary's kind by comparing a word that the chart renders with "true"
+        # The script decides whether the notary is validating by comparing a rendered value with "true".
         decision = re.search(r'if \[ (\w+) == "true" \]', context.args)
         if decision:
             section = f"/admin/api/notaries/{'validating' if decision[1] == 'true' else 'nonValidating'}"
@@ -357,14 +367,14 @@ async def logs(context: PodContext) -> None:
             await context.log_and_flush("Response from NMS is not ok\nSomething went wrong")
             if "notaryregistered ] ||" not in context.args:
                 break
-            await context.world.clock.sleep(_NOTARY_PAUSE)
+            await context.world.clock.sleep(_NOTARY_RETRY_SECONDS)
     if "kubectl patch secret" in context.args:
         await store_keys(context)
     context.log("Completed ...")
 
 
 async def store_keys(context: PodContext) -> None:
-    """Write the key stores into the node's Secret."""
+    """Write the keystores to the node's Secret."""
     await vault_token(context)
     secret = f"{context.release}-certs"
     key = (await context.read_value("Secret", secret, "node.key", quiet=True)).hex()
@@ -373,17 +383,17 @@ async def store_keys(context: PodContext) -> None:
 
 
 def _read_notary_name(context: PodContext) -> str:
-    """The name of a notary in the network's parameters. The network map prefers the identity of its service."""
+    """Return the notary's name in the network parameters, preferring its service identity as the network map does."""
     return read_setting(context, "serviceLegalName") or read_setting(context, "myLegalName")
 
 
 async def print_node_info(context: PodContext) -> None:
-    """node-info: print the notary's description, which is only its name here."""
+    """Simulate node-info, which prints the notary's nodeInfo. In the sandbox, the nodeInfo contains only the name."""
     context.log(f"nodeInfo: {base64.b64encode(_read_notary_name(context).encode()).decode()}")
 
 
-async def register_handed_notary(context: PodContext) -> None:
-    """register_notary.sh: register the notary whose description the founder has received."""
+async def register_notary_from_handoff(context: PodContext) -> None:
+    """Simulate register_notary.sh, which registers a notary whose nodeInfo was handed off to the founder."""
     url = f"{context.env['NMS_URL'].partition(':')[0]}://{context.env['NMS_SERVICE']}"
     login = {"user": "sa", "password": context.env["NMS_PASSWORD"]}
     name = base64.b64decode(context.text("/notary/nodeInfo")).decode()
@@ -392,38 +402,38 @@ async def register_handed_notary(context: PodContext) -> None:
 
 
 async def _register_notary(context: PodContext, url: str, section: str, login: dict[str, str], name: str) -> bool:
-    """Log in to the network map and register a notary. Returns whether the network map accepted it."""
+    """Log in to the network map, register a notary, and return whether the network map accepted it."""
     try:
         token = await request(context, "POST", f"{url}/admin/api/login", json.dumps(login).encode())
         body = json.dumps({"token": token.text, "legalName": name}).encode()
-        answer = (await request(context, "POST", f"{url}{section}", body)).text
+        response = (await request(context, "POST", f"{url}{section}", body)).text
     except Unreachable as error:
-        answer = ""
+        response = ""
         context.log(f"curl: {error}")
-    context.log(f"responsevar={answer.split(' ')[0]}")
-    if answer == "OK":
+    context.log(f"responsevar={response.split(' ')[0]}")
+    if response == "OK":
         context.log("Response is OK\nRegistered notary with Networkmap successfully")
-    return answer == "OK"
+    return response == "OK"
 
 
 def node_info(name: str) -> str:
-    """The name of the file with a node's description, which contains a hash."""
+    """Return the name of the nodeInfo file for a legal name, in the form ``nodeInfo-<hash>``."""
     return f"nodeInfo-{hashlib.sha256(name.encode()).hexdigest().upper()}"
 
 
-#: by the names in the charts' tables of pods
+#: Simulated containers, keyed by the names used in the charts' pod tables.
 CONTAINERS = {
     "corda-cleanup": jobs.delete_named_objects,
     "corda-tls-certs": tls_certs,
-    "corda-network-keys": network_keys,
-    "corda-database": database,
-    "corda-service": service,
-    "corda-node-keys": node_keys,
+    "corda-network-keys": create_network_keys,
+    "corda-database": start_database,
+    "corda-service": start_service,
+    "corda-node-keys": create_node_keys,
     "corda-db-healthcheck": db_healthcheck,
-    "corda-registration": registration,
-    "corda-node": node,
-    "corda-logs": logs,
+    "corda-registration": run_registration,
+    "corda-node": start_node,
+    "corda-logs": run_logs_container,
     "corda-store-keys": store_keys,
     "corda-node-info": print_node_info,
-    "corda-register-notary": register_handed_notary,
+    "corda-register-notary": register_notary_from_handoff,
 }

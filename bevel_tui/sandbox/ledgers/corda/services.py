@@ -1,8 +1,8 @@
-"""The answers of a simulated doorman (or identity manager) and network map.
+"""Simulates the HTTP APIs of the doorman (or identity manager) and the network map.
 
-A zone contains the registered identities, the notaries and the published nodes. The doorman and the network map of a
-namespace share a zone, which lasts as long as the sandbox. The answers have the paths of Corda's protocol, with plain
-text instead of signed data.
+A zone holds the registered identities, the notaries and the published nodes. The doorman and network map in a namespace
+share one zone, which exists for the lifetime of the sandbox. The endpoints use the paths of Corda's protocol, but
+return plain text instead of signed data.
 """
 
 from __future__ import annotations
@@ -18,66 +18,70 @@ from string import Template
 from bevel_tui.sandbox.workloads.pod_requirements import environment, script_of
 from bevel_tui.sandbox.workloads.shared_state import Component, HttpAnswer, PlatformServices, World, answer_json
 
-#: the first bytes of a Java key store; the sandbox adds readable text
+#: The header of a Java keystore. The sandbox appends readable text to it.
 MAGIC = b"\xfe\xed\xfe\xed\x00\x00\x00\x02"
 _BINARY = "application/octet-stream"
 _CERTIFICATE = re.compile(rb"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----\n?", re.DOTALL)
-#: seconds between a node's requests for the network map
+#: How often a node polls the network map, in seconds.
 CACHE_SECONDS = 60.0
-#: mounted files with the network's root certificate, open source and Enterprise
+#: Where the network's root certificate is mounted in open-source Corda and in Corda Enterprise.
 _ROOTS = ("/certs/rootcakeystore", "/certs/network-root-truststore.jks")
 
 
 @dataclass(slots=True)
 class CompatibilityZone:
-    """One network. `identities`: legal name -> certificate; `nodes`: legal name -> published addresses."""
+    """The state of one Corda network.
+
+    `identities` maps each legal name to the node that is registered under it, and `nodes` maps it to the published
+    addresses.
+    """
 
     identities: dict[str, str] = field(default_factory=dict)
     notaries: set[str] = field(default_factory=set)
     nodes: dict[str, tuple[str, ...]] = field(default_factory=dict)
-    #: when each node last published itself, in milliseconds since the epoch
+    #: When each node last published itself, in milliseconds since the epoch.
     published: dict[str, int] = field(default_factory=dict)
-    #: root certificate and legal name -> the node that first registered with it; with Enterprise also its key
+    #: Maps a root certificate and legal name to the first node that registered it (and its key, in Enterprise).
     registered: dict[tuple[bytes, str], str] = field(default_factory=dict)
-    #: root certificate and legal name -> the digest of the key with which a node was first published
+    #: Maps a root certificate and legal name to the digest of the key that the node first published.
     keys: dict[tuple[bytes, str], str] = field(default_factory=dict)
-    #: the notaries in the parameters that a node read at its start, by cluster, namespace, pod and container
+    #: The notaries in the network parameters that each node read at startup, by cluster, namespace, pod and container.
     started: dict[tuple[str, str, str, str], frozenset[str]] = field(default_factory=dict)
 
 
 @dataclass(slots=True)
 class Zones:
-    """All Corda networks of the sandbox, by the cluster and namespace of their services."""
+    """All Corda networks in the sandbox, keyed by the cluster and namespace of their network services."""
 
     all: dict[tuple[str, str], CompatibilityZone] = field(default_factory=dict)
-    #: further seconds until an open-source node listens; a real one needs minutes on a busy machine
+    #: Extra startup time of an open-source node, in seconds. A real node can take minutes on a busy machine.
     start_seconds: float = 0.0
 
     def of(self, cluster: str, namespace: str) -> CompatibilityZone:
-        """The zone of the services in this namespace."""
+        """Return the zone of the network services in a namespace, creating it if necessary."""
         return self.all.setdefault((cluster, namespace), CompatibilityZone())
 
 
 def key_store(*certificates: bytes, name: str = "") -> bytes:
-    """The content of a simulated Java key store: real certificates without private keys."""
+    """Return a simulated Java keystore that contains real certificates but no private keys."""
     return MAGIC + hashlib.sha256(name.encode() + b"".join(certificates)).digest() + b"".join(certificates)
 
 
 def root_in(store: bytes) -> bytes | None:
-    """The first certificate (PEM) in a simulated key store, or None."""
+    """Return the first PEM certificate in a simulated keystore, or None if there is none."""
     match = _CERTIFICATE.search(store) if store.startswith(MAGIC) else None
     return match.group(0) if match else None
 
 
 def answer(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
-    """The answer of a doorman or network map to a request."""
+    """Handle an HTTP request to a doorman or network map."""
     zone = world.ledger(Zones).of(component.site.name, component.pod["metadata"]["namespace"])
     if component.serves.protocol == "doorman":
-        return _answer_doorman(world, component, zone, method, path, body)
+        return _handle_doorman_request(world, component, zone, method, path, body)
     # The open-source network map lists the notaries without a login.
     if path == "/admin/api/notaries" and _ROOTS[0] in world.read_mounts(component.pod):
         return answer_json(sorted(zone.notaries))
-    return _answer_network_map(world, component, zone, method, path, body)
+    return _handle_network_map_request(world, component, zone, method, path, body)
 
 
 def _read_root_certificate(world: World, component: Component) -> bytes:
@@ -85,7 +89,7 @@ def _read_root_certificate(world: World, component: Component) -> bytes:
     return next((root for name in _ROOTS if (root := root_in(files.get(name, b"")))), b"")
 
 
-def _answer_doorman(
+def _handle_doorman_request(
     world: World, component: Component, zone: CompatibilityZone, method: str, path: str, body: bytes
 ) -> HttpAnswer:
     if path in {"/", "/status"}:
@@ -104,7 +108,7 @@ def _answer_doorman(
     return HttpAnswer(200, root)
 
 
-def _answer_network_map(
+def _handle_network_map_request(
     world: World, component: Component, zone: CompatibilityZone, method: str, path: str, body: bytes
 ) -> HttpAnswer:
     match method, path:
@@ -114,7 +118,7 @@ def _answer_network_map(
             hashes = [hashlib.sha256(name.encode()).digest() for name in ("", *sorted(zone.nodes))]
             return HttpAnswer(200, b"corda\1" + b"".join(b"\xa0\x20" + each for each in hashes), _BINARY)
         case "GET", _ if path.startswith(("/network-map/node-info/", "/network-map/network-parameters/")):
-            return _answer_document(zone, *path.split("/")[2:])
+            return _serve_document(zone, *path.split("/")[2:])
         case "POST", "/network-map/publish":
             published = json.loads(body)
             if published["legalName"] not in zone.identities:
@@ -127,26 +131,29 @@ def _answer_network_map(
             zone.published[published["legalName"]] = int(time.time() * 1000)
             return HttpAnswer(200)
         case "POST", "/admin/api/login":
-            return _answer_login(component, body)
+            return _handle_login(component, body)
         case "POST", ("/admin/api/notaries/validating" | "/admin/api/notaries/nonValidating"):
             request = json.loads(body)
             if request["token"] != _make_token(component):
                 return HttpAnswer(401, b"Unauthorized")
             zone.notaries.add(request["legalName"])
-            component.site.background_tasks.start(_end_outdated_nodes(world, zone))
+            component.site.background_tasks.start(_terminate_outdated_nodes(world, zone))
             return HttpAnswer(200, b"OK")
     return HttpAnswer(404, b"Not Found\n")
 
 
-async def _end_outdated_nodes(world: World, zone: CompatibilityZone) -> None:
-    """Nodes ask for the network map once a minute (`NETWORKMAP_CACHE_TIMEOUT`). One that started with other parameters
-    ends with an error, and its next start reads the new ones [corda: NetworkMapUpdater, exitOnParametersMismatch]."""
+async def _terminate_outdated_nodes(world: World, zone: CompatibilityZone) -> None:
+    """Terminate the nodes that started with outdated network parameters, after their next poll of the network map.
+
+    Nodes poll once a minute (`NETWORKMAP_CACHE_TIMEOUT`). On a mismatch, a node exits with an error and reads the new
+    parameters when it restarts [corda: NetworkMapUpdater, exitOnParametersMismatch].
+    """
     await world.clock.sleep(CACHE_SECONDS)
-    for place, notaries in list(zone.started.items()):
+    for container_key, notaries in list(zone.started.items()):
         if notaries == zone.notaries:
             continue
-        del zone.started[place]
-        running_container = world.find_container(*place)
+        del zone.started[container_key]
+        running_container = world.find_container(*container_key)
         if running_container:
             running_container.end(
                 1,
@@ -162,15 +169,18 @@ def _hash_parameters(notaries: Iterable[str]) -> str:
     return hashlib.sha256("\0".join(sorted(notaries)).encode()).hexdigest().upper()
 
 
-def _answer_document(zone: CompatibilityZone, kind: str, name_hash: str) -> HttpAnswer:
-    """The map's document about a node, or the network's parameters, whose hash is that of an empty name here."""
+def _serve_document(zone: CompatibilityZone, kind: str, name_hash: str) -> HttpAnswer:
+    """Respond with a node's nodeInfo or with the network parameters.
+
+    The sandbox identifies the network parameters by the hash of an empty name.
+    """
     node_name = next(
         (name for name in ("", *zone.nodes) if hashlib.sha256(name.encode()).hexdigest().upper() == name_hash), None
     )
     if node_name is None or (node_name == "") != (kind == "network-parameters"):
         return HttpAnswer(404, b"Not Found\n")
     document_parts = [node_name, *zone.nodes[node_name]] if node_name else ["notaries", *sorted(zone.notaries)]
-    # the serial number, as AMQP writes a long
+    # The serial number is encoded as an AMQP long.
     serial = b"\0\x81" + zone.published[node_name].to_bytes(8, "big") if node_name in zone.published else b""
     return HttpAnswer(200, "\0".join(document_parts).encode() + serial, _BINARY)
 
@@ -185,7 +195,7 @@ def _make_token(component: Component) -> str:
     return hashlib.sha256(f"{component.pod['metadata']['namespace']}/{_read_password(component)}".encode()).hexdigest()
 
 
-def _answer_login(component: Component, body: bytes) -> HttpAnswer:
+def _handle_login(component: Component, body: bytes) -> HttpAnswer:
     request = json.loads(body)
     if (request.get("user"), request.get("password")) != ("sa", _read_password(component)):
         return HttpAnswer(401, b"Unauthorized")

@@ -1,1 +1,1 @@
-"""The simulation of Corda Enterprise."""
+"""Corda Enterprise simulation for the sandbox."""

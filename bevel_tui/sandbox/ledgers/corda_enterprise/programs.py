@@ -1,4 +1,4 @@
-"""The simulation of Corda Enterprise: the network manager's keys, configuration and network map, and the nodes."""
+"""Simulates the containers of Corda Enterprise: the nodes, and the network manager's PKI, setup and network map."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodCont
 from bevel_tui.sandbox.workloads.service_backends import Unreachable
 
 CERTS = "cenm-certs"
-#: seconds between two attempts of the scripts, which never give up
-_PAUSE = 5.0
+#: Seconds between retries. The scripts retry indefinitely.
+_RETRY_SECONDS = 5.0
 _STORES = ("nodekeystore.jks", "sslkeystore.jks", "truststore.jks")
 _SSL = ("auth", "identity-manager", "network-map", "root", "signer")
 
 
-async def pki(context: PodContext) -> None:
-    """The hook that creates all keys of the network manager in one Secret. Existing keys are kept."""
+async def create_pki(context: PodContext) -> None:
+    """Simulate the hook that creates all of the network manager's keys in one Secret, unless it already exists."""
     await vault_token(context)
     if not context.files.get("/home/openssl.conf"):
         raise context.fail("Can't open /home/openssl.conf for reading, No such file or directory")
@@ -48,11 +48,11 @@ async def pki(context: PodContext) -> None:
     context.log("Completed ...")
 
 
-# ---------------------------------------------------------------- set-up of the network manager
+# ---------------------------------------------------------------- network manager setup
 
 
 async def wait_for_port(context: PodContext) -> None:
-    """init-check-*: wait for a port without a timeout."""
+    """Simulate the init-check-* containers, which wait indefinitely for a port to open."""
     host, port = context.search(r"nc -w 5 -vz (\S+) (\d+)", "no port in the script").groups()
     while context.find_component(f"{host}:{port}") is None:
         await context.log_and_flush(f"Connect to {host} port {port} (tcp) failed: Connection refused")
@@ -60,18 +60,21 @@ async def wait_for_port(context: PodContext) -> None:
     context.log(f"Connection {host} port {port} successful")
 
 
-async def users(context: PodContext) -> None:
-    """setupAuth.sh: create users, groups and roles through the gateway. It repeats the login until it gets a token."""
+async def create_users(context: PodContext) -> None:
+    """Simulate setupAuth.sh, which creates users, groups and roles through the gateway.
+
+    The script retries the login until it gets a token.
+    """
     match = context.search(r"setupAuth\.sh (\S+) (\d+)", "no gateway in the script")
     while context.find_component(f"{match[1]}:{match[2]}") is None:
         await context.log_and_flush("curl: (7) Failed to connect: Connection refused")
-        await context.world.clock.sleep(_PAUSE)
+        await context.world.clock.sleep(_RETRY_SECONDS)
     context.log("========================= Creating users =========================")
     context.log("========================= Assigning roles to groups =========================")
 
 
-def _users_made(context: PodContext) -> bool:
-    """Whether the gateway's Job has created the users that other services need."""
+def _has_users(context: PodContext) -> bool:
+    """Return whether the gateway's Job has created the users that other services need."""
     return any(
         job.name.startswith("gateway-") and job.status.flag("succeeded")
         for job in context.site.view.read_all("Job", context.namespace)
@@ -79,34 +82,38 @@ def _users_made(context: PodContext) -> bool:
 
 
 async def login(context: PodContext) -> None:
-    """getZoneToken.sh: log in at the gateway, with retries and without a timeout, then register at the zone."""
+    """Simulate getZoneToken.sh, which retries the gateway login indefinitely and then registers with the zone."""
     script = find_file(context.files, "/getZoneToken.sh").decode()
     match = re.search(r"Trying to login to ([A-Za-z0-9.-]+):(\d+)", script)
     if match is None:
         raise context.fail("bin/getZoneToken.sh: No such file or directory")
     while True:
         context.log(f"Trying to login to {match[1]}:{match[2]} ...")
-        if context.find_component(f"{match[1]}:{match[2]}") is not None and _users_made(context):
+        if context.find_component(f"{match[1]}:{match[2]}") is not None and _has_users(context):
             break
         await context.log_and_flush("EXIT_CODE=1")
-        await context.world.clock.sleep(_PAUSE)
+        await context.world.clock.sleep(_RETRY_SECONDS)
     while context.find_component(f"zone.{context.namespace}:12345") is None:
         await context.log_and_flush("EXIT_CODE=1")
-        await context.world.clock.sleep(_PAUSE)
+        await context.world.clock.sleep(_RETRY_SECONDS)
     context.log("EXIT_CODE=0")
 
 
-async def subzone(context: PodContext) -> None:
-    """init-networkmap: create the network's parameters from the notaries' data, then a subzone. The container keeps
-    running, so that users can look into it."""
+async def create_subzone(context: PodContext) -> None:
+    """Simulate init-networkmap, which creates the network parameters from the notaries' data and then a subzone.
+
+    The container keeps running so that users can inspect it.
+    """
     if not any("/nodeInfo" in path for path in context.files):
         raise context.fail("cat: 'isValidating_nodeInfo*': No such file or directory")
     await login(context)
 
 
-async def network_map(context: PodContext) -> None:
-    """The network map. Its first parameters contain the notaries, whose identities it requests from the identity
-    manager."""
+async def start_network_map(context: PodContext) -> None:
+    """Simulate the startup of the network map.
+
+    Its initial network parameters list the notaries, whose identities it requests from the identity manager.
+    """
     infos = {
         path.rpartition("/")[2]: json.loads(data)
         for path, data in context.files.items()
@@ -135,18 +142,21 @@ async def network_map(context: PodContext) -> None:
 # ---------------------------------------------------------------- nodes
 
 
-def _pod_key(context: PodContext) -> str:
-    """The node's key before it is in a Secret. It lies in a volume that ends with the pod."""
+def _get_temporary_key(context: PodContext) -> str:
+    """Return a stand-in for the node's key before it is saved in a Secret.
+
+    This is the pod's UID, because the real key is in a volume that is deleted with the pod.
+    """
     return str(context.pod["metadata"]["uid"])
 
 
-async def registration(context: PodContext) -> None:
-    """init-registration: register, with retries and without a timeout. The stores of an earlier registration are
-    reused.
+async def run_registration(context: PodContext) -> None:
+    """Simulate init-registration, which retries indefinitely unless keystores from an earlier registration exist.
 
-    The identity manager rejects a known legal name with another key [docs.r3.com: network permissioning, `myLegalName`].
+    The identity manager rejects a legal name that is already registered with a different key [docs.r3.com: network
+    permissioning, `myLegalName`].
     """
-    # this container has no token: init-certs has copied the Secret into their common volume
+    # This container has no API token. In a real pod, init-certs copies the Secret to a shared volume.
     stored = await context.site.client.get(ObjectRef("v1", "Secret", f"{context.release}-certs", context.namespace))
     if set(_STORES) <= KubeObject(stored).data.keys():
         context.log("Node: already registered to Identity Manager - skipping initial registration.")
@@ -155,28 +165,28 @@ async def registration(context: PodContext) -> None:
     while True:
         context.log("Node: running initial registration ...")
         try:
-            await register(context, truststore, key=_pod_key(context))
+            await register(context, truststore, key=_get_temporary_key(context))
         except Unreachable as error:
             await context.log_and_flush(f"{error}\nInitial registration exit code: 1")
-            await context.world.clock.sleep(_PAUSE * 2)
+            await context.world.clock.sleep(_RETRY_SECONDS * 2)
             continue
         context.log("Initial registration exit code: 0")
         return
 
 
-async def store(context: PodContext) -> None:
-    """store-certs: write the node's stores into a Secret. A notary also adds itself to notary-info."""
+async def store_certificates(context: PodContext) -> None:
+    """Simulate store-certs, which writes the node's keystores to a Secret and adds a notary to notary-info."""
     await vault_token(context)
     name = f"{context.release}-certs"
-    stores = {store: key_store(name=f"{name}{store}{_pod_key(context)}") for store in _STORES}
+    stores = {store: key_store(name=f"{name}{store}{_get_temporary_key(context)}") for store in _STORES}
     await context.write_missing("Secret", name, stores)
     if re.search(r"^\s*safeWriteNotaryNodeInfo notary ", context.args, re.MULTILINE):
-        await _notary_info(context)
+        await _write_notary_info(context)
     context.log("Completed ...")
 
 
-async def _notary_info(context: PodContext) -> None:
-    conf = _conf_of(context)
+async def _write_notary_info(context: PodContext) -> None:
+    conf = _read_node_conf(context)
     legal_name = re.search(r'myLegalName\s*:\s*"([^"]*)"', conf)
     addresses = re.findall(r'(?:p2pAddress|additionalP2PAddresses):\s*\[?"([^"]*)"', conf)
     validating = re.search(r"^\s*validating=(\w+)", context.args, re.MULTILINE)
@@ -192,8 +202,8 @@ async def _notary_info(context: PodContext) -> None:
         await context.merge("Secret", "notary-info", data)
 
 
-def _conf_of(context: PodContext) -> str:
-    """The node's configuration, which the node wrote into the volume that this container reads."""
+def _read_node_conf(context: PodContext) -> str:
+    """Return node.conf, which a real node writes to a volume that it shares with this container."""
     for volume in context.pod["spec"].get("volumes") or ():
         if volume["name"] == "node-conf":
             configmap = context.site.view.read("ConfigMap", context.namespace, volume["configMap"]["name"])
@@ -201,27 +211,30 @@ def _conf_of(context: PodContext) -> str:
     return ""
 
 
-async def node(context: PodContext) -> None:
-    """The node. A notary starts before the network map exists, so it exits and is restarted until the map answers."""
+async def start_node(context: PodContext) -> None:
+    """Simulate the startup of a node.
+
+    A notary starts before the network map exists, so it exits and restarts until the network map responds.
+    """
     try:
         await publish(context)
     except ContainerFailed as error:
         if "notary {" not in context.text(NODE_CONF):
             raise
-        # the container runs meanwhile; the chart has no further checks
+        # The container keeps running in the meantime, and the chart has no other checks.
         for line in error.message.splitlines():
             context.log(line)
 
 
-#: by the names in the charts' tables of pods
+#: Simulated containers, keyed by the names used in the charts' pod tables.
 CONTAINERS = {
-    "cenm-pki": pki,
+    "cenm-pki": create_pki,
     "wait-for-port": wait_for_port,
-    "cenm-users": users,
+    "cenm-users": create_users,
     "cenm-login": login,
-    "cenm-subzone": subzone,
-    "cenm-networkmap": network_map,
-    "enterprise-registration": registration,
-    "enterprise-store": store,
-    "enterprise-node": node,
+    "cenm-subzone": create_subzone,
+    "cenm-networkmap": start_network_map,
+    "enterprise-registration": run_registration,
+    "enterprise-store": store_certificates,
+    "enterprise-node": start_node,
 }

@@ -1,1 +1,1 @@
-"""What the simulations of Besu and GoQuorum share."""
+"""Code shared by the Besu and GoQuorum simulations."""

@@ -1,7 +1,7 @@
-"""Accounts on a simulated chain, and the JSON-RPC methods with which client libraries ask for them.
+"""Tracks accounts on a simulated chain and implements the JSON-RPC methods that client libraries use to query them.
 
-The state follows from the genesis and the transactions. No contract code runs. A call of a contract therefore gets an error that
-says so, because any value would be invented.
+Account state is derived from the genesis and the transactions. Contract code is never executed, so a contract call
+returns an explanatory error rather than a made-up value.
 """
 
 from __future__ import annotations
@@ -16,8 +16,8 @@ from bevel_tui.sandbox.ledgers.ethereum.transactions import find_receiver
 NO_CODE_RUNS = (
     "The sandbox of bevel-tui runs no contract code. Deploy the network to real clusters to call this contract."
 )
-#: the answers of a chain with free gas, without filters that match, and whose nodes sign for nobody
-_CONSTANTS: Mapping[str, object] = {
+#: Fixed results for a chain where gas is free, filters never match and nodes hold no accounts.
+_FIXED_RESULTS: Mapping[str, object] = {
     "eth_accounts": [],
     "eth_gasPrice": "0x0",
     "eth_maxPriorityFeePerGas": "0x0",
@@ -28,7 +28,7 @@ _CONSTANTS: Mapping[str, object] = {
 }
 METHODS = frozenset(
     {
-        *_CONSTANTS,
+        *_FIXED_RESULTS,
         "eth_getBalance",
         "eth_getTransactionCount",
         "eth_getCode",
@@ -40,30 +40,30 @@ METHODS = frozenset(
 
 
 class NoCodeRuns(Refused):
-    """The answer to a call of a contract. It has the form of a revert, whose reason client libraries show."""
+    """Raised for a contract call. It is formatted as a revert so that client libraries display the reason."""
 
     def __init__(self) -> None:
         from eth_abi.abi import encode
 
         super().__init__(f"Execution reverted ({NO_CODE_RUNS})")
-        #: Solidity's ``Error(string)``
+        #: The reason, encoded as Solidity's ``Error(string)``.
         self.data = f"0x08c379a0{encode(['string'], [NO_CODE_RUNS]).hex()}"
 
 
 @dataclass(frozen=True, slots=True)
 class Accounts:
-    """The accounts after `transactions`. `allocations` is the field `alloc` of the genesis."""
+    """The account state after applying `transactions`. `allocations` is the `alloc` field of the genesis."""
 
     allocations: Mapping[str, Mapping[str, Any]]
     transactions: Sequence[Mapping[str, Any]]
 
     def count_transactions(self, address: str) -> int:
-        """The next nonce of an account."""
+        """Return the next nonce of an account."""
         nonces = [int(sent["nonce"], 16) for sent in self.transactions if sent["from"] == address]
         return max(nonces, default=-1) + 1
 
     def compute_balance(self, address: str) -> int:
-        """An account's balance in wei."""
+        """Return an account's balance in wei."""
         allocations = (
             entry for name, entry in self.allocations.items() if name.lower().removeprefix("0x") == address[2:]
         )
@@ -73,13 +73,18 @@ class Accounts:
         return balance
 
     def find_code(self, address: str) -> str:
-        """The code that created a contract. It stands for the contract's own code, which only its execution would give."""
+        """Return a contract's creation code, which stands in for its runtime code because the sandbox cannot execute
+        it.
+        """
         return next(
             (sent["input"] for sent in self.transactions if not sent["to"] and find_receiver(sent) == address), "0x"
         )
 
     def admit(self, transaction: Mapping[str, Any], chain_id: int) -> None:
-        """Raises Refused, in the words of Besu's RpcErrorType.java, if a real node would refuse the transaction."""
+        """Raise Refused if a real node would reject the transaction.
+
+        The messages come from Besu's RpcErrorType.java.
+        """
         if int(transaction.get("chainId") or hex(chain_id), 16) != chain_id:
             raise Refused("Wrong chainId")
         if int(transaction["nonce"], 16) < self.count_transactions(transaction["from"]):
@@ -89,12 +94,12 @@ class Accounts:
             raise Refused("Upfront cost exceeds account balance")
 
     def answer(self, method: str, params: Sequence[Any]) -> object:
-        """The result of one of `METHODS`. Raises Refused."""
-        if method in _CONSTANTS:
-            return _CONSTANTS[method]
+        """Return the result of a method in `METHODS`, or raise Refused if the call fails."""
+        if method in _FIXED_RESULTS:
+            return _FIXED_RESULTS[method]
         if not params or isinstance(params[0], Mapping) != (method in ("eth_call", "eth_estimateGas")):
             raise Refused("Invalid params")
-        if method == "eth_estimateGas":  # the cost of the data alone (EIP-2028)
+        if method == "eth_estimateGas":  # Ignores execution costs (EIP-2028).
             data = str(params[0].get("data") or params[0].get("input") or "0x")
             return hex((21000 if params[0].get("to") else 53000) + 8 * len(data[2:]))
         address = str(params[0].get("to") if method == "eth_call" else params[0]).lower()
@@ -110,7 +115,7 @@ class Accounts:
 
 
 def describe_fee_history(newest: int, params: Sequence[object]) -> dict[str, object]:
-    """The answer to ``eth_feeHistory`` for the newest block of a chain without fees."""
+    """Return the ``eth_feeHistory`` result for the latest block of a chain without fees."""
     percentiles = params[2] if len(params) > 2 and isinstance(params[2], list) else []
     return {
         "oldestBlock": hex(newest),

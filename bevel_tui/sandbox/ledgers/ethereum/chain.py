@@ -1,9 +1,9 @@
-"""The common state of simulated Besu and GoQuorum nodes: validators, blocks, and connections.
+"""Tracks the state shared by simulated Besu and GoQuorum nodes: validators, blocks and connections.
 
-A chain is identified by its genesis. It grows while at least two thirds of its validators are ready and connected
-(QBFT and IBFT; more than half for Clique), by one block in each period of simulated time. With GoQuorum's QBFT, this
-is the period of empty blocks. A node gets blocks only from its peers, and stores them in its volume.
-Nodes whose rules differ exchange no blocks.
+A chain is identified by its genesis. It grows by one block per period of simulated time, as long as enough validators
+are ready and connected: at least two thirds for QBFT and IBFT, or more than half for Clique. With GoQuorum's QBFT, the
+period is the empty block period. A node receives blocks only from its peers and stores them in its volume. Nodes with
+different rules do not exchange blocks.
 """
 
 from __future__ import annotations
@@ -35,12 +35,12 @@ from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
-#: nominal seconds for which known connections are not checked again
-_REMEMBERED = 1.0
-#: They are also kept for this multiple of the time that their check took, because that grows with the square of the nodes.
-_REMEMBERED_CHECKS = 10
+#: The minimum time for which connections are cached, in simulated seconds.
+_MIN_CACHE_SECONDS = 1.0
+#: Computing connections takes quadratic time, so they are cached for at least this multiple of the time it took.
+_CACHE_TIME_FACTOR = 10
 _ENODE = re.compile(r"enode://([0-9a-fA-F]{128})@([^:?]+):(\d+)")
-#: the component behind an address and a port of a gateway
+#: Looks up the component behind a gateway address and port.
 _Route = Callable[[str, int], Component | None]
 
 
@@ -48,7 +48,7 @@ _Route = Callable[[str, int], Component | None]
 def _parse_key(private: str) -> NodeKey | None:
     try:
         return key_of(private)
-    except Exception:  # a node without a valid key is ignored
+    except Exception:  # A node without a valid key is ignored.
         return None
 
 
@@ -63,7 +63,7 @@ def _parse_genesis(text: str) -> tuple[dict[str, Any], frozenset[str]]:
 
 @lru_cache(maxsize=64)
 def _identify_chain(text: str) -> str:
-    """The identity of a chain: the hash of its genesis, independent of white space."""
+    """Return the hash that identifies a chain, computed from its genesis regardless of whitespace."""
     with contextlib.suppress(ValueError):
         text = json.dumps(json.loads(text), sort_keys=True)
     return hashlib.sha256(text.encode()).hexdigest()
@@ -91,7 +91,7 @@ class SimulatedNode:
     key: NodeKey
     genesis: str
     static: tuple[str, ...]
-    #: Besu's config.toml
+    #: The contents of Besu's config.toml.
     config: bytes = b""
 
     @property
@@ -100,29 +100,35 @@ class SimulatedNode:
         return "\n".join(self.pod["spec"]["containers"][0].get("args") or ())
 
     def serves(self, method: str, port: int) -> bool:
-        """Whether the API of a method is enabled on a port."""
+        """Return whether the API that provides `method` is enabled on `port`."""
         apis = _read_apis(self.config or self.command.encode(), port)
         return port == ADMINISTRATION_PORT or apis is None or method.partition("_")[0] in apis
 
     @property
     def chain(self) -> str:
-        """The identity of the node's chain."""
+        """The hash that identifies the node's chain."""
         return _identify_chain(self.genesis)
 
 
 @dataclass(slots=True)
 class SentTransaction:
-    """A transaction that a node has received. `volume` identifies that node's data, and `content` is its JSON."""
+    """A transaction that was sent to a node.
+
+    `content` is its JSON form, and `volume` is the receiving node's volume.
+    """
 
     content: dict[str, object]
     volume: str
-    #: its block; None: it is in no block yet
+    #: The branch and number of the block that includes the transaction, or None while it is pending.
     place: tuple[Branch, int] | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class _NodeGroup:
-    """Connected nodes with the same rules. `addresses` are those of all, and `voters` of those that are not stuck."""
+    """A group of connected nodes with the same rules.
+
+    `addresses` contains the addresses of all nodes, while `voters` excludes the nodes that are stuck.
+    """
 
     volumes: frozenset[str]
     addresses: frozenset[str]
@@ -132,18 +138,18 @@ class _NodeGroup:
 
 @dataclass(slots=True)
 class _Connections:
-    """The running nodes and their connections. They count until the nominal time `expires`."""
+    """A cached snapshot of the running nodes and their connections, valid until the simulated time `expires`."""
 
     expires: float = -1.0
     nodes: list[SimulatedNode] = field(default_factory=list)
-    #: public key -> connected nodes
+    #: Maps a node's public key to its connected peers.
     peers: dict[str, list[SimulatedNode]] = field(default_factory=dict)
-    #: by chain, computed on first use
+    #: The node groups of each chain, computed on first use.
     groups: dict[str, list[_NodeGroup]] = field(default_factory=dict)
 
 
 class Ledger:
-    """All Ethereum chains of the sandbox."""
+    """The state of all Ethereum chains in the sandbox."""
 
     def __init__(self, world: World) -> None:
         self.world = world
@@ -151,13 +157,13 @@ class Ledger:
         self._volumes = NodeVolumes()
         self._tallies: dict[str, Tally] = {}
         self.rule_clock = RuleClock()
-        #: chain -> hash of a transaction -> the transaction, in the order of their arrival
+        #: Transactions by chain and hash, in order of arrival.
         self._sent: dict[str, dict[str, SentTransaction]] = {}
         self._connections = _Connections()
         self._ready_pods: set[str] = set()
-        #: pod UID -> host of a static peer -> its addresses when the node started
+        #: The addresses that each static peer's host resolved to when the node started, by pod UID and host.
         self._resolved: dict[str, dict[str, frozenset[str]]] = {}
-        #: pod UID -> the enodes that admin_addPeer has added to its static peers
+        #: The enodes added with admin_addPeer, by pod UID.
         self._added: dict[str, dict[str, None]] = {}
         world.ledgers[Ledger] = self
         world.rpc = partial(answer, self)
@@ -165,12 +171,11 @@ class Ledger:
         world.server_started = self.resolve_static_peers
 
     def watch(self, site: Site) -> None:
-        """Update the chains after every change of a node's pod, so that their heights are correct after a loss of
-        quorum."""
-        site.view.listen(["Pod"], self._changed)
-        site.view.listen(["ConfigMap"], self._follow_firewall)
+        """Update the chains whenever a node's pod changes, so that block heights stay correct when quorum is lost."""
+        site.view.listen(["Pod"], self._on_pod_change)
+        site.view.listen(["ConfigMap"], self._on_firewall_change)
 
-    def _follow_firewall(self, _change: str, _kind: str, config_map: MutableObject) -> None:
+    def _on_firewall_change(self, _change: str, _kind: str, config_map: MutableObject) -> None:
         if config_map["metadata"]["name"] == INSIDE:
             self._reconnect()
 
@@ -179,7 +184,7 @@ class Ledger:
         for genesis in {node.genesis for node in self._find_connections().nodes}:
             self.update(genesis)
 
-    def _changed(self, change: str, _kind: str, pod: Object) -> None:
+    def _on_pod_change(self, change: str, _kind: str, pod: Object) -> None:
         uid = pod["metadata"]["uid"]
         is_running = change != "DELETED" and is_ready(pod)
         if is_running == (uid in self._ready_pods):
@@ -187,20 +192,20 @@ class Ledger:
         self._ready_pods ^= {uid}
         if any(path.endswith("/genesis.json") for path in self.world.mounted.get(uid, ())):
             self._reconnect()
-        elif Pod(pod).owner.kind != "Job":  # perhaps a gateway
+        elif Pod(pod).owner.kind != "Job":  # The pod could be a gateway.
             self._connections = _Connections()
 
     # ------------------------------------------------------------ nodes
 
     def nodes(self) -> Iterator[SimulatedNode]:
-        """All nodes whose pods are ready."""
+        """Yield every node whose pod is ready and whose P2P port is not hung."""
         for site, pod in self.world.list_pods():
             node = self.node(site, pod)
             if node is not None and is_ready(pod) and not self.world.active_faults.is_hung(site.name, pod, 30303):
                 yield node
 
     def node(self, site: Site, pod: Object) -> SimulatedNode | None:
-        """The node in a pod. None if the pod has no node or no valid key."""
+        """Return the node that runs in a pod, or None if there is no node or its key is invalid."""
         files = self.world.mounted.get(pod["metadata"]["uid"])
         if not files:
             return None
@@ -218,7 +223,7 @@ class Ledger:
     # ------------------------------------------------------------ chains
 
     def update(self, genesis: str) -> Blocks:
-        """The chain's blocks, after each node has got those of its peers."""
+        """Sync every node of a chain with its peers and return the chain's blocks."""
         document = _parse_genesis(genesis)[0]
         chain = _identify_chain(genesis)
         tally = self._find_tally(genesis)
@@ -231,33 +236,35 @@ class Ledger:
         if blocks.front:
             newest = blocks.copy(next(iter(blocks.front)))[0].newest(now, blocks.period)
             tally.count_blocks(int(newest), {address for group in groups for address in group.addresses})
-        enough = quorum(len(tally.validators), "clique" if "clique" in JsonView(document).part("config") else "qbft")
+        quorum_size = quorum(
+            len(tally.validators), "clique" if "clique" in JsonView(document).part("config") else "qbft"
+        )
         volumes = []
         for group in groups:
-            has_quorum = len(group.voters & tally.validators) >= enough
+            has_quorum = len(group.voters & tally.validators) >= quorum_size
             volumes.append((group.volumes, has_quorum))
             if has_quorum and (period := self.period(document, group.rules)) != blocks.period:
-                blocks.update((), now)  # the blocks until now have the former period
+                blocks.update((), now)  # Blocks up to now use the previous period.
                 blocks.period = period
         blocks.update(volumes, now)
         return blocks
 
     def read_rules(self, node: SimulatedNode) -> dict[str, int]:
-        """The rules of a node that differ from its genesis now."""
+        """Return the node's current rules where they differ from its genesis."""
         return self.rule_clock.read_rules(node.site, node.pod, node.key.public)
 
     def skip_to(self, moment: int) -> None:
-        """Let a Unix time pass for the changes of rules."""
+        """Fast-forward the clock for rule changes to the Unix time `moment`."""
         self.rule_clock.skipped_to = max(self.rule_clock.skipped_to, moment)
         self._reconnect()
 
     def gets_blocks(self, node: SimulatedNode) -> bool:
-        """Whether a node is connected to enough validators with its rules."""
+        """Return whether a node is connected to a quorum of validators that have the same rules."""
         blocks = self.update(node.genesis)
         return self._identify_volume(node.chain, node) in blocks.front
 
     def _identify_volume(self, chain: str, node: SimulatedNode) -> str:
-        """The identity of a node's data."""
+        """Return the ID of the volume that holds a node's blocks."""
         return self._volumes.identify(self._blocks[chain], node.site, node.pod, node.key.public)
 
     def _describe_group(self, chain: str, nodes: list[SimulatedNode]) -> _NodeGroup:
@@ -270,13 +277,13 @@ class Ledger:
         )
 
     def _group_connected_nodes(self, chain: str) -> Iterator[list[SimulatedNode]]:
-        """The running nodes of a chain, in groups of connected nodes."""
+        """Yield the running nodes of a chain in groups that are connected and have the same rules."""
         connections = self._find_connections()
         remaining_nodes = {node.key.public: node for node in connections.nodes if node.chain == chain}
         while remaining_nodes:
             group = [remaining_nodes.popitem()[1]]
             rules = self.read_rules(group[0])
-            for node in group:  # the list grows during the loop
+            for node in group:  # The list grows during the loop.
                 group += [
                     remaining_nodes.pop(peer.key.public)
                     for peer in connections.peers[node.key.public]
@@ -285,7 +292,7 @@ class Ledger:
             yield group
 
     def period(self, document: dict[str, object], changed_rules: dict[str, int] | None = None) -> float:
-        """The time between two empty blocks in seconds."""
+        """Return the interval between empty blocks, in seconds."""
         config = JsonView(document).part("config")
         for name in ("qbft", "ibft2", "ibft", "clique"):
             if name in config:
@@ -296,7 +303,7 @@ class Ledger:
         return 5.0
 
     def current(self, genesis: str) -> frozenset[str]:
-        """The chain's present validators: those in the genesis, changed by later votes."""
+        """Return the chain's current validators, after applying all votes to the genesis validators."""
         self.update(genesis)
         return self._find_tally(genesis).validators
 
@@ -304,14 +311,15 @@ class Ledger:
         return self._tallies.setdefault(_identify_chain(genesis), Tally(_parse_genesis(genesis)[1]))
 
     def vote(self, node: SimulatedNode, candidate: str, join: bool) -> bool:
-        """Let a node vote in its next blocks, or when it has become a validator. Returns False for an invalid address.
+        """Queue a vote for the node to cast in its next blocks, and return False if the candidate's address is invalid.
 
-        GoQuorum's votes count at once, although real ones need blocks, too.
+        A node that is not a validator yet casts the vote once it becomes one. Simulated GoQuorum votes count
+        immediately, although real ones also have to be included in blocks.
         """
         address = candidate.removeprefix("0x").lower()
         if not candidate.startswith("0x") or not re.fullmatch(r"[0-9a-f]{40}", address):
             return False
-        self.update(node.genesis)  # the blocks until now do not have this vote
+        self.update(node.genesis)  # Blocks up to now must not include this vote.
         tally = self._find_tally(node.genesis)
         tally.propose(node.key.address, address, join)
         if not node.config:
@@ -319,27 +327,30 @@ class Ledger:
         return True
 
     def add_peer(self, node: SimulatedNode, enode: str) -> bool:
-        """Add a static peer until the node restarts. The node dials it a moment later. Returns whether it is new."""
+        """Add a static peer and return whether it is new.
+
+        The node dials it shortly afterwards and forgets it on restart.
+        """
         if enode in node.static:
             return False
         self._added.setdefault(node.pod["metadata"]["uid"], {})[enode] = None
         return True
 
     def chain_id(self, node: SimulatedNode) -> int:
-        """The chain's id."""
+        """Return the chain ID from the node's genesis."""
         return JsonView(_parse_genesis(node.genesis)[0]).number("config", "chainId", default=1337)
 
     def validators(self, node: SimulatedNode) -> list[str]:
-        """The addresses of the chain's validators, with ``0x``."""
+        """Return the ``0x``-prefixed addresses of the chain's validators."""
         return [f"0x{address}" for address in sorted(self.current(node.genesis))]
 
     def _find_newest_block(self, node: SimulatedNode) -> tuple[Branch, int]:
-        """The branch that a node has now, and the number of its newest block."""
-        self._include_sent(node)
+        """Return the node's current branch and the number of its latest block."""
+        self._mine_pending_transactions(node)
         return self.update(node.genesis).copy(self._identify_volume(node.chain, node))
 
-    def _include_sent(self, node: SimulatedNode) -> None:
-        """Create a block for each transaction of a node's chain that has reached the validators."""
+    def _mine_pending_transactions(self, node: SimulatedNode) -> None:
+        """Create a block for each pending transaction on the node's chain that has reached the validators."""
         for sent in self._sent.get(node.chain, {}).values():
             if sent.place is None and sent.volume in self.update(node.genesis).front:
                 blocks = self._blocks[node.chain]
@@ -347,35 +358,39 @@ class Ledger:
                 sent.place = self.update(node.genesis).copy(sent.volume)
 
     def block_number(self, node: SimulatedNode) -> int:
-        """The number of a node's newest block. It equals the chain's while the node is connected to enough
-        validators."""
+        """Return the number of a node's latest block.
+
+        This is the chain head while the node is connected to a quorum.
+        """
         return self._find_newest_block(node)[1]
 
     def send(self, node: SimulatedNode, raw: str) -> str:
-        """Accept a raw transaction and return its hash. Raises Refused for any other data."""
+        """Accept a raw transaction and return its hash. Raise Refused if the transaction is invalid."""
         try:
             content = transactions.parse_raw_transaction(raw, node.key)
         except (ValueError, TypeError, IndexError):
             raise managers.Refused("Invalid transaction: could not decode RLP") from None
         self.update(node.genesis)
         is_new = content["hash"] not in self._sent.get(node.chain, {})
-        if is_new and content["from"] != f"0x{node.key.address}":  # a node numbers its own markers
+        if is_new and content["from"] != f"0x{node.key.address}":  # A node assigns the nonces of its own markers.
             known_accounts = self.read_accounts(node, is_pending=True)
             known_accounts.admit(content, self.chain_id(node))
             if _checks_balance(node) and not known_accounts.compute_balance(str(content["from"])):
-                return str(content["hash"])  # it stays in the pool forever
+                return str(content["hash"])  # The transaction stays in the pool forever.
         sent = SentTransaction(content, self._identify_volume(node.chain, node))
         return str(self._sent.setdefault(node.chain, {}).setdefault(content["hash"], sent).content["hash"])
 
     def read_accounts(self, node: SimulatedNode, *, is_pending: bool) -> accounts.Accounts:
-        """The accounts after a node's newest block, and with `is_pending` after all received transactions."""
+        """Return the account state at a node's latest block, including pending transactions if `is_pending` is set."""
         sent = self._sent.get(node.chain, {})
         newest = self.block_number(node)
         contents = [item.content for item in sent.values() if is_pending or (item.place and item.place[1] <= newest)]
         return accounts.Accounts(_parse_genesis(node.genesis)[0].get("alloc") or {}, contents)
 
     def transaction(self, node: SimulatedNode, name: str) -> dict[str, object] | None:
-        """A transaction by its hash, with its block. None until the node has that block."""
+        """Return the transaction with the hash `name`, including its block details, or None until the node has that
+        block.
+        """
         sent = self._sent.get(node.chain, {}).get(name)
         branch, newest = self._find_newest_block(node)
         if sent is None or sent.place is None or newest < sent.place[1]:
@@ -387,7 +402,7 @@ class Ledger:
         return {**sent.content, **place}
 
     def transactions_in(self, node: SimulatedNode, number: int) -> list[dict[str, object]]:
-        """The transactions in one of a node's blocks."""
+        """Return the transactions in a node's block `number`."""
         names = [
             name
             for name, sent in self._sent.get(node.chain, {}).items()
@@ -396,19 +411,19 @@ class Ledger:
         return [content for name in names if (content := self.transaction(node, name)) is not None]
 
     def proposer(self, node: SimulatedNode, number: int) -> NodeKey | None:
-        """The key of the validator that proposed a block. None for the first block, or if no validator runs."""
+        """Return the key of the validator that proposed a block, or None for block 0 or if no validator is running."""
         validators = self._find_tally(node.genesis).validators
         running = self._find_connections().nodes
         keys = {other.key.address: other.key for other in running if other.key.address in validators}
         return keys[sorted(keys)[number % len(keys)]] if number and keys else None
 
     def block_hash(self, node: SimulatedNode, number: int) -> str:
-        """A block's hash, which is equal on every node with the same branch of the chain."""
+        """Return a block's hash, which is the same on all nodes that are on the same branch."""
         branch = self._find_newest_block(node)[0].of(number)
         return "0x" + hashlib.sha256(f"{node.chain}{branch.name}{number}".encode()).hexdigest()
 
     def timestamp(self, node: SimulatedNode, number: int) -> int:
-        """The Unix time of a block. Its age follows from simulated time, and blocks are one period apart."""
+        """Return a block's Unix timestamp. Its age is derived from simulated time, with blocks one period apart."""
         if number == 0:
             return int(str(_parse_genesis(node.genesis)[0].get("timestamp", "0x58ee40ba")), 16)
         blocks = self.update(node.genesis)
@@ -420,22 +435,27 @@ class Ledger:
     # ------------------------------------------------------------ peers
 
     def peers(self, node: SimulatedNode) -> list[SimulatedNode]:
-        """The nodes of the same chain that are connected to this one through the static nodes of either."""
+        """Return the node's connected peers.
+
+        Two nodes of a chain connect if either lists the other as a static node.
+        """
         return self._find_connections().peers.get(node.key.public, [])
 
     def _find_connections(self) -> _Connections:
-        began = self.world.clock.now()
-        if began >= self._connections.expires:
+        started_at = self.world.clock.now()
+        if started_at >= self._connections.expires:
             nodes = list(self.nodes())
             peers = self._connect_nodes({node.key.public: node for node in nodes})
             now = self.world.clock.now()
-            self._connections = _Connections(now + max(_REMEMBERED, _REMEMBERED_CHECKS * (now - began)), nodes, peers)
+            self._connections = _Connections(
+                now + max(_MIN_CACHE_SECONDS, _CACHE_TIME_FACTOR * (now - started_at)), nodes, peers
+            )
         return self._connections
 
     def _connect_nodes(self, nodes: dict[str, SimulatedNode]) -> dict[str, list[SimulatedNode]]:
-        """The connected nodes of each node. Both dictionaries are by public key."""
+        """Return the connected peers of each node. Both `nodes` and the result are keyed by public key."""
         links: dict[str, dict[str, SimulatedNode]] = {public: {} for public in nodes}
-        route = cache(self.world.tcp_route or (lambda _address, _port: None))  # all nodes dial the same ports
+        route = cache(self.world.tcp_route or (lambda _address, _port: None))  # All nodes dial the same ports.
         for public, node in nodes.items():
             for match in filter(None, map(_ENODE.match, node.static)):
                 peer_key = match[1].lower()
@@ -448,7 +468,10 @@ class Ledger:
         return {public: list(peers_by_key.values()) for public, peers_by_key in links.items()}
 
     def resolve_static_peers(self, site: Site, pod: Object) -> None:
-        """Resolve the names of a node's static peers when it starts. A peer without a record is then never dialled."""
+        """Resolve the hostnames of a node's static peers at startup.
+
+        A peer with no DNS record by then is never dialled.
+        """
         node = self.node(site, pod)
         if node is None:
             return
@@ -458,7 +481,7 @@ class Ledger:
         self._resolved[pod["metadata"]["uid"]] = addresses
 
     def _resolve_host(self, site: Site, namespace: str, host: str, port: int) -> frozenset[str]:
-        """The addresses of a name in the DNS of a pod in `namespace`. A Service's name represents its address."""
+        """Resolve `host` as a pod in `namespace` would. For a Service, the name itself stands in for the address."""
         try:
             local = in_cluster(self.world, site, host, port, namespace)
         except Unreachable as error:
@@ -470,14 +493,14 @@ class Ledger:
         if _dials_directly(node, other) and not host.startswith("besu-node-"):
             host = f"besu-node-{host.partition('.')[0]}.{namespace}"
             port = 30303
-        # a name is resolved for each connection, unless it had no record at the start [EnodeURLImpl.java]
+        # Hostnames are resolved on every connection, unless they had no record at startup [EnodeURLImpl.java].
         if self._resolved.get(node.pod["metadata"]["uid"], {}).get(host) == frozenset():
             return False
         component = self._find_component(node.site, namespace, host, port, route)
         return component is not None and component.pod["metadata"]["uid"] == other.pod["metadata"]["uid"]
 
     def _find_component(self, site: Site, namespace: str, host: str, port: int, route: _Route) -> Component | None:
-        """The component at an enode's address, for a pod of `site`."""
+        """Return the component that a pod in `site` reaches at an enode's host and port, if any."""
         addresses = self._resolve_host(site, namespace, host, port)
         if host in addresses:
             try:
@@ -492,22 +515,26 @@ class Ledger:
 
 
 def _dials_directly(node: SimulatedNode, other: SimulatedNode) -> bool:
-    """Whether the start script of `node` has replaced the public name of `other` with its Service."""
-    is_beside = node.site is other.site and node.pod["metadata"]["namespace"] == other.pod["metadata"]["namespace"]
-    return is_beside and any(PEERS_VARIABLE in word for word in node.pod["spec"]["containers"][0].get("args", ()))
+    """Return whether the startup script of `node` replaces the public hostname of `other` with its Service name."""
+    is_same_namespace = (
+        node.site is other.site and node.pod["metadata"]["namespace"] == other.pod["metadata"]["namespace"]
+    )
+    return is_same_namespace and any(
+        PEERS_VARIABLE in word for word in node.pod["spec"]["containers"][0].get("args", ())
+    )
 
 
 def _checks_balance(node: SimulatedNode) -> bool:
-    """Whether the node's pool holds back the transactions of accounts without a balance."""
+    """Return whether the node's transaction pool holds back transactions from accounts with a zero balance."""
     container = Pod(node.pod).pod_spec.containers[0]
     if "besu" not in container.image or not requires_balance(parse_version(container.image.rpartition(":")[2])):
         return False
-    stated = [variable.get("value") for variable in container.env if variable["name"] == BALANCE_CHECK_VARIABLE]
-    return stated[0] != "false" if stated else BALANCE_CHECK_VARIABLE not in node.command
+    configured = [variable.get("value") for variable in container.env if variable["name"] == BALANCE_CHECK_VARIABLE]
+    return configured[0] != "false" if configured else BALANCE_CHECK_VARIABLE not in node.command
 
 
 def _is_admitted(node: SimulatedNode, peer: SimulatedNode) -> bool:
-    """Whether `peer` accepts a connection of `node`. Besu's allowlist reads the present list of static peers."""
+    """Return whether `peer` accepts connections from `node`. Besu's allowlist follows the current static peer list."""
     if b'p2p-interface="127.0.0.1"' not in peer.config:
         return True
     listed = peer.site.view.read("ConfigMap", peer.pod["metadata"]["namespace"], "besu-peers")
@@ -518,7 +545,7 @@ def _is_admitted(node: SimulatedNode, peer: SimulatedNode) -> bool:
 
 
 def answer(ledger: Ledger, component: Component, body: object) -> Any:
-    """The JSON-RPC answer to a request, or to a batch."""
+    """Handle a single or batched JSON-RPC request and return the response."""
     if isinstance(body, list) and len(body) > 1024:  # Besu's default [JsonRpcArrayExecutor.java]
         return build_error(None, -32005, "Number of requests exceeds max batch size")
     if isinstance(body, list):
@@ -528,35 +555,35 @@ def answer(ledger: Ledger, component: Component, body: object) -> Any:
     node = ledger.node(component.site, component.pod)
     method = body["method"]
     params = body.get("params")
-    refuse = partial(build_error, body.get("id"))
+    error_response = partial(build_error, body.get("id"))
     if node is None:
-        return refuse(-32603, "Internal error")
+        return error_response(-32603, "Internal error")
     if not node.serves(method, component.serves.port):
         if node.config:
-            return refuse(-32604, "Method not enabled")
-        return refuse(-32601, f"the method {method} does not exist/is not available")
+            return error_response(-32604, "Method not enabled")
+        return error_response(-32601, f"the method {method} does not exist/is not available")
     try:
         result = _call_method(ledger, node, method, params if isinstance(params, list) else [])
     except accounts.NoCodeRuns as revert:
-        return refuse(3, str(revert), data=revert.data)
+        return error_response(3, str(revert), data=revert.data)
     except managers.Refused as refusal:
-        return refuse(-32000, str(refusal))
+        return error_response(-32000, str(refusal))
     if result is NotImplemented:
-        return refuse(-32601, "Method not found")
+        return error_response(-32601, "Method not found")
     return {"jsonrpc": "2.0", "id": body.get("id"), "result": result}
 
 
 def build_error(request_id: object, code: int, message: str, **fields: str) -> dict[str, object]:
-    """The JSON-RPC answer with an error."""
+    """Build a JSON-RPC error response."""
     return {"jsonrpc": "2.0", "id": request_id, "error": {"code": code, "message": message, **fields}}
 
 
-#: the methods that ignore their parameters
-_PLAIN_METHODS: Mapping[str, Callable[[Ledger, SimulatedNode], object]] = {
+#: Methods that ignore their parameters.
+_PARAMETERLESS_METHODS: Mapping[str, Callable[[Ledger, SimulatedNode], object]] = {
     "eth_blockNumber": lambda ledger, node: hex(ledger.block_number(node)),
     "eth_chainId": lambda ledger, node: hex(ledger.chain_id(node)),
     "eth_coinbase": lambda _, node: f"0x{node.key.address}",
-    "eth_getLogs": lambda *_: [],  # simulated contracts emit no events
+    "eth_getLogs": lambda *_: [],  # Simulated contracts emit no events.
     "eth_syncing": lambda *_: False,
     "net_listening": lambda *_: True,
     "net_peerCount": lambda ledger, node: hex(len(ledger.peers(node))),
@@ -566,8 +593,8 @@ _PLAIN_METHODS: Mapping[str, Callable[[Ledger, SimulatedNode], object]] = {
 
 
 def _call_method(ledger: Ledger, node: SimulatedNode, method: str, params: list[Any]) -> object:
-    if method in _PLAIN_METHODS:
-        return _PLAIN_METHODS[method](ledger, node)
+    if method in _PARAMETERLESS_METHODS:
+        return _PARAMETERLESS_METHODS[method](ledger, node)
     if method in accounts.METHODS:
         return ledger.read_accounts(node, is_pending="pending" in params).answer(method, params)
     if method == "eth_feeHistory":
@@ -606,7 +633,7 @@ def _call_method(ledger: Ledger, node: SimulatedNode, method: str, params: list[
 
 
 def _read_client_version(node: SimulatedNode) -> str:
-    """The node's version text, from its image."""
+    """Return the node's client version string, derived from its image."""
     images = [str(container.get("image", "")) for container in node.pod["spec"]["containers"]]
     image = next((image for image in images if re.search(r"quorum|besu", image)), "besu:unknown")
     name = "Geth" if "quorum" in image else "besu"
@@ -614,7 +641,7 @@ def _read_client_version(node: SimulatedNode) -> str:
 
 
 def _find_block(ledger: Ledger, node: SimulatedNode, tag: str, *, full: bool) -> dict[str, object] | None:
-    """The block with a number or name. None if the node does not have it."""
+    """Return the block with a given number or tag, such as "latest", or None if the node does not have it."""
     newest = ledger.block_number(node)
     try:
         number = {"latest": newest, "safe": newest, "finalized": newest, "pending": newest, "earliest": 0}.get(tag)
@@ -624,8 +651,11 @@ def _find_block(ledger: Ledger, node: SimulatedNode, tag: str, *, full: bool) ->
     return _describe_block(ledger, node, number, full=full) if 0 <= number <= newest else None
 
 
-def _list_in_header(genesis: JsonView, validators: list[str]) -> str:
-    """The `extraData` of a later block. The simulation has no history of votes, so every block names the present validators."""
+def _build_extra_data(genesis: JsonView, validators: list[str]) -> str:
+    """Return the `extraData` of a block after the genesis block.
+
+    The simulation keeps no vote history, so every block lists the current validators.
+    """
     consensus = next((name for name in ("clique", "ibft2", "ibft", "qbft") if name in genesis.part("config")), "")
     if not consensus:
         return str(genesis.get("extraData", "0x"))
@@ -633,9 +663,9 @@ def _list_in_header(genesis: JsonView, validators: list[str]) -> str:
 
 
 def _describe_block(ledger: Ledger, node: SimulatedNode, number: int, *, full: bool) -> dict[str, object]:
-    """A block with its transactions, or with their hashes only.
+    """Return a block with its full transactions if `full` is set, or only their hashes otherwise.
 
-    With Clique and GoQuorum's IBFT, `miner` is the candidate of a vote.
+    With Clique and GoQuorum's IBFT, `miner` holds the candidate being voted on, not the proposer.
     """
     genesis = JsonView(_parse_genesis(node.genesis)[0])
     config = genesis.part("config")
@@ -647,7 +677,9 @@ def _describe_block(ledger: Ledger, node: SimulatedNode, number: int, *, full: b
         parent=ledger.block_hash(node, number - 1) if number else "0x" + "0" * 64,
         timestamp=ledger.timestamp(node, number),
         gas_limit=hex(parse_integer(str(genesis.get("gasLimit", "0x0")), 0)),
-        extra_data=_list_in_header(genesis, ledger.validators(node)) if number else str(genesis.get("extraData", "0x")),
+        extra_data=_build_extra_data(genesis, ledger.validators(node))
+        if number
+        else str(genesis.get("extraData", "0x")),
         miner="0x" + ("0" * 40 if votes or proposer is None else proposer.address),
         transactions=contents,
     )

@@ -1,4 +1,4 @@
-"""The simulated pod that reads nodes without a gateway: it says what the shell script says (`ledger_script`)."""
+"""Simulates the pod that reads the ledger from nodes that have no gateway, with the same output as `ledger_script`."""
 
 from __future__ import annotations
 
@@ -19,25 +19,25 @@ def _call(context: PodContext, node: Component, method: str, *params: object) ->
     return reply
 
 
-async def _write_answer(context: PodContext, kind: str, argument: object, text: str) -> None:
+async def _print_record(context: PodContext, kind: str, argument: object, text: str) -> None:
     parts = [text[start : start + 4000] for start in range(0, len(text), 4000)]
     await context.log_and_flush("\n".join([f"@ {kind} {argument}", *parts, "."]))
 
 
-def _choose_first(context: PodContext, front: Component, newest: int) -> tuple[int, int] | None:
-    """The first and the last block to tell. None: the entry does not exist."""
+def _select_block_range(context: PodContext, highest_node: Component, newest: int) -> tuple[int, int] | None:
+    """Return the first and last block numbers to print, or None if the requested entry does not exist."""
     entry = context.env["ENTRY"]
     since = context.env["SINCE"]
     if entry:
         if entry.startswith("0x"):
-            block = _call(context, front, "eth_getBlockByHash", entry, False).get("result")
-            transaction = _call(context, front, "eth_getTransactionByHash", entry).get("result")
+            block = _call(context, highest_node, "eth_getBlockByHash", entry, False).get("result")
+            transaction = _call(context, highest_node, "eth_getTransactionByHash", entry).get("result")
             number = JsonView(block).value("number") or JsonView(transaction).value("blockNumber")
         else:
             number = hex(int(entry))
         return None if number is None or int(number, 16) > newest else (int(number, 16), int(number, 16))
     if since:
-        numbers = (n for n in range(newest + 1) if _read_time(context, front, n) >= int(since))
+        numbers = (n for n in range(newest + 1) if _read_time(context, highest_node, n) >= int(since))
         return next(numbers, newest + 1), newest
     return max(newest + 1 - int(context.env["BLOCKS"]), 0), newest
 
@@ -46,49 +46,49 @@ def _read_time(context: PodContext, node: Component, number: int) -> int:
     return int(_call(context, node, "eth_getBlockByNumber", hex(number), False)["result"]["timestamp"], 16)
 
 
-def _list_texts(context: PodContext, front: Component, number: int) -> Iterator[tuple[str, str]]:
-    block = _call(context, front, "eth_getBlockByNumber", hex(number), True)
+def _fetch_block_records(context: PodContext, highest_node: Component, number: int) -> Iterator[tuple[str, str]]:
+    block = _call(context, highest_node, "eth_getBlockByNumber", hex(number), True)
     text = json.dumps(block, separators=(",", ":"))
     hashes = re.findall(r'"hash":"(0x[0-9a-f]*)"', text)
     requests = [build_request("eth_getTransactionReceipt", name) for name in hashes]
     size = int(context.env["BATCH"])
     for start in range(0, len(requests), size):
-        yield "receipts", json.dumps(answer(context.world.ledger(Ledger), front, requests[start : start + size]))
+        yield "receipts", json.dumps(answer(context.world.ledger(Ledger), highest_node, requests[start : start + size]))
     yield "block", text
 
 
 async def print_ledger(context: PodContext) -> None:
-    """Tell heights and blocks until the pod ends, or once."""
+    """Print the nodes' heights and blocks, either once or continuously until the pod terminates."""
     heights: dict[int, str] = {}
-    following = int(context.env["NEXT"]) if context.env["NEXT"] else None
+    next_block = int(context.env["NEXT"]) if context.env["NEXT"] else None
     while True:
         newest = -1
-        front = None
-        front_address = ""
+        highest_node = None
+        highest_address = ""
         for index, address in enumerate(context.env["NODES"].split()):
             node = context.find_component(address)
             height = "" if node is None else str(_call(context, node, "eth_blockNumber").get("result") or "")
             if height != heights.get(index):
                 if node is not None and height and not heights.get(index):
                     identity = _call(context, node, context.env["IDENTITY"])
-                    await _write_answer(context, "node", index, json.dumps(identity))
+                    await _print_record(context, "node", index, json.dumps(identity))
                 heights[index] = height
-                await _write_answer(context, "height", index, height)
+                await _print_record(context, "height", index, height)
             if height and int(height, 16) > newest:
                 newest = int(height, 16)
-                front = node
-                front_address = address
-        if front is not None:
-            if following is None:
-                chosen = _choose_first(context, front, newest)
-                if chosen is None:
+                highest_node = node
+                highest_address = address
+        if highest_node is not None:
+            if next_block is None:
+                block_range = _select_block_range(context, highest_node, newest)
+                if block_range is None:
                     return
-                following, newest = chosen
-            for number in range(following, newest + 1):
-                await _write_answer(context, "front", front_address, "")
-                for kind, text in _list_texts(context, front, number):
-                    await _write_answer(context, kind, number, text)
-                following = number + 1
+                next_block, newest = block_range
+            for number in range(next_block, newest + 1):
+                await _print_record(context, "front", highest_address, "")
+                for kind, text in _fetch_block_records(context, highest_node, number):
+                    await _print_record(context, kind, number, text)
+                next_block = number + 1
         if context.env["FOLLOW"] != "1":
             return
         await context.world.clock.sleep(1.0)

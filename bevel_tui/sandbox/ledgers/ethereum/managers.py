@@ -1,9 +1,9 @@
-"""The simulated private transaction managers (Tessera): which of them know each other, and who has which payload.
+"""Simulates peer discovery and payload distribution between private transaction managers (Tessera).
 
-A manager regularly sends its public key and all addresses that it knows to each of these addresses. Two managers
-therefore know each other only if each of them reaches the other one's address. Over TLS, the certificate must contain
-the address. Until its restart, a manager refuses other certificates with the same common name (Tessera's trust mode
-CA_OR_TOFU).
+Each manager periodically sends its public key and its list of known addresses to every address on that list. Two
+managers therefore discover each other only if each can reach the other's address. Over TLS, the certificate must be
+valid for that address. Once a manager has accepted a certificate, it rejects others with the same common name until it
+restarts (Tessera's CA_OR_TOFU trust mode).
 """
 
 from __future__ import annotations
@@ -25,17 +25,17 @@ from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.pod_requirements import command_of
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
-#: the address for the node, in the options of geth and in the configuration of Besu
-_OWN_MANAGER = re.compile(r"(?:--ptm\.url |privacy-url=\")(http://[^\s\"]+)")
+#: Matches the URL of a node's manager in geth's options or Besu's configuration.
+_MANAGER_URL = re.compile(r"(?:--ptm\.url |privacy-url=\")(http://[^\s\"]+)")
 
 
-class Refused(Exception):  # noqa: N818 - an answer, not a defect
-    """A manager does not do what its node wants. The text is that of the node's JSON-RPC error."""
+class Refused(Exception):  # noqa: N818 - an expected response, not a bug
+    """Raised when a node or its manager rejects a request. The message becomes the node's JSON-RPC error."""
 
 
 @dataclass(frozen=True, slots=True)
 class SimulatedManager:
-    """A running manager, with the files that were mounted when it started. `key` is its public key (base64)."""
+    """A running transaction manager, configured from the files mounted at startup. `key` is its base64 public key."""
 
     site: Site
     pod: Object
@@ -45,28 +45,28 @@ class SimulatedManager:
 
     @property
     def uid(self) -> str:
-        """The identity of its pod."""
+        """The UID of the manager's pod."""
         return str(self.pod["metadata"]["uid"])
 
     @property
     def namespace(self) -> str:
-        """The namespace of its pod."""
+        """The namespace of the manager's pod."""
         return str(self.pod["metadata"]["namespace"])
 
 
 @dataclass(slots=True)
 class Payloads:
-    """The payloads of all managers: by id, the payload (hexadecimal) and the keys that can read it."""
+    """The payloads of all managers. `stored` maps a payload ID to the hex payload and the keys that can read it."""
 
     stored: dict[str, tuple[str, frozenset[str]]] = field(default_factory=dict)
-    #: certificates by the UID of the pod of the manager that has accepted them, and common name
+    #: Accepted certificates, keyed by the accepting manager's pod UID and the common name.
     accepted: dict[tuple[str, str], bytes] = field(default_factory=dict)
-    #: id by the hash of Besu's public transaction
+    #: Maps the hash of Besu's public marker transaction to the payload ID.
     markers: dict[str, str] = field(default_factory=dict)
 
 
 def manager_in(world: World, site: Site, pod: Object) -> SimulatedManager | None:
-    """The manager in a pod. None if the pod has none, or if it did not start with a configuration and a key."""
+    """Return the manager that runs in a pod, or None if there is none or it started without a configuration or key."""
     files = {path.rpartition("/")[2]: data for path, data in world.read_mounts(pod).items()}
     if not {"tm.pub", "tessera-config.json.tmpl"} <= files.keys():
         return None
@@ -80,31 +80,31 @@ def manager_in(world: World, site: Site, pod: Object) -> SimulatedManager | None
 
 
 def known_keys(world: World, manager: SimulatedManager) -> frozenset[str]:
-    """The public keys that a manager knows, its own among them."""
+    """Return the public keys that a manager has discovered, including its own."""
     managers = (manager_in(world, site, pod) for site, pod in world.list_pods() if is_ready(pod))
-    everyone = {running.uid: running for running in managers if running is not None}
-    urls = {uid: {running.url, *running.peers} for uid, running in everyone.items()}
+    managers_by_uid = {running.uid: running for running in managers if running is not None}
+    urls = {uid: {running.url, *running.peers} for uid, running in managers_by_uid.items()}
     reached: dict[tuple[str, str], str | None] = {}
-    keys = {uid: {running.key} for uid, running in everyone.items()}
+    keys = {uid: {running.key} for uid, running in managers_by_uid.items()}
     has_changed = True
     while has_changed:
         has_changed = False
-        for uid, sender in everyone.items():
+        for uid, sender in managers_by_uid.items():
             for url in sorted(urls[uid]):
                 if (uid, url) not in reached:
                     component = _find_receiver(world, sender, url)
                     reached[uid, url] = None if component is None else component.pod["metadata"]["uid"]
                 receiver = reached[uid, url]
-                if receiver in everyone and receiver != uid and not urls[uid] <= urls[receiver]:
+                if receiver in managers_by_uid and receiver != uid and not urls[uid] <= urls[receiver]:
                     urls[receiver] |= urls[uid]
                     has_changed = True
-                if receiver in everyone:
+                if receiver in managers_by_uid:
                     keys[str(receiver)].add(sender.key)
     return frozenset(keys.get(manager.uid, ()))
 
 
 def _find_receiver(world: World, manager: SimulatedManager, url: str) -> Component | None:
-    """The component that receives a manager's requests to `url`. None if the manager cannot connect."""
+    """Return the component that receives a manager's requests to `url`, or None if the manager cannot connect."""
     host = urlsplit(url).hostname or ""
     accepted = world.ledger(Payloads).accepted
 
@@ -116,10 +116,10 @@ def _find_receiver(world: World, manager: SimulatedManager, url: str) -> Compone
 
 
 def own_manager(world: World, site: Site, pod: Object) -> SimulatedManager:
-    """The manager of a node. Raises Refused without one, or if it does not answer."""
+    """Return a node's transaction manager. Raise Refused if the node has none or it is not responding."""
     texts = [text for c in pod["spec"]["containers"] for text in command_of(c)]
     texts += [data.decode(errors="replace") for data in world.read_mounts(pod).values()]
-    match = next(filter(None, map(_OWN_MANAGER.search, texts)), None)
+    match = next(filter(None, map(_MANAGER_URL.search, texts)), None)
     if match is None:
         raise Refused("PrivateTransactionManager is not enabled")
     component = reached_by_http(world, site, pod["metadata"]["namespace"], match[1], lambda certificate: True)
@@ -129,23 +129,25 @@ def own_manager(world: World, site: Site, pod: Object) -> SimulatedManager:
     return manager
 
 
-def payload_of(world: World, manager: SimulatedManager, name: str) -> str | None:
-    """A payload (hexadecimal), if the manager can read it."""
+def read_payload(world: World, manager: SimulatedManager, name: str) -> str | None:
+    """Return a payload in hex, or None if the manager cannot read it."""
     payloads = world.ledger(Payloads)
     payload, readers = payloads.stored.get(payloads.markers.get(name, name), ("", frozenset()))
     return payload if manager.key in readers else None
 
 
 def _store_payload(world: World, sender: SimulatedManager, payload: str) -> str:
-    """Store a payload (hexadecimal) that only the sender can read, and return its id of 64 bytes (hexadecimal)."""
+    """Store a hex payload that only the sender can read, and return its 64-byte ID in hex."""
     name = hashlib.sha512(f"{sender.key}{payload}".encode()).hexdigest()
     world.ledger(Payloads).stored[name] = (payload, frozenset({sender.key}))
     return name
 
 
 def _deliver_payload(world: World, sender: SimulatedManager, name: str, recipients: frozenset[str]) -> None:
-    """Deliver a stored payload to the managers with these keys. Raises Refused for a key that the sender does not
-    know."""
+    """Deliver a stored payload to the recipients' managers.
+
+    Raise Refused if the sender does not know a recipient key.
+    """
     for key in sorted(recipients - known_keys(world, sender)):
         raise Refused(f"Recipient not found for key: {key}")
     payload, readers = world.ledger(Payloads).stored[name]
@@ -155,8 +157,10 @@ def _deliver_payload(world: World, sender: SimulatedManager, name: str, recipien
 def call(
     world: World, site: Site, pod: Object, method: str, params: Sequence[Any], send: Callable[[str], str]
 ) -> object:
-    """The result of a node's JSON-RPC method for private transactions. `send` sends a public transaction and returns
-    its hash. NotImplemented for other methods. Raises Refused."""
+    """Handle a JSON-RPC method for private transactions and return its result, or NotImplemented for other methods.
+
+    `send` submits a public transaction and returns its hash. Raise Refused if the request is rejected.
+    """
     if method not in _METHODS or not params:
         return NotImplemented
     manager = own_manager(world, site, pod)
@@ -164,9 +168,9 @@ def call(
         name = _store_payload(world, manager, str(params[0]["data"]).removeprefix("0x"))
         return {"raw": "0x", "tx": {**params[0], "input": f"0x{name}"}}
     if method == "eth_getQuorumPayload":
-        return f"0x{payload_of(world, manager, str(params[0]).removeprefix('0x')) or ''}"
+        return f"0x{read_payload(world, manager, str(params[0]).removeprefix('0x')) or ''}"
     if method == "priv_getPrivateTransaction":
-        payload = payload_of(world, manager, str(params[0]))
+        payload = read_payload(world, manager, str(params[0]))
         return None if payload is None else {"input": f"0x{payload}", "restriction": "restricted"}
     fields = decode(bytes.fromhex(str(params[0]).removeprefix("0x")))
     if method == "eth_sendRawPrivateTransaction":

@@ -1,6 +1,6 @@
-"""Common parts of the simulated Besu and GoQuorum containers.
+"""Code shared by the simulated Besu and GoQuorum containers.
 
-- Keys, addresses, and the validators in the `extraData` of a genesis (RLP).
+- Keys, addresses, and the RLP-encoded validator list in the genesis `extraData`.
 - The hooks of the private transaction manager (besu- and quorum-tessera-node).
 - The Jobs that vote on validators (besu- and quorum-propose-validator).
 """
@@ -24,18 +24,18 @@ from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 
 def read_option(context: PodContext, name: str, default: str = "") -> str:
-    """The value of option ``--name`` in the container's script."""
+    """Return the value of the ``--name`` option in the container's script."""
     match = re.search(rf"--{name}[ =]+\"?([^\s\"\\]+)", context.args)
     return match.group(1) if match else default
 
 
 def read_number(context: PodContext, name: str, default: int) -> int:
-    """The number in option ``--name``."""
+    """Return the value of the ``--name`` option as an integer."""
     return parse_integer(read_option(context, name), default)
 
 
 def read_consensus(context: PodContext, *choices: str) -> str:
-    """The consensus for quorum-genesis-tool. Raises ContainerFailed unless it is one of `choices`."""
+    """Return the consensus passed to quorum-genesis-tool. Raise ContainerFailed if it is not in `choices`."""
     consensus = read_option(context, "consensus", "qbft")
     if consensus not in choices:
         raise context.fail(f"Invalid values: Argument: consensus, Given: {consensus!r}, Choices: qbft, ibft, clique")
@@ -43,7 +43,7 @@ def read_consensus(context: PodContext, *choices: str) -> str:
 
 
 def make_first_header(context: PodContext, consensus: str, validators: Sequence[str]) -> dict[str, object]:
-    """The fields of a genesis that quorum-genesis-tool writes for both Besu and GoQuorum."""
+    """Return the genesis fields that quorum-genesis-tool writes for both Besu and GoQuorum."""
     return {
         "nonce": "0x0",
         "timestamp": "0x58ee40ba",
@@ -57,7 +57,7 @@ def make_first_header(context: PodContext, consensus: str, validators: Sequence[
 
 
 def parse_nodes(context: PodContext, text: bytes) -> list[str]:
-    """A list of nodes. Raises ContainerFailed like jq."""
+    """Parse a JSON list of nodes. Raise ContainerFailed with jq's error message if the JSON is invalid."""
     try:
         return [str(node) for node in json.loads(text or b"[]")]
     except ValueError:
@@ -65,19 +65,19 @@ def parse_nodes(context: PodContext, text: bytes) -> list[str]:
 
 
 def read_password(context: PodContext, name: str) -> str:
-    """The password that the shell passes to option ``--name``."""
+    """Return the password in the ``--name`` option, after shell expansion."""
     if f"--{name} {passwords.RANDOM}" in context.args:
         return f"p{secrets.token_hex(16)}"
     return Template(read_option(context, name)).safe_substitute(context.env)
 
 
 def read_enode_address(context: PodContext) -> str:
-    """The ``host:port`` that this node advertises, from the hook's script."""
+    """Return the ``host:port`` that the node advertises, as found in the hook's script."""
     return context.search(r"enode://[^@\s]*@\"?([A-Za-z0-9.-]+:\d+)", "no enode URL in the script")[1]
 
 
 def parse_integer(text: str, default: int) -> int:
-    """Parse a number in one of Helm's forms: decimal, hexadecimal, or 2.147483647e+09."""
+    """Parse an integer in any form that Helm renders: decimal, hexadecimal or scientific (2.147483647e+09)."""
     try:
         return int(text, 0)
     except ValueError:
@@ -89,8 +89,10 @@ def parse_integer(text: str, default: int) -> int:
 
 @dataclass(frozen=True, slots=True)
 class NodeKey:
-    """A node's key in hexadecimal without ``0x``: `private` has 64 digits, `public` 128 (as in the enode), and
-    `address` 40."""
+    """A node's key pair and address, in hex without the ``0x`` prefix.
+
+    `private` has 64 digits, `public` has 128 (as in an enode URL), and `address` has 40.
+    """
 
     private: str
     public: str
@@ -103,8 +105,10 @@ def new_key() -> NodeKey:
 
 
 def key_of(private: str) -> NodeKey:
-    """The public key and address for a private key (hex). Raises ValueError or eth_keys' ValidationError for an
-    invalid key."""
+    """Derive the public key and address from a hex private key.
+
+    Raise ValueError or eth_keys' ValidationError if the key is invalid.
+    """
     from eth_keys.datatypes import PrivateKey
 
     key = PrivateKey(bytes.fromhex(private.strip().removeprefix("0x")))
@@ -113,8 +117,11 @@ def key_of(private: str) -> NodeKey:
 
 
 def extra_data(consensus: str, addresses: Sequence[str]) -> str:
-    """The `extraData` of a genesis with these first validators (Besu documentation: QBFT, IBFT 2.0, Clique; EIP 650
-    for GoQuorum's ibft; raft has no validators)."""
+    """Return the genesis `extraData` that lists `addresses` as the initial validators.
+
+    The formats follow the Besu documentation for QBFT, IBFT 2.0 and Clique, and EIP 650 for GoQuorum's IBFT. Raft has
+    no validators.
+    """
     validators = [bytes.fromhex(address) for address in addresses]
     if consensus == "clique":
         return "0x" + (bytes(32) + b"".join(validators) + bytes(65)).hex()
@@ -122,14 +129,15 @@ def extra_data(consensus: str, addresses: Sequence[str]) -> str:
         return "0x" + bytes(32).hex()
     if consensus == "ibft":
         return "0x" + (bytes(32) + encode([validators, b"", []])).hex()
-    # QBFT: vanity, validators, no vote, round 0 (an integer: empty), no seals. IBFT 2.0: no vote, round as 4 bytes.
+    # The fields are vanity, validators, vote (none), round (0) and seals (none). QBFT encodes the round as an integer,
+    # so 0 is empty, whereas IBFT 2.0 uses 4 bytes.
     vote: Item = [] if consensus == "qbft" else b""
     round_number = b"" if consensus == "qbft" else bytes(4)
     return "0x" + encode([bytes(32), validators, vote, round_number, []]).hex()
 
 
 def validators_of(genesis: dict[str, object]) -> list[str]:
-    """The addresses (hex, no ``0x``) of the validators in a genesis. Empty if `extraData` is invalid."""
+    """Return the validator addresses in a genesis (hex without ``0x``), or an empty list if `extraData` is invalid."""
     try:
         data = bytes.fromhex(str(genesis.get("extraData", "")).removeprefix("0x"))
         if "clique" in JsonView(genesis).part("config"):
@@ -142,8 +150,8 @@ def validators_of(genesis: dict[str, object]) -> list[str]:
         return []
 
 
-async def keys(context: PodContext) -> None:
-    """The pre-install hook: create a key pair unless it exists, and add this node's URL to tessera-peers."""
+async def create_tessera_keys(context: PodContext) -> None:
+    """Simulate Tessera's pre-install hook, which creates a key pair if needed and adds its URL to tessera-peers."""
     await vault_token(context)
     name = f"tessera-{context.release}"
     url = context.search(r"https?://[A-Za-z0-9.-]+(?::\d+)?", "no tessera URL in the script")[0]
@@ -167,15 +175,15 @@ async def keys(context: PodContext) -> None:
 
 
 async def enter_peers(context: PodContext, configmap: str, entry: str) -> None:
-    """The node's entry in the list of static peers, as the patched hooks write it: in the version that was read."""
+    """Add the node's entry to the static peer list with optimistic locking, as the patched hooks do."""
     own_pattern = re.compile(rf"@({configmap.removesuffix('-peers')}-node-)?{context.release}(-0)?[.]")
 
-    def entered(data: dict[str, str]) -> dict[str, str]:
+    def add_entry(data: dict[str, str]) -> dict[str, str]:
         other_entries = [node for node in json.loads(data["static-nodes.json"]) if not own_pattern.search(node)]
         return {**data, "static-nodes.json": json.dumps(sorted({*other_entries, entry}))}
 
     for _ in range(60):
-        if await context.edit(configmap, entered):
+        if await context.edit(configmap, add_entry):
             return
         if await context.read("ConfigMap", configmap) is None and await context.write(
             "ConfigMap", configmap, {"static-nodes.json": json.dumps([entry])}
@@ -184,31 +192,34 @@ async def enter_peers(context: PodContext, configmap: str, entry: str) -> None:
     raise context.fail(f"ConfigMap {configmap} cannot be changed.")
 
 
-async def cleanup(context: PodContext) -> None:
-    """The pre-delete hook: delete every URL that contains the release's name, including those of other nodes."""
+async def clean_up_tessera(context: PodContext) -> None:
+    """Simulate Tessera's pre-delete hook, which removes every peer URL that contains the release name.
+
+    This can also remove the URLs of other nodes.
+    """
     configmap_data = await context.read("ConfigMap", "tessera-peers")
     if configmap_data is None:
         context.log("No tessera-peers found, nothing to do...")
     else:
-        kept_peers = [
+        remaining_peers = [
             p for p in json.loads(configmap_data.get("tesseraPeers", b"[]")) if context.release not in p["url"]
         ]
-        await context.replace("tessera-peers", {"tesseraPeers": json.dumps(kept_peers)})
+        await context.replace("tessera-peers", {"tesseraPeers": json.dumps(remaining_peers)})
     if re.search(r"deleteSecret\s+\S+-keys", context.args):
         await context.remove("Secret", f"tessera-{context.release}-keys")
     context.log("Completed")
 
 
-#: the request of Besu's original chart, in which the shell does not replace the variable in single quotes
+#: Matches the request in the unpatched Besu chart, where single quotes stop the shell from expanding the variable.
 _UNEXPANDED = re.compile(r'"method":"\$CONSENSUS_METHOD"')
 
 
 async def propose(context: PodContext) -> None:
-    """Request a vote on every candidate from every voter. Like the real Job, it succeeds with any answer."""
+    """Ask every voter to vote on every candidate. Like the real Job, this succeeds regardless of the responses."""
     method = _find_vote_method(context)
     join = bool(re.search(r",\s*true\]", context.args))
     for candidate in context.env.get("PROPOSE_VALIDATOR_ADDRS", "").split():
-        # the patched chart adds 0x exactly once (patch `vote_address`)
+        # The patched chart adds 0x exactly once (see the `vote_address` patch).
         is_patched = "#0x}" in context.args or "candidate" in context.args
         address = f"0x{candidate.removeprefix('0x')}" if is_patched else candidate
         for voter in context.env.get("EXISTING_VALIDATOR_URLS", "").split():
@@ -223,7 +234,7 @@ async def propose(context: PodContext) -> None:
 
 
 async def send_transaction(context: PodContext) -> None:
-    """The pod of `pod_transaction`."""
+    """Simulate the `pod_transaction` pod, which sends a transaction and waits for its receipt."""
     env = context.env
     clock = context.world.clock
 
@@ -233,9 +244,9 @@ async def send_transaction(context: PodContext) -> None:
     if env["SENDER"] and "result" not in (reply := call("SENDER", "eth_sendRawTransaction", env["RAW"])):
         context.log(f"refused {json.dumps(reply.json) if reply else 'the node did not answer'}")
         return
-    end = clock.now() + float(env["PATIENCE"])
+    deadline = clock.now() + float(env["PATIENCE"])
     while not (receipt := call("READER", "eth_getTransactionReceipt", env["HASH"]).get("result")):
-        if clock.now() >= end:
+        if clock.now() >= deadline:
             context.log("missing")
             return
         await clock.sleep(1.0)
@@ -250,12 +261,12 @@ def _find_vote_method(context: PodContext) -> str:
 
 
 def build_request(method: str, *params: object, number: int = 1) -> dict[str, object]:
-    """A JSON-RPC request."""
+    """Build a JSON-RPC request."""
     return {"jsonrpc": "2.0", "id": number, "method": method, "params": list(params)}
 
 
 def ask_node(context: PodContext, url: str, method: str, *params: object) -> dict[str, object] | None:
-    """The answer of a node inside the cluster. None if there is no answer."""
+    """Call a JSON-RPC method on a node in the cluster and return the response, or None if the node does not respond."""
     parts = urlsplit(url)
     backend = context.find_component(f"{parts.hostname}:{parts.port or 80}")
     if backend is None or context.world.rpc is None:
@@ -264,10 +275,10 @@ def ask_node(context: PodContext, url: str, method: str, *params: object) -> dic
     return reply if isinstance(reply, dict) else None
 
 
-#: by the names in the charts' tables of pods
+#: Simulated containers, keyed by the names used in the charts' pod tables.
 CONTAINERS = {
-    "tessera-keys": keys,
-    "tessera-cleanup": cleanup,
+    "tessera-keys": create_tessera_keys,
+    "tessera-cleanup": clean_up_tessera,
     "propose-validator": propose,
     f"role {pod_transaction.ROLE}": send_transaction,
 }

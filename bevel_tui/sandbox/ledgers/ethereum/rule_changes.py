@@ -1,6 +1,7 @@
-"""The changes of a chain's rules, as a simulated node follows them: apply_chain_rules.sh and Besu's transitions.
+"""Simulates how a node applies changes to the chain's rules, through apply_chain_rules.sh and Besu's transitions.
 
-Changes have real times, which a rehearsal must not wait for. So the sandbox can declare that a time has passed.
+Rule changes are scheduled in wall-clock time. A rehearsal should not have to wait for them, so the sandbox can skip
+ahead.
 """
 
 from __future__ import annotations
@@ -19,24 +20,24 @@ _CALL = re.compile(r"^ *apply_chain_rules '([^']*)' '([^']*)' (\d+) ", re.MULTIL
 
 @dataclass(slots=True)
 class RuleClock:
-    """Knows which changes are in effect on a node."""
+    """Tracks which rule changes are in effect on each node."""
 
-    #: the latest Unix time that counts as passed, although it may be in the future
+    #: Unix times up to this one are treated as past, even if they are still in the future.
     skipped_to: int = 0
-    #: pairs (key of a node, time of a withdrawal) whose confirmation the node has marked in its volume
+    #: The confirmations that nodes have recorded in their volumes, as (node key, withdrawal time).
     _marks: set[tuple[str, int]] = field(default_factory=set)
 
     def has_passed(self, moment: int) -> bool:
-        """Whether a Unix time has come."""
+        """Return whether the Unix time `moment` has been reached or skipped."""
         return moment <= max(time.time(), self.skipped_to)
 
     def read_rules(self, site: Site, pod: Object, key: str) -> dict[str, int]:
-        """The entries that have changed since the genesis by now, such as ``shanghaiTime`` and ``blockperiodseconds``."""
+        """Return the settings that now differ from the genesis, such as ``shanghaiTime`` and ``blockperiodseconds``."""
         config = self._read_config(site, pod, key)
         transitions = [entry for entries in config.pop("transitions", {}).values() for entry in entries]
         rules = {name: moment for name, moment in config.items() if self.has_passed(moment)}
         for transition in transitions:
-            # a block number always counts as passed, so `_read_config` leaves it out until the time of its change
+            # A block number always looks like a past time, so `_read_config` omits it until its change is due.
             if self.has_passed(transition["block"]):
                 rules |= transition
         return rules
@@ -46,7 +47,9 @@ class RuleClock:
         if call is None:
             return {}
         withdraw_at = int(call[3])
-        secret = next(one["secret"]["secretName"] for one in pod["spec"]["volumes"] if one["name"] == "chain-rules")
+        secret = next(
+            volume["secret"]["secretName"] for volume in pod["spec"]["volumes"] if volume["name"] == "chain-rules"
+        )
         if site.view.get("Secret", pod["metadata"]["namespace"], secret) is not None:
             self._marks.add((key, withdraw_at))
         has_latest = (key, withdraw_at) in self._marks and self.has_passed(withdraw_at)

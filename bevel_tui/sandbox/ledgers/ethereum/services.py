@@ -1,4 +1,4 @@
-"""The answers of simulated Besu and GoQuorum nodes and their transaction managers."""
+"""Simulates the network endpoints of Besu and GoQuorum nodes and their transaction managers."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from bevel_tui.sandbox.ledgers.ethereum.managers import known_keys, manager_in
 from bevel_tui.sandbox.ledgers.ethereum.programs import build_request
 from bevel_tui.sandbox.workloads.shared_state import Component, HttpAnswer, PlatformServices, World, answer_json
 
-#: seconds for `eth_getLogs`, which reads every block of its range
-_LOG_SEARCH = 5.0
+#: The response time of `eth_getLogs`, which scans every block in its range.
+_GET_LOGS_SECONDS = 5.0
 _SEND = "eth_sendRawTransaction"
-#: Besu's names for the errors of a transaction, by their message [RpcErrorType.java]
+#: Maps transaction error messages to Besu's error types [RpcErrorType.java].
 _ERROR_TYPES = {
     "Transaction pool not enabled": "TX_POOL_DISABLED",
     "Sender account not authorized to send transactions": "TX_SENDER_NOT_AUTHORIZED",
@@ -24,33 +24,33 @@ _ERROR_TYPES = {
     "Wrong chainId": "WRONG_CHAIN_ID",
     "Upfront cost exceeds account balance": "TRANSACTION_UPFRONT_COST_EXCEEDS_BALANCE",
 }
-#: Besu disables its pool while it lacks more blocks [Synchronizer.DEFAULT_IN_SYNC_TOLERANCE]
+#: Besu disables its pool while it is more than this many blocks behind [Synchronizer.DEFAULT_IN_SYNC_TOLERANCE].
 _IN_SYNC_TOLERANCE = 5
 
 
 @dataclass(slots=True)
 class SentRequests:
-    """The transactions that clients have sent, by the uid of the pod and the type of the error. A success has none."""
+    """Counts the transactions that clients have sent, by pod UID and error type. The type is empty on success."""
 
     counts: Counter[tuple[str, str]] = field(default_factory=Counter)
 
 
-def _answer_rpc(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
+def _handle_rpc_request(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
     if method != "POST":
-        # the chart's liveness probe requests GET /
+        # The chart's liveness probe sends GET /.
         return HttpAnswer(200 if path in {"/", "/liveness", "/readiness"} else 405)
     try:
         request = json.loads(body)
     except ValueError:
         return answer_json(build_error(None, -32700, "Parse error"), 400)
-    called = request.get("method") if isinstance(request, dict) else None
-    if called == _SEND:
-        return answer_json(_take_transaction(world, component, request))
-    seconds = _LOG_SEARCH if called == "eth_getLogs" else 0.0
+    rpc_method = request.get("method") if isinstance(request, dict) else None
+    if rpc_method == _SEND:
+        return answer_json(_submit_transaction(world, component, request))
+    seconds = _GET_LOGS_SECONDS if rpc_method == "eth_getLogs" else 0.0
     return answer_json(answer(world.ledger(Ledger), component, request), seconds=seconds)
 
 
-def _take_transaction(world: World, component: Component, request: Mapping[str, object]) -> Mapping[str, object]:
+def _submit_transaction(world: World, component: Component, request: Mapping[str, object]) -> Mapping[str, object]:
     ledger = world.ledger(Ledger)
     node = ledger.node(component.site, component.pod)
     refusal = _find_refusal(ledger, node) if node else ""
@@ -65,15 +65,18 @@ def _take_transaction(world: World, component: Component, request: Mapping[str, 
 
 
 def _find_refusal(ledger: Ledger, node: SimulatedNode) -> str:
-    """Why a Besu node takes no transaction at all. The simulated allowlist of accounts is empty."""
+    """Return the error with which a Besu node rejects all transactions, or an empty string if it accepts them.
+
+    The simulated account allowlist is always empty.
+    """
     if b"permissions-accounts-config-file-enabled=true" in node.config:
         return "Sender account not authorized to send transactions"
-    front = max(map(ledger.block_number, ledger.peers(node)), default=0)
-    is_behind = front - ledger.block_number(node) > _IN_SYNC_TOLERANCE
+    peer_height = max(map(ledger.block_number, ledger.peers(node)), default=0)
+    is_behind = peer_height - ledger.block_number(node) > _IN_SYNC_TOLERANCE
     return "Transaction pool not enabled" if node.config and is_behind else ""
 
 
-def _write_request_counts(world: World, component: Component) -> list[str]:
+def _format_request_metrics(world: World, component: Component) -> list[str]:
     uid = Pod(component.pod).uid
     counts = {error_type: count for (pod, error_type), count in world.ledger(SentRequests).counts.items() if pod == uid}
     lines = [f'besu_rpc_request_time_count{{methodName="{_SEND}"}} {sum(counts.values())}\n'] if counts else []
@@ -83,25 +86,25 @@ def _write_request_counts(world: World, component: Component) -> list[str]:
     return lines
 
 
-def _answer_tessera(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
+def _handle_tessera_request(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
     return HttpAnswer(200, b"I'm up!") if path == "/upcheck" else answer_json({"simulated": True})
 
 
-def _own_and_known_keys(world: World, component: Component) -> str | None:
-    """The answer of a transaction manager to a probe pod."""
+def _report_manager_keys(world: World, component: Component) -> str | None:
+    """Return a transaction manager's own and discovered keys, in the format that a probe pod reports."""
     manager = manager_in(world, component.site, component.pod)
     if manager is None:
         return None
     return f"own={manager.key},;known={','.join(sorted(known_keys(world, manager)))},"
 
 
-def _height_and_peers(world: World, component: Component) -> str:
+def _report_height_and_peers(world: World, component: Component) -> str:
     calls = [build_request("eth_blockNumber"), build_request("net_peerCount", number=2)]
     return json.dumps(answer(world.ledger(Ledger), component, calls), separators=(",", ":"))
 
 
 def _list_peers(world: World, component: Component) -> str | None:
-    """The answer of a node's proxy to a probe pod."""
+    """Return a node's key and its peers' keys, as its proxy reports them to a probe pod."""
     ledger = world.ledger(Ledger)
     node = ledger.node(component.site, component.pod)
     if node is None:
@@ -109,8 +112,8 @@ def _list_peers(world: World, component: Component) -> str | None:
     return f"own={node.key.public[:16]};peers={','.join(peer.key.public[:16] for peer in ledger.peers(node))}"
 
 
-#: path of the metrics -> name of the metric -> the fact that it shows
-_PAGES = {
+#: For each metrics path, maps the metric names to the values that `_read_metric_values` returns.
+_METRICS_BY_PATH = {
     "/metrics": {
         "ethereum_blockchain_height": "height",
         "ethereum_peer_count": "peers",
@@ -122,20 +125,20 @@ _PAGES = {
 
 
 def answer_metrics(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
-    """The answer to an HTTP request at a node's port for metrics. Names and paths are those of the real programs."""
-    facts = _read_facts(world, component)
+    """Handle an HTTP request to a node's metrics port, using the real clients' paths and metric names."""
+    metric_values = _read_metric_values(world, component)
     is_besu = any("besu" in str(container.get("image")) for container in component.pod["spec"]["containers"])
-    names = _PAGES.get(path)
-    if names is None or facts is None or is_besu != (path == "/metrics"):
+    names = _METRICS_BY_PATH.get(path)
+    if names is None or metric_values is None or is_besu != (path == "/metrics"):
         return HttpAnswer(404, b"404 page not found\n")
-    lines = [f"# TYPE {name} gauge\n{name} {facts[fact]}\n" for name, fact in names.items()]
+    lines = [f"# TYPE {name} gauge\n{name} {metric_values[value_key]}\n" for name, value_key in names.items()]
     if is_besu:
-        lines += _write_request_counts(world, component)
+        lines += _format_request_metrics(world, component)
     return HttpAnswer(200, "".join(lines).encode())
 
 
-def _read_facts(world: World, component: Component) -> dict[str, int] | None:
-    """The node's state as its JSON-RPC interface reports it. None while it has no chain."""
+def _read_metric_values(world: World, component: Component) -> dict[str, int] | None:
+    """Return the node's state as reported over JSON-RPC, or None if the node has no chain yet."""
     newest_block = build_request("eth_getBlockByNumber", "latest", False)
     calls = [build_request("eth_blockNumber"), build_request("net_peerCount"), newest_block]
     height, peers, block = (reply.get("result") for reply in answer(world.ledger(Ledger), component, calls))
@@ -150,11 +153,16 @@ def _read_facts(world: World, component: Component) -> dict[str, int] | None:
 
 
 SERVICES = PlatformServices(
-    http={"json-rpc": _answer_rpc, "ws": _answer_rpc, "tessera": _answer_tessera, "ethereum-metrics": answer_metrics},
+    http={
+        "json-rpc": _handle_rpc_request,
+        "ws": _handle_rpc_request,
+        "tessera": _handle_tessera_request,
+        "ethereum-metrics": answer_metrics,
+    },
     pods={
-        "eth": _height_and_peers,
+        "eth": _report_height_and_peers,
         "upcheck": lambda world, component: "I'mup!",
-        "managers": _own_and_known_keys,
+        "managers": _report_manager_keys,
         "peers": _list_peers,
     },
     follow=Ledger,

@@ -1,4 +1,4 @@
-"""The JSON of transactions, receipts and headers, as Besu and GoQuorum answer (Ethereum JSON-RPC specification)."""
+"""Builds the transactions, receipts and headers that Besu and GoQuorum return (Ethereum JSON-RPC specification)."""
 
 from __future__ import annotations
 
@@ -8,29 +8,30 @@ from typing import Any
 from bevel_tui.platforms.ethereum.signing import Item, decode, encode
 from bevel_tui.sandbox.ledgers.ethereum.programs import NodeKey
 
-#: where Besu sends the markers of private transactions (PrivacyParameters.java)
+#: The address to which Besu sends privacy marker transactions (PrivacyParameters.java).
 _MARKER = "0x000000000000000000000000000000000000007e"
-#: `v` of GoQuorum's private transactions, whose signature does not include the chain's id
+#: The `v` values of GoQuorum's private transactions, whose signatures do not include the chain ID.
 _PRIVATE_V = (37, 38)
-#: the gas of a plain transfer
+#: The gas cost of a plain transfer.
 _TRANSFER_GAS = 21000
 _EMPTY_BLOOM = "0x" + "0" * 512
-#: hashes of an empty list of uncles and of an empty trie
+#: The hashes of an empty uncle list and an empty trie.
 _NO_UNCLES = "0x1dcc4de8dec75d7aab85b567b6ccd41ad312451b948a7413f0a142fd40d49347"
 _EMPTY_TRIE = "0x56e81f171bcc55a6ff8345e692c0f86e5b48e01b996cadc001622fb5e363b421"
 
 
 def hash_bytes(data: bytes) -> str:
-    """Keccak-256 with ``0x``."""
+    """Return the Keccak-256 hash of `data` as ``0x``-prefixed hex."""
     from eth_hash.auto import keccak
 
     return "0x" + keccak(data).hex()
 
 
 def parse_raw_transaction(raw: str, sender: NodeKey) -> dict[str, Any]:
-    """The transaction in a raw one. A payload's id instead is the marker that Besu signs with `sender`, the node's key.
+    """Decode a raw transaction into its JSON form.
 
-    Raises ValueError if it is neither.
+    If `raw` is a private payload ID instead, return the marker transaction that Besu would sign with the node key
+    `sender`. Raise ValueError if it is neither.
     """
     data = bytes.fromhex(raw.removeprefix("0x"))
     common = {"hash": hash_bytes(data), "type": "0x0"}
@@ -43,7 +44,7 @@ def parse_raw_transaction(raw: str, sender: NodeKey) -> dict[str, Any]:
     *signed, v, r, s = fields
     recovery = int.from_bytes(v, "big")
     if kind:
-        common["chainId"] = _quantity(signed[0])
+        common["chainId"] = _format_quantity(signed[0])
     message = (bytes([kind]) if kind else b"") + encode(signed)
     if not kind and recovery >= 35 and recovery not in _PRIVATE_V:
         chain_id = (recovery - 35) // 2
@@ -51,8 +52,8 @@ def parse_raw_transaction(raw: str, sender: NodeKey) -> dict[str, Any]:
         message = encode([*signed, chain_id, b"", b""])
         recovery = (recovery - 35) % 2
     elif not kind:
-        recovery = (recovery + 1) % 2  # 27 or 28, and 37 or 38
-    # fields before the receiver: nonce, gas price, gas; EIP-2930 begins with the chain's id, EIP-1559 has two prices
+        recovery = (recovery + 1) % 2  # v is 27 or 28, or else 37 or 38.
+    # The recipient follows the nonce, gas price and gas. EIP-2930 prepends the chain ID, and EIP-1559 has two prices.
     nonce = signed[1] if kind else signed[0]
     price = signed[1 + kind]
     gas = signed[2 + kind]
@@ -62,18 +63,18 @@ def parse_raw_transaction(raw: str, sender: NodeKey) -> dict[str, Any]:
         "type": hex(kind),
         "from": _recover_address(message, recovery, r, s),
         "to": f"0x{receiver.hex()}" if receiver else None,
-        "nonce": _quantity(nonce),
-        "gasPrice": _quantity(price),
-        "gas": _quantity(gas),
-        "value": _quantity(value),
+        "nonce": _format_quantity(nonce),
+        "gasPrice": _format_quantity(price),
+        "gas": _format_quantity(gas),
+        "value": _format_quantity(value),
         "input": f"0x{payload.hex()}",
-        "v": _quantity(v),
-        "r": _quantity(r),
-        "s": _quantity(s),
+        "v": _format_quantity(v),
+        "r": _format_quantity(r),
+        "s": _format_quantity(s),
     }
 
 
-def _quantity(value: bytes) -> str:
+def _format_quantity(value: bytes) -> str:
     return hex(int.from_bytes(value, "big"))
 
 
@@ -91,14 +92,14 @@ def _recover_address(message: bytes, recovery: int, r: bytes, s: bytes) -> str:
 
 
 def find_receiver(transaction: Mapping[str, Any]) -> str:
-    """The address to which a transaction goes, or that of the contract that it creates."""
+    """Return a transaction's recipient, or the address of the new contract if it creates one."""
     if transaction["to"] is not None:
         return str(transaction["to"])
     return "0x" + hash_bytes(encode([bytes.fromhex(transaction["from"][2:]), int(transaction["nonce"], 16)]))[26:]
 
 
 def describe_receipt(transaction: Mapping[str, object]) -> dict[str, object]:
-    """The receipt of a transaction in a block. Every transaction succeeds, and contracts emit no events."""
+    """Build the receipt for a mined transaction. Every transaction succeeds, and contracts emit no events."""
     return {
         "transactionHash": transaction["hash"],
         "transactionIndex": transaction["transactionIndex"],
@@ -126,7 +127,7 @@ def describe_header(
     miner: str,
     transactions: Sequence[object],
 ) -> dict[str, object]:
-    """The header of a block without its hash. The state never changes."""
+    """Build a block header without its hash. The state root is the same in every block."""
     return {
         "number": hex(number),
         "parentHash": parent,
@@ -149,13 +150,13 @@ def describe_header(
 
 
 def seal_with_clique(header: Mapping[str, Any], key: NodeKey) -> str:
-    """The `extraData` of a Clique block: 32 bytes, and the proposer's signature of the header without it (EIP-225)."""
+    """Return a Clique block's `extraData`: 32 vanity bytes and the proposer's signature of the header (EIP-225)."""
     vanity = bytes(32)
     return "0x" + (vanity + _sign(_encode_header(header, vanity), key)).hex()
 
 
 def seal_with_istanbul(header: Mapping[str, Any], key: NodeKey) -> str:
-    """The `extraData` of a block of GoQuorum's IBFT, without the seals of the other validators (EIP-650)."""
+    """Return a GoQuorum IBFT block's `extraData`, with the proposer's seal but no committed seals (EIP-650)."""
     from eth_hash.auto import keccak
 
     unsealed = bytes.fromhex(header["extraData"][2:])

@@ -1,6 +1,6 @@
-"""The votes on a simulated chain's validators. A block carries one vote, which its proposer chooses.
+"""Counts the votes to add or remove validators on a simulated chain.
 
-[besu: VoteProposer.java, VoteTally.java]
+Each block carries one vote, chosen by its proposer. [besu: VoteProposer.java, VoteTally.java]
 """
 
 from __future__ import annotations
@@ -11,21 +11,21 @@ from dataclasses import dataclass, field
 
 @dataclass(slots=True)
 class Tally:
-    """The validators of one chain, by their addresses."""
+    """The validator addresses of one chain, and the open votes to change them."""
 
     validators: frozenset[str]
-    #: voter -> candidate -> whether it should be a validator; the next one to be cast comes first
+    #: For each voter, maps candidates to whether they should be validators, in the order the votes will be cast.
     _proposals: dict[str, dict[str, bool]] = field(default_factory=dict)
-    #: candidate -> the validators whose blocks have a vote for its change
+    #: Maps each candidate to the validators whose blocks have voted to add or remove it.
     _cast: dict[str, set[str]] = field(default_factory=dict)
     _counted_block: int = 0
 
     def propose(self, voter: str, candidate: str, joins: bool) -> None:
-        """Let a node vote in its next blocks."""
+        """Queue a vote that `voter` will cast in its next blocks."""
         self._proposals.setdefault(voter, {})[candidate] = joins
 
     def count_blocks(self, newest: int, running: Collection[str]) -> None:
-        """Count the votes in the blocks up to `newest`, which the `running` validators have proposed in turn."""
+        """Count the votes in all blocks up to `newest`, assuming that the `running` validators take turns proposing."""
         for number in range(self._counted_block + 1, newest + 1):
             proposers = sorted(self.validators.intersection(running))
             if not any(map(self._list_candidates, proposers)):
@@ -34,7 +34,7 @@ class Tally:
         self._counted_block = max(self._counted_block, newest)
 
     def count_at_once(self) -> None:
-        """Count all proposals without blocks, for a Job that does not wait for them."""
+        """Count all queued votes immediately, for Jobs that do not wait for blocks."""
         for _ in range(sum(map(len, self._proposals.values()))):
             for voter in sorted(self.validators):
                 self._cast_vote(voter)
@@ -48,7 +48,7 @@ class Tally:
         if not candidates:
             return
         candidate = candidates[0]
-        self._proposals[voter][candidate] = self._proposals[voter].pop(candidate)  # it goes to the end
+        self._proposals[voter][candidate] = self._proposals[voter].pop(candidate)  # Move it to the end.
         voters = self._cast.setdefault(candidate, set())
         voters.add(voter)
         if len(voters & self.validators) * 2 > len(self.validators):

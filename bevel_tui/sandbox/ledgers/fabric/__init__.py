@@ -1,1 +1,1 @@
-"""The simulation of Fabric."""
+"""Fabric simulation for the sandbox."""

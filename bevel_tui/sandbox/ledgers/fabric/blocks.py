@@ -1,4 +1,4 @@
-"""The propagation of blocks in simulated channels: between connected orderers, and from them to peers."""
+"""Simulates how a channel's blocks propagate between connected orderers and from orderers to peers."""
 
 from __future__ import annotations
 
@@ -19,19 +19,19 @@ COUCHDB_PORT = 5984
 
 
 class RunningNode(NamedTuple):
-    """A peer or orderer with a ready pod."""
+    """A peer or orderer whose pod is ready."""
 
     site: Site
     pod: Object
 
     def reaches(self, world: World, address: str) -> str | None:
-        """The digest of the certificate at ``host:port``. None without an answer."""
+        """Return the digest of the certificate that this node sees at ``host:port``, or None if nothing responds."""
         host, _, port = address.partition(":")
         component = reached(world, self.site, self.pod["metadata"]["namespace"], host, int(port))
         return identify_component(component)
 
     def read_settings(self) -> dict[str, str]:
-        """The variables of all its containers."""
+        """Return the merged environment variables of the node's containers."""
         environments = (
             environment(self.site.view, self.pod, container) for container in self.pod["spec"]["containers"]
         )
@@ -39,12 +39,12 @@ class RunningNode(NamedTuple):
 
 
 def identify_component(component: Component | None) -> str | None:
-    """The digest of a component's certificate. None without a component or a certificate."""
+    """Return the digest of a component's certificate, or None if there is no component or certificate."""
     return digest(component.certificate) if component is not None and component.certificate else None
 
 
 def running_nodes(world: World, port: int) -> dict[str, RunningNode]:
-    """The running peers or orderers, by their certificate's digest."""
+    """Return the running peers or orderers that serve `port`, keyed by certificate digest."""
     nodes = {}
     for site, pod in world.list_pods():
         component = of_pod(world, site, pod, port) if is_ready(pod) else None
@@ -53,20 +53,20 @@ def running_nodes(world: World, port: int) -> dict[str, RunningNode]:
     return nodes
 
 
-def find_quorum(world: World, channel: SimulatedChannel, orderers: Mapping[str, RunningNode], one: str) -> list[str]:
-    """The consenters of a channel that are connected with `one`, directly or through others."""
+def find_quorum(world: World, channel: SimulatedChannel, orderers: Mapping[str, RunningNode], start: str) -> list[str]:
+    """Return the channel's consenters that are directly or indirectly connected to the orderer `start`."""
     active = {c for c in channel.consenters.values() if c in channel.orderers and c in orderers}
-    if one not in active:
+    if start not in active:
         return []
     links = {c: {orderers[c].reaches(world, address) for address in channel.consenters} for c in active}
-    connected = [one]
-    for consenter in connected:  # grows while it is walked
+    connected = [start]
+    for consenter in connected:  # The list grows during the loop.
         connected += [c for c in sorted(active.difference(connected)) if c in links[consenter] or consenter in links[c]]
     return sorted(connected, key=list(channel.consenters.values()).index)
 
 
 def find_leader(world: World, channel: SimulatedChannel, orderers: Mapping[str, RunningNode]) -> str | None:
-    """The certificate's digest of a channel's Raft leader. None if no group of connected consenters has a majority."""
+    """Return the certificate digest of a channel's Raft leader, or None if no connected group has a majority."""
     for consenter in channel.consenters.values():
         leader = channel.choose_leader(find_quorum(world, channel, orderers, consenter))
         if leader:
@@ -75,10 +75,12 @@ def find_leader(world: World, channel: SimulatedChannel, orderers: Mapping[str, 
 
 
 def block_height(
-    world: World, channel: SimulatedChannel, peer: str, where: RunningNode, orderers: Mapping[str, RunningNode]
+    world: World, channel: SimulatedChannel, peer: str, peer_node: RunningNode, orderers: Mapping[str, RunningNode]
 ) -> int:
-    """The block height of a peer. It has all blocks while it is connected to an orderer of the channel."""
-    delivers = channel.orderers & orderers.keys()
-    if peer not in channel.heights or any(where.reaches(world, address) in delivers for address in channel.consenters):
+    """Return a peer's block height, which is up to date as long as the peer can reach one of the channel's orderers."""
+    running_orderers = channel.orderers & orderers.keys()
+    if peer not in channel.heights or any(
+        peer_node.reaches(world, address) in running_orderers for address in channel.consenters
+    ):
         channel.heights[peer] = channel.height
     return channel.heights[peer]

@@ -1,4 +1,4 @@
-"""Simulation of Fabric's certificate authority and of enrolments (fabric-ca-server, fabric-catools)."""
+"""Simulates Fabric's certificate authority and identity enrolment (fabric-ca-server, fabric-catools)."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ _DEFAULT_SUBJECT = "/C=GB/ST=London/L=London/O=Orderer"
 
 
 async def create_ca(context: PodContext) -> None:
-    """ca-certs-init: create a self-signed CA for CA_URL in a Secret, unless it exists."""
+    """Simulate ca-certs-init, which stores a self-signed CA for CA_URL in a Secret unless that Secret exists."""
     await vault_token(context)
     ca = await context.read("Secret", CA_SECRET)
     if ca is not None:
         context.log("CA certs already present.")
-        _note_volume(context, ca.get("tls.crt", b""))
+        _reset_database_if_new_volume(context, ca.get("tls.crt", b""))
         return
     host = context.env.get("CA_URL", "")
     if not host:
@@ -35,11 +35,11 @@ async def create_ca(context: PodContext) -> None:
         make_subject(context.env.get("CA_SUBJECT", _DEFAULT_SUBJECT), host), [host], age=context.world.certificate_age
     )
     await context.write_certificate(CA_SECRET, certificate, key)
-    _note_volume(context, certificate)
+    _reset_database_if_new_volume(context, certificate)
 
 
-def _note_volume(context: PodContext, ca_certificate: bytes) -> None:
-    """A CA with a new volume has lost its database."""
+def _reset_database_if_new_volume(context: PodContext, ca_certificate: bytes) -> None:
+    """Clear the CA's database if the CA is starting with a new volume."""
     if is_empty(context, digest(ca_certificate)):
         database = find_database(context.world, ca_certificate)
         for table in (database.passwords, database.issued, database.revoked, database.attributes, database.disabled):
@@ -47,11 +47,11 @@ def _note_volume(context: PodContext, ca_certificate: bytes) -> None:
 
 
 async def create_certificates(context: PodContext) -> None:
-    """generate-certs: create the Secrets with the administrator's and the node's certificates, and the ConfigMap with
-    the orderers' CA certificate.
+    """Simulate generate-certs, which enrols the administrator and the node.
 
-    The script runs without ``set -e``. If the CA cannot be reached, it prints the error and succeeds without Secrets.
-    Only a missing CA certificate is fatal.
+    It stores their certificates in Secrets, and the orderers' CA certificate in a ConfigMap. The script runs without
+    ``set -e``, so if the CA is unreachable, it prints the error and succeeds without creating the Secrets. Only a
+    missing CA certificate is fatal.
     """
     await vault_token(context)
     ca = await context.read("Secret", CA_SECRET)
@@ -70,11 +70,14 @@ async def create_certificates(context: PodContext) -> None:
 
 
 class _CaError(Exception):
-    """The CA cannot be reached, or refuses a password."""
+    """Raised when the CA is unreachable or rejects a password."""
 
 
 class _Enrolment:
-    """One run of the shared scripts against a CA, whose Secret is `ca`. Its steps raise `_CaError`."""
+    """A single run of the shared enrolment scripts. `ca` is the data of the CA's Secret.
+
+    The methods raise `_CaError` on failure.
+    """
 
     def __init__(self, context: PodContext, ca: dict[str, bytes]) -> None:
         self.context = context
@@ -91,11 +94,11 @@ class _Enrolment:
         return re.sub(r'\\(["\\$`])', r"\1", match.group(1)) if match else ""
 
     async def log_in(self) -> None:
-        """Connect as the CA's administrator. For an address without a port, the client uses 7054 since version 1.5.17."""
+        """Log in as the CA's administrator. Since version 1.5.17, the client defaults to port 7054."""
         address = self._read_setting("CA")
-        purpose = f"Error: POST failure of request: POST https://{address}/enroll"
+        error_prefix = f"Error: POST failure of request: POST https://{address}/enroll"
         try:
-            await self.context.connect(address, self.ca_certificate, purpose, 7054)
+            await self.context.connect(address, self.ca_certificate, error_prefix, 7054)
         except ContainerFailed as error:
             raise _CaError(error.message) from None
         password = expand_variables(self.context, self._read_setting("CA_ADMIN_PASS"))
@@ -103,7 +106,7 @@ class _Enrolment:
             raise _CaError(REFUSED)
 
     async def store_certificates(self) -> None:
-        """Enrol the administrator, the node and the users, unless their Secrets exist."""
+        """Enrol the administrator, the node and the users, skipping those whose Secrets already exist."""
         context = self.context
         namespace = self.context.namespace
         release = self.context.release
@@ -136,15 +139,15 @@ class _Enrolment:
             name = f"{user}@{self.context.namespace}"
             await self._store_tls(f"{user}-tls", name, "client")
             if await self._is_needed(f"{user}-msp"):
-                # a second registration fails, so the identity keeps its attributes
+                # Registering an identity again fails, so it keeps its original attributes.
                 user_attributes = self.database.attributes.setdefault(name, attributes.get(user, {}))
                 await self._store_msp(f"{user}-msp", admin, *self._enrol(name, "client", attributes=user_attributes))
 
     def _enrol(
         self, name: str, unit: str, hosts: Sequence[str] = (), attributes: dict[str, str] | None = None
     ) -> tuple[bytes, bytes]:
-        """Register an identity and return its certificate and key."""
-        if ADMIN_VARIABLE in self.script:  # passwords come from variables instead of from names
+        """Register and enrol an identity, and return its certificate and key."""
+        if ADMIN_VARIABLE in self.script:  # Passwords come from variables rather than being derived from names.
             variables = {"admin": ADMIN_VARIABLE, "client": user_variable(name.partition("@")[0])}
             password = self.database.passwords[name] = self.context.env.get(variables.get(unit, NODE_VARIABLE), "")
         else:
@@ -180,7 +183,7 @@ class _Enrolment:
 
 
 def _read_attributes(context: PodContext) -> dict[str, dict[str, str]]:
-    """Attributes by user, from the list in the Job's environment."""
+    """Return each user's attributes from the Job's USERS variable."""
     try:
         user_list = json.loads(base64.b64decode(context.env.get("USERS", ""))) or []
         return {u["identity"]: {a["key"]: a["value"] for a in u.get("attributes") or ()} for u in user_list}

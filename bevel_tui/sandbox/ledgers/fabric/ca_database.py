@@ -1,4 +1,4 @@
-"""The database of a simulated Fabric CA: identities with their passwords, and the certificates that it has issued."""
+"""Simulates a Fabric CA's database of identities, passwords and issued certificates."""
 
 from __future__ import annotations
 
@@ -23,7 +23,10 @@ REFUSED = "Error: Response from server: Error Code: 20 - Authentication failure"
 
 @dataclass(slots=True)
 class Database:
-    """`passwords` by identity. `issued` are certificates (PEM); `revoked` ones have left that list."""
+    """The database of one CA.
+
+    `passwords` is keyed by identity. `issued` holds PEM certificates, which move to `revoked` when they are revoked.
+    """
 
     passwords: dict[str, str] = field(default_factory=dict)
     issued: list[bytes] = field(default_factory=list)
@@ -32,41 +35,41 @@ class Database:
     disabled: set[str] = field(default_factory=set)
 
     def accepts(self, identity: str, password: str) -> bool:
-        """Whether the identity can enrol with this password."""
+        """Return whether the identity can enrol with this password."""
         return bool(password) and self.passwords.get(identity) == password and identity not in self.disabled
 
 
 @dataclass(slots=True)
 class CaDatabases:
-    """The databases of all CAs, by the digest of the CA's certificate."""
+    """The databases of all CAs, keyed by the digest of the CA certificate."""
 
     by_authority: dict[str, Database] = field(default_factory=dict)
 
 
 def find_database(world: World, ca_certificate: bytes) -> Database:
-    """The database of the CA with this certificate (PEM). A new CA has an empty one."""
+    """Return the database of the CA with this PEM certificate, creating an empty one for a new CA."""
     return world.ledger(CaDatabases).by_authority.setdefault(digest(ca_certificate), Database())
 
 
 def expand_variables(context: PodContext, text: str) -> str:
-    """Replace ``${NAME}`` as the container's shell does."""
+    """Expand ``${NAME}`` references in `text` as the container's shell would."""
     return re.sub(r"\$\{(\w+)\}", lambda match: context.env.get(match[1], ""), text)
 
 
 async def _open_database(context: PodContext) -> Database:
-    # the CA has no token, and reads the certificate from a volume that its init container fills
+    # The CA has no API token. A real CA reads the certificate from a volume that its init container populates.
     secret = await context.site.client.get(ObjectRef("v1", "Secret", CA_SECRET, context.namespace))
     return find_database(context.world, (secret and read_value(secret, "tls.crt")) or b"")
 
 
 async def start_ca(context: PodContext) -> None:
-    """The start of a CA. It registers its administrator, but keeps the password of one that it knows."""
+    """Simulate the startup of a CA, which registers its administrator but never overwrites an existing password."""
     login = context.search(r'(?:start -b |_BOOT=")([^:\s]+):([^"\s]+)', "Error: The '-b user:pass' option is required")
     (await _open_database(context)).passwords.setdefault(login[1], expand_variables(context, login[2]))
 
 
 async def set_passwords(context: PodContext) -> None:
-    """``exposure/set_passwords.sh``."""
+    """Simulate ``exposure/set_passwords.sh``, which changes the passwords in the CA's database."""
     passwords = (await _open_database(context)).passwords
     for identity, old_password in passwords.items():
         if identity == context.env["CA_ADMIN"]:
@@ -79,7 +82,7 @@ async def set_passwords(context: PodContext) -> None:
 
 
 async def _log_in(context: PodContext) -> Database | None:
-    """The database of the CA that a script calls. None after a refusal, which is in the log."""
+    """Log in to the script's CA and return its database. If the login fails, log the error and return None."""
     trust = context.files.get("/keys/ca.crt", b"")
     database = find_database(context.world, trust)
     password = context.text("/keys/password")
@@ -100,7 +103,7 @@ def _log_certificates(context: PodContext, kind: str, certificates: list[bytes])
 
 
 async def list_certificates(context: PodContext) -> None:
-    """``health/issued_certificates.sh``."""
+    """Simulate ``health/issued_certificates.sh``, which lists the CA's identities and certificates."""
     database = await _log_in(context)
     if database is None:
         return
@@ -114,7 +117,7 @@ async def list_certificates(context: PodContext) -> None:
 
 
 async def revoke_certificates(context: PodContext) -> None:
-    """``renewal/revocation_job.sh``."""
+    """Simulate ``renewal/revocation_job.sh``, which revokes the certificates or identities in its arguments."""
     database = await _log_in(context)
     if database is not None:
         for task in context.arguments:
@@ -126,16 +129,16 @@ def _revoke_subject(context: PodContext, database: Database, kind: str, subject:
     if kind == "user":
         subject, _, entries = subject.partition(" ")
         database.passwords[subject] = context.text(f"{MOUNT_PATH}/{identity_key(subject)}") or f"{subject}-pw"
-        merged = database.attributes.get(subject, {}) | {one["name"]: one["value"] for one in json.loads(entries)}
+        merged = database.attributes.get(subject, {}) | {entry["name"]: entry["value"] for entry in json.loads(entries)}
         database.attributes[subject] = {name: value for name, value in merged.items() if value}
     elif kind == "identity" and subject not in database.passwords:
         context.log(f"{MARK} refused Error: Response from server: Identity {subject} was not found")
     elif kind == "identity":
         database.disabled.add(subject)
 
-    def is_meant(pem: bytes) -> bool:
+    def matches_subject(pem: bytes) -> bool:
         return subject in (common_name_of(pem), f"{parse_certificate(pem).serial_number:x}")
 
-    database.revoked += filter(is_meant, database.issued)
-    database.issued[:] = [pem for pem in database.issued if not is_meant(pem)]
-    _log_certificates(context, "issued", [*filter(is_meant, database.revoked)])
+    database.revoked += filter(matches_subject, database.issued)
+    database.issued[:] = [pem for pem in database.issued if not matches_subject(pem)]
+    _log_certificates(context, "issued", [*filter(matches_subject, database.revoked)])

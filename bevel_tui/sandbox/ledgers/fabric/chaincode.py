@@ -1,7 +1,7 @@
-"""Simulation of Fabric's chaincode Jobs: installation, approval, commit, first call (fabric-chaincode-*).
+"""Simulates the Jobs that install, approve, commit and initialize Fabric chaincode (fabric-chaincode-*).
 
-The `World` stores installed packages and approved definitions. Sources are not fetched: every repository exists, and
-requires a password if the Job has a user for it.
+Installed packages and approved definitions are stored in the `World`. Source code is never fetched. Every repository is
+assumed to exist, and to require a password if the Job specifies a user.
 """
 
 from __future__ import annotations
@@ -31,36 +31,36 @@ from bevel_tui.sandbox.workloads.shared_state import World
 _FOLDER = "/opt/gopath/src/github.com/hyperledger/fabric/crypto"
 
 
-def _package_label(context: PodContext) -> str:
+def _get_package_label(context: PodContext) -> str:
     return f"{context.env.get('CHAINCODE_NAME', '')}_{context.env.get('CHAINCODE_VERSION', '')}"
 
 
 async def _connect_own_peer(
     context: PodContext, variable: str = "CORE_PEER_ADDRESS", ca: str = "tlscacerts/tlsca.crt"
 ) -> str:
-    """Connect to the peer in a variable, with a CA certificate of the administrator's MSP."""
+    """Connect to the peer whose address is in `variable`, trusting the CA certificate `ca` from the admin MSP."""
     require_msp(context, f"{_FOLDER}/admin/msp", "error getting endorser client")
     trust = context.files.get(f"{_FOLDER}/admin/msp/{ca}", b"")
     return await _connect_peer(context, context.env.get(variable, ""), trust)
 
 
 async def _connect_peer(context: PodContext, url: str, trust: bytes) -> str:
-    purpose = f"Error: failed to retrieve endorser client: endorser client failed to connect to {url}"
-    return await connect_peer(context, url, trust, purpose)
+    error_prefix = f"Error: failed to retrieve endorser client: endorser client failed to connect to {url}"
+    return await connect_peer(context, url, trust, error_prefix)
 
 
 async def _connect_orderer(context: PodContext) -> None:
     url = context.env.get("ORDERER_URL", "")
-    purpose = f"Error: failed to create broadcast client: orderer client failed to connect to {url}"
-    await context.connect(url, context.files.get(f"{_FOLDER}/orderer/tls/ca.crt", b""), purpose, ORDERER_PORT)
+    error_prefix = f"Error: failed to create broadcast client: orderer client failed to connect to {url}"
+    await context.connect(url, context.files.get(f"{_FOLDER}/orderer/tls/ca.crt", b""), error_prefix, ORDERER_PORT)
 
 
 # ---------------------------------------------------------------- packages
 
 
 async def install(context: PodContext) -> None:
-    """installchaincode: peer0's Job builds the package, and the Jobs of other peers fetch it from peer0."""
-    label = _package_label(context)
+    """Simulate installchaincode. The Job for peer0 builds the package, and the other Jobs fetch it from peer0."""
+    label = _get_package_label(context)
     peer = await _connect_own_peer(context, "PEER_ADDRESS")
     installed = context.world.ledger(Ledgers).installed.setdefault(peer, {})
     source = _find_source(context)
@@ -85,7 +85,7 @@ async def install(context: PodContext) -> None:
 
 
 def _find_source(context: PodContext) -> str:
-    """The repository that the script clones."""
+    """Return the URL and branch of the repository that the script clones."""
     clone = r"git clone https://([^:\s]*):\$git_password@(\S+) -b (\S+)"
     user, url, branch = context.search(clone, "fatal: repository '' does not exist", 128).groups()
     if user not in {"", "user"} and not context.files.get(f"{_FOLDER}/user_cred", b"").strip():
@@ -94,8 +94,11 @@ def _find_source(context: PodContext) -> str:
 
 
 async def install_external(context: PodContext) -> None:
-    """instextcc: install a package with the server's address. The peer needs a suitable builder."""
-    label = _package_label(context)
+    """Simulate instextcc, which installs a package that points to an external chaincode server.
+
+    The peer must have a matching external builder.
+    """
+    label = _get_package_label(context)
     peer = await _connect_own_peer(context, ca="cacerts/ca.crt")
     installed = context.world.ledger(Ledgers).installed.setdefault(peer, {})
     if label in installed:
@@ -126,14 +129,14 @@ async def install_external(context: PodContext) -> None:
 
 
 def _unpack_package(context: PodContext, content: bytes) -> tuple[dict[str, object], dict[str, object]]:
-    def entry(data: bytes, name: str) -> bytes:
+    def read_member(data: bytes, name: str) -> bytes:
         with tarfile.open(fileobj=io.BytesIO(gzip.decompress(data))) as archive:
             member = archive.extractfile(name)
             return b"" if member is None else member.read()
 
     try:
-        code = entry(content, "code.tar.gz")
-        return json.loads(entry(content, "metadata.json")), json.loads(entry(code, "connection.json"))
+        code = read_member(content, "code.tar.gz")
+        return json.loads(read_member(content, "metadata.json")), json.loads(read_member(code, "connection.json"))
     except (OSError, EOFError, ValueError, KeyError, tarfile.TarError, zlib.error):
         raise context.fail(
             "Error: failed to get chaincode package: error reading as gzip stream\n"
@@ -145,7 +148,10 @@ def _unpack_package(context: PodContext, content: bytes) -> tuple[dict[str, obje
 
 
 def _find_channel(context: PodContext, *peers: str) -> SimulatedChannel:
-    """The channel that these peers have. They refuse administrators with a certificate of another CA."""
+    """Return the Job's channel.
+
+    Fail if any of `peers` has not joined it, or if the channel does not trust the administrator's CA.
+    """
     name = context.env.get("CHANNEL_NAME", "")
     channel = context.world.ledger(Ledgers).channels.get(name)
     if channel is None or any(peer not in channel.peers for peer in peers):
@@ -161,7 +167,7 @@ def _find_channel(context: PodContext, *peers: str) -> SimulatedChannel:
 def _read_definition(context: PodContext, channel: SimulatedChannel) -> SimulatedDefinition:
     policy = context.env.get("ENDORSEMENT_POLICIES", "")
     if policy and not re.fullmatch(r'"[^"]*"', policy):
-        # the script evaluates its command, so a policy needs its own quotes
+        # The script passes its command to eval, so the policy must carry its own quotes.
         raise context.fail("sh: syntax error near unexpected token `('", 2)
     policy = policy.strip('"')
     if policy:
@@ -179,9 +185,9 @@ def _read_definition(context: PodContext, channel: SimulatedChannel) -> Simulate
 
 
 async def approve(context: PodContext) -> None:
-    """approvechaincode: approve a definition for the package at the organization's peer."""
+    """Simulate approvechaincode, which approves a definition for the package installed on the organization's peer."""
     name = context.env.get("CHAINCODE_NAME", "")
-    label = _package_label(context)
+    label = _get_package_label(context)
     peer = await _connect_own_peer(context)
     channel = _find_channel(context, peer)
     definition = _read_definition(context, channel)
@@ -190,7 +196,9 @@ async def approve(context: PodContext) -> None:
     old_approval = approvals.get(member)
     holders = channel.private.setdefault((name, definition.sequence, member), set())
     own_peers = {
-        candidate for candidate, node in running_nodes(context.world, PEER_PORT).items() if _is_beside(context, node)
+        candidate
+        for candidate, node in running_nodes(context.world, PEER_PORT).items()
+        if _is_in_same_namespace(context, node)
     }
     if old_approval is not None and old_approval.version == definition.version:
         if holders & own_peers:
@@ -207,7 +215,7 @@ async def approve(context: PodContext) -> None:
             "'ApproveChaincodeDefinitionForMyOrg': could not serialize chaincode parameters to state: could not query "
             "metadata for namespace: private data matching public hash version is not available\nChaincode approve failed."
         )
-    # the script uses grep, so it also finds a label that contains this one
+    # The script uses grep, so it also matches longer labels that contain this one.
     package_ids = [
         p.id for known_label, p in context.world.ledger(Ledgers).installed.get(peer, {}).items() if label in known_label
     ]
@@ -229,13 +237,13 @@ async def approve(context: PodContext) -> None:
     context.log("Chaincode approve was successful.")
 
 
-def _is_beside(context: PodContext, node: RunningNode) -> bool:
-    """Whether a node runs in the Job's namespace, and therefore belongs to the same organization."""
+def _is_in_same_namespace(context: PodContext, node: RunningNode) -> bool:
+    """Return whether a node runs in the Job's namespace and therefore belongs to the same organization."""
     return node.site is context.site and node.pod["metadata"]["namespace"] == context.namespace
 
 
 async def _connect_endorsers(context: PodContext) -> list[tuple[str, str]]:
-    """The (MSP, peer) of every endorser of the command, verified with the mounted CA certificates."""
+    """Connect to each endorser, verifying it with the mounted CA certificates, and return (MSP, peer) pairs."""
     names = context.env.get("ENDORSING_ORG_NAMES", "").split()
     addresses = context.env.get("ENDORSERS_CORE_PEER_ADDR", "").split()
     if not names or len(names) != len(addresses):
@@ -251,7 +259,7 @@ async def _connect_endorsers(context: PodContext) -> list[tuple[str, str]]:
 
 
 async def commit(context: PodContext) -> None:
-    """commitchaincode: needs the approval of this definition by a majority of the channel's organizations."""
+    """Simulate commitchaincode, which requires a majority of the channel's organizations to approve the definition."""
     name = context.env.get("CHAINCODE_NAME", "")
     peer = await _connect_own_peer(context)
     channel = _find_channel(context, peer)
@@ -280,7 +288,7 @@ async def commit(context: PodContext) -> None:
 
 
 async def invoke(context: PodContext) -> None:
-    """invokechaincode: the first call, executed by a peer of every endorsing organization."""
+    """Simulate invokechaincode, which runs the chaincode's initial call on a peer of each endorsing organization."""
     name = context.env.get("CHAINCODE_NAME", "")
     endorsers = await _connect_endorsers(context)
     arguments = _read_arguments(context)
@@ -299,10 +307,10 @@ async def invoke(context: PodContext) -> None:
         if problem:
             raise context.fail(f'{failed}"error in simulation: {problem}"')
     if channel.initialized.get(name) == definition.sequence:
-        refused = f"{failed}\"chaincode '{name}' is already initialized but called as init\""
+        already_initialized = f"{failed}\"chaincode '{name}' is already initialized but called as init\""
         if INIT_ONCE_LINE not in context.args:
-            raise context.fail(refused)
-        context.log(refused)
+            raise context.fail(already_initialized)
+        context.log(already_initialized)
         return
     await _connect_orderer(context)
     if not is_endorsed(channel, definition, [member for member, _ in endorsers]):
@@ -314,14 +322,17 @@ async def invoke(context: PodContext) -> None:
 
 
 def is_endorsed(channel: SimulatedChannel, definition: SimulatedDefinition, members: Sequence[str]) -> bool:
-    """Whether peers of these organizations (MSPs) satisfy a chaincode's policy. The channel's own policy is a majority."""
+    """Return whether endorsements from the MSPs in `members` satisfy a chaincode's policy.
+
+    A chaincode without its own policy uses the channel's default, which requires a majority.
+    """
     if definition.policy:
         return parse_policy(definition.policy).is_satisfied_by(members)
     return len(channel.members.keys() & members) * 2 > len(channel.members)
 
 
 def _read_arguments(context: PodContext) -> list[str]:
-    """The call's arguments for the peer command, after the script has evaluated its command line."""
+    """Return the chaincode arguments as the peer command receives them after shell evaluation."""
     text = context.env.get("INVOKE_ARGUMENTS", "")
     try:
         shell_words = shlex.split(f"""'{{"Args":'[{text}]'}}'""")
@@ -336,7 +347,7 @@ def _read_arguments(context: PodContext) -> list[str]:
 
 
 def find_launch_problem(world: World, name: str, definition: SimulatedDefinition, peer: str) -> str:
-    """The message of a peer that cannot run a chaincode. Empty if it can."""
+    """Return the error that prevents a peer from launching a chaincode, or an empty string if there is none."""
     package = world.ledger(Ledgers).installed.get(peer, {}).get(f"{name}_{definition.version}")
     if package is None:
         return f"chaincode {name} not found"
@@ -345,12 +356,12 @@ def find_launch_problem(world: World, name: str, definition: SimulatedDefinition
 
 
 def _find_server_problem(world: World, package: InstalledPackage) -> str:
-    """Empty if the peers reach the chaincode's server, and if it serves the installed package."""
+    """Return an error if the chaincode server is unreachable or serves a different package, else an empty string."""
     host, _, port = str(package.address).partition(":")
     if "svc" not in host.split("."):
-        return ""  # a server that nobody simulates
+        return ""  # Servers outside the cluster are not simulated.
     namespace = host.split(".")[1]
-    # the name is resolved in the cluster of the organization's peer
+    # The hostname is resolved in the cluster that runs the organization's peer.
     for site in world.sites.values():
         if site.view.get("Namespace", None, namespace) is None:
             continue

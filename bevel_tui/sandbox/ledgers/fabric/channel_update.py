@@ -1,6 +1,7 @@
-"""Simulation of the Jobs that update a channel's configuration: create, sign, submit.
+"""Simulates the Jobs that create, sign and submit a channel configuration update.
 
-The update is JSON. The administrator's certificate identifies a signer, as for a real orderer.
+The simulated update is a JSON document. As with a real orderer, each signer is identified by its administrator's
+certificate.
 """
 
 from __future__ import annotations
@@ -17,22 +18,24 @@ from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 
 async def update(context: PodContext) -> None:
-    """channel-update, and the object that `keep` stores afterwards."""
+    """Simulate channel-update, and write the ConfigMap that the `keep` container writes afterwards."""
     name = context.env.get("CHANNEL_NAME", "")
     member = context.env.get("MEMBER", "")
     joins = context.env.get("JOINS") == "true"
     require_msp(context, "/crypto/msp", "error getting endorser client for channel")
     admin = digest(context.files["/crypto/msp/signcerts/server.crt"])
-    handed = next((d for p, d in context.files.items() if p.startswith("/handed/")), None)
-    if not joins and member == context.env.get("CORE_PEER_LOCALMSPID") and handed == NOTHING.encode():
+    received_update = next((d for p, d in context.files.items() if p.startswith("/handed/")), None)
+    if not joins and member == context.env.get("CORE_PEER_LOCALMSPID") and received_update == NOTHING.encode():
         context.log(f"Nothing to do: {member} is not in {name}.")
         await _store_update(context, NOTHING)
         return
     channel = await channel_of(context, context.files.get("/crypto/msp/cacerts/ca.crt", b""))
     orderer = f"{context.env['ORDERER_HOST']}:{context.env['ORDERER_PORT']}" if "ORDERER_HOST" in context.env else ""
-    leaver = context.env.get("ORDERER_NAME", "")
-    if leaver:
-        orderer = next((address for address in channel.consenters if address.startswith(f"{leaver}.")), leaver)
+    removed_orderer = context.env.get("ORDERER_NAME", "")
+    if removed_orderer:
+        orderer = next(
+            (address for address in channel.consenters if address.startswith(f"{removed_orderer}.")), removed_orderer
+        )
     batch_values = json.loads(context.env.get("BATCH", "{}")).values()
     batch = {key: item for value in batch_values for key, item in value["value"].items()}
     subject = "its batch settings" if batch else orderer or member
@@ -44,12 +47,12 @@ async def update(context: PodContext) -> None:
         context.log(f"Nothing to do: the configuration of {name} says so of {subject} already.")
         await _store_update(context, NOTHING)
         return
-    if handed is not None:
-        document = _read_update(context, handed)
+    if received_update is not None:
+        document = _read_update(context, received_update)
     else:
         header = {"channel": name, "member": member, "joins": joins, "orderer": orderer, "sequence": channel.sequence}
         change = _make_change(context, member, orderer, joins)
-        document = {"simulated": True, "batch": batch, "leaver": leaver, **header, **change, "signatures": {}}
+        document = {"simulated": True, "batch": batch, "leaver": removed_orderer, **header, **change, "signatures": {}}
     if tuple(document[key] for key in ("channel", "member", "joins", "orderer")) != (name, member, joins, orderer):
         raise context.fail(f"The update of {name} changes something else than {subject}: not signed.")
     document["signatures"][context.env.get("CORE_PEER_LOCALMSPID", "")] = admin
@@ -61,7 +64,7 @@ async def update(context: PodContext) -> None:
 
 
 def _make_change(context: PodContext, member: str, orderer: str, joins: bool) -> dict[str, Any]:
-    """The change in the configuration that the first Job makes."""
+    """Return the configuration change that the first Job proposes."""
     if not joins:
         return {}
     if orderer:
@@ -83,26 +86,32 @@ def _make_change(context: PodContext, member: str, orderer: str, joins: bool) ->
     return {"admin": defined["admin"], "authority": defined.get("authority", ""), "anchor": f"{host}:{port}"}
 
 
-def _read_update(context: PodContext, handed: bytes) -> dict[str, Any]:
-    if handed.strip() == NOTHING.encode():
+def _read_update(context: PodContext, received_update: bytes) -> dict[str, Any]:
+    if received_update.strip() == NOTHING.encode():
         raise context.fail("The update that was handed over is empty.")
-    return context.decode_json(handed, "configtxlator: error: Error decoding: error unmarshalling: unexpected EOF")
+    return context.decode_json(
+        received_update, "configtxlator: error: Error decoding: error unmarshalling: unexpected EOF"
+    )
 
 
 def _submit_update(context: PodContext, channel: SimulatedChannel, document: dict[str, Any]) -> None:
-    """Accept an update like an orderer: it must be based on the present configuration and signed by more than half of
-    the concerned organizations."""
+    """Validate and apply an update as an orderer would.
+
+    The update must be based on the current configuration and signed by a majority of the affected organizations.
+    """
     name = document["channel"]
     member = document["member"]
     orderer = document["orderer"]
-    refused = f"Error: got unexpected status: BAD_REQUEST -- error applying config update to existing channel '{name}'"
+    error_prefix = (
+        f"Error: got unexpected status: BAD_REQUEST -- error applying config update to existing channel '{name}'"
+    )
     batch = document["batch"]
     group = f"/Channel/{'Orderer' if orderer or batch else 'Application'}"
     if not channel.led:
         raise context.fail("Error: got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader")
-    if not batch and document["sequence"] != channel.sequence:  # batch settings have versions of their own
+    if not batch and document["sequence"] != channel.sequence:  # Batch settings are versioned separately.
         raise context.fail(
-            f"{refused}: error authorizing update: error validating ReadSet: readset expected key [Group]  {group} at "
+            f"{error_prefix}: error authorizing update: error validating ReadSet: readset expected key [Group]  {group} at "
             f"version {document['sequence']}, but got version {channel.sequence}"
         )
     administrators = channel.members
@@ -112,18 +121,18 @@ def _submit_update(context: PodContext, channel: SimulatedChannel, document: dic
     signed = {msp for msp, admin in document["signatures"].items() if administrators.get(msp) == admin}
     if len(signed) * 2 <= len(administrators):
         raise context.fail(
-            f"{refused}: error authorizing update: error validating DeltaSet: policy for [Group]  {group} "
+            f"{error_prefix}: error authorizing update: error validating DeltaSet: policy for [Group]  {group} "
             f"not satisfied: implicit policy evaluation failed - {len(signed)} sub-policies were satisfied, but this "
             f"policy requires {len(administrators) // 2 + 1} of the 'Admins' sub-policies to be satisfied"
         )
     if orderer and member not in signed and not document.get("leaver"):
-        raise context.fail(f"{refused}: policy for [Value]  {group}/{member}/Endpoints not satisfied")
+        raise context.fail(f"{error_prefix}: policy for [Value]  {group}/{member}/Endpoints not satisfied")
     write_configuration(context, channel, _apply_update(channel, document), sorted(signed))
     context.log(f"Successfully submitted channel update\nChannel {name} is updated.")
 
 
 def _apply_update(channel: SimulatedChannel, document: dict[str, Any]) -> list[str]:
-    """Change the channel, and return the changed parts of its configuration."""
+    """Apply an update to the channel and return the configuration paths that changed."""
     batch = document["batch"]
     if batch:
         channel.batch |= batch

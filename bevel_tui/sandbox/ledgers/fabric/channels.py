@@ -1,7 +1,7 @@
-"""Simulation of Fabric's channels: peers join and anchors are set (channel-join), and 2.2 creates them with a
-transaction (channel-create).
+"""Simulates the Jobs that create and join Fabric channels.
 
-The `World` stores the joined orderers and peers by their TLS certificates, because this is the ledger's own state.
+channel-join joins peers and sets anchor peers. In Fabric 2.2, channel-create creates a channel with a transaction.
+Channel membership is ledger state, so the `World` stores it, identifying orderers and peers by their TLS certificates.
 """
 
 from __future__ import annotations
@@ -21,8 +21,8 @@ from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodCont
 _NO_HEADER = "Error: Invalid channel create transaction : bad header"
 
 
-async def orderer_trust(context: PodContext, name: str) -> bytes:
-    """The certificate (PEM) of the orderer in a peer command, after its verification."""
+async def connect_orderer(context: PodContext, name: str) -> bytes:
+    """Connect to the peer command's orderer, verify its certificate and return it as PEM."""
     url = context.env.get("ORDERER_URL", "")
     trust = next((d for p, d in context.files.items() if "/orderer/tls/" in p), b"")
     failed = f"Error: failed to create deliver client for orderer: orderer client failed to connect to {url}"
@@ -35,11 +35,13 @@ async def orderer_trust(context: PodContext, name: str) -> bytes:
 
 
 async def channel_of(context: PodContext, authority: bytes) -> SimulatedChannel:
-    """The channel that the peer command reads from its orderer. `authority` is the CA certificate (PEM) of the
-    administrator."""
+    """Return the channel that the peer command fetches from its orderer.
+
+    `authority` is the administrator's CA certificate in PEM format.
+    """
     name = context.env.get("CHANNEL_NAME", "")
     missing = f"Error: genesis block file not found open {name}.block: no such file or directory"
-    certificate = await orderer_trust(context, name)
+    certificate = await connect_orderer(context, name)
     channel = context.world.ledger(Ledgers).channels.get(name)
     if channel is None or digest(certificate) not in channel.orderers:
         raise context.fail(f"Error: can't read the block: &{{NOT_FOUND}}\n{missing}")
@@ -50,8 +52,8 @@ async def channel_of(context: PodContext, authority: bytes) -> SimulatedChannel:
     return channel
 
 
-async def administrator_ca(context: PodContext) -> bytes:
-    """The CA certificate from the administrator's MSP. The peer command does not start without it."""
+async def read_admin_ca(context: PodContext) -> bytes:
+    """Return the CA certificate from the admin MSP. If the MSP is missing, fail as the peer command would."""
     await vault_token(context)
     admin_msp = await context.read("Secret", "admin-msp")
     if admin_msp is None:
@@ -63,7 +65,7 @@ async def administrator_ca(context: PodContext) -> bytes:
 
 
 def require_msp(context: PodContext, folder: str, failure: str) -> None:
-    """The peer command does not start without a complete MSP. Raises ContainerFailed."""
+    """Raise ContainerFailed if the MSP in `folder` is incomplete, because the peer command cannot start without it."""
     for part in ("cacerts/ca.crt", "keystore/server.key", "signcerts/server.crt"):
         if b"BEGIN" not in context.files.get(f"{folder}/{part}", b""):
             raise context.fail(
@@ -73,10 +75,10 @@ def require_msp(context: PodContext, folder: str, failure: str) -> None:
 
 
 async def join(context: PodContext) -> None:
-    """joinchannel: read the genesis block from the orderer, then join the peer."""
+    """Simulate joinchannel, which fetches the genesis block from the orderer and joins the peer to the channel."""
     name = context.env.get("CHANNEL_NAME", "")
     context.log(f"Joining Channel {name}")
-    trust = await administrator_ca(context)
+    trust = await read_admin_ca(context)
     channel = await channel_of(context, trust)
     peer = await _connect_peer(context, trust)
     if peer in channel.peers or peer in channel.outsiders:
@@ -88,15 +90,18 @@ async def join(context: PodContext) -> None:
 
 async def _connect_peer(context: PodContext, trust: bytes) -> str:
     url = context.env.get("CORE_PEER_ADDRESS", "")
-    purpose = f"Error: error getting endorser client for channel: endorser client failed to connect to {url}"
-    return await connect_peer(context, url, trust, purpose)
+    error_prefix = f"Error: error getting endorser client for channel: endorser client failed to connect to {url}"
+    return await connect_peer(context, url, trust, error_prefix)
 
 
-async def connect_peer(context: PodContext, url: str, trust: bytes, purpose: str) -> str:
-    """The digest of a peer's certificate. A script with the patch repeats the connection every second for up to a minute."""
+async def connect_peer(context: PodContext, url: str, trust: bytes, error_prefix: str) -> str:
+    """Connect to a peer and return the digest of its certificate.
+
+    A patched script retries the connection every second for up to a minute.
+    """
     for attempts_left in range(60 if PEER_WAIT_LINE in context.args else 0, -1, -1):
         try:
-            return digest(await context.connect(url, trust, purpose, PEER_PORT))
+            return digest(await context.connect(url, trust, error_prefix, PEER_PORT))
         except ContainerFailed as failure:
             if not attempts_left or ": dial tcp" not in failure.message:
                 raise
@@ -105,15 +110,15 @@ async def connect_peer(context: PodContext, url: str, trust: bytes, purpose: str
 
 
 async def anchor(context: PodContext) -> None:
-    """anchorpeer: set the organization's anchor in the channel's configuration. This needs a Raft leader."""
-    trust = await administrator_ca(context)
+    """Simulate anchorpeer, which sets the organization's anchor peer in the channel. This requires a Raft leader."""
+    trust = await read_admin_ca(context)
     context.log("Fetching the most recent configuration block for the channel")
     channel = await channel_of(context, trust)
     if not channel.led:
         raise context.fail("Error: got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader")
     peer = await _connect_peer(context, trust)
     if "2.5" not in context.env.get("NETWORK_VERSION", "2.5"):
-        _anchor_transaction(context)
+        _validate_anchor_transaction(context)
     if peer not in channel.peers:
         context.log("the peer has not joined the channel: its anchor is set all the same")
     host = context.env.get("CORE_PEER_ADDRESS", "").partition(":")[0]
@@ -125,8 +130,8 @@ async def anchor(context: PodContext) -> None:
     context.log("Successfully submitted channel update")
 
 
-def _anchor_transaction(context: PodContext) -> None:
-    """2.2: the genesis Job has created the update, which is mounted as a file."""
+def _validate_anchor_transaction(context: PodContext) -> None:
+    """Validate the mounted anchor peer update, which the genesis Job creates in Fabric 2.2."""
     transaction = decode_transaction(context, "anchors.tx.json")
     name = context.env.get("CHANNEL_NAME")
     member = context.env.get("CORE_PEER_LOCALMSPID")
@@ -139,7 +144,7 @@ def _anchor_transaction(context: PodContext) -> None:
 
 
 def decode_transaction(context: PodContext, file: str) -> dict[str, Any]:
-    """A transaction for the Job's channel from the mounted artifacts. An empty one has no header."""
+    """Decode a mounted transaction for the Job's channel. An empty file fails with a "bad header" error."""
     transaction = context.decode_json(find_file(context.files, f"/{file}"), _NO_HEADER)
     name = context.env.get("CHANNEL_NAME", "")
     if transaction.get("channel") != name:
@@ -148,12 +153,11 @@ def decode_transaction(context: PodContext, file: str) -> dict[str, Any]:
 
 
 async def create(context: PodContext) -> None:
-    """createchannel: request the channel from the orderer, and send the transaction that creates it if it does not
-    exist."""
+    """Simulate createchannel, which submits the channel creation transaction unless the channel already exists."""
     name = context.env.get("CHANNEL_NAME", "")
-    await administrator_ca(context)
+    await read_admin_ca(context)
     context.log("Fetch block to see if channel has already been created...")
-    orderer = await orderer_trust(context, name)
+    orderer = await connect_orderer(context, name)
     if name in context.world.ledger(Ledgers).channels:
         context.log(f"Channel {name} is already created.")
         return
@@ -183,7 +187,7 @@ async def create(context: PodContext) -> None:
 
 
 def _read_system_blocks(context: PodContext) -> list[dict[str, Any]]:
-    """The system channel's block of every orderer that has started with one."""
+    """Return the system channel's genesis block from each orderer that started with one."""
     system_blocks = []
     for files in context.world.mounted.values():
         with suppress(ValueError):

@@ -1,4 +1,4 @@
-"""Faults of Fabric's releases for the sandbox, each with the expected diagnosis."""
+"""Faults that the sandbox can inject into Fabric releases, each with its expected diagnosis."""
 
 from __future__ import annotations
 
@@ -7,20 +7,18 @@ from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 from bevel_tui.sandbox.workloads.fault import Fault, make_log_fault
 
 FAULTS: tuple[Fault, ...] = (
-    Fault(
-        "hung-couchdb", "POD-HUNG", "the CouchDB of a Fabric peer hangs", FaultEffect("answer", ports=(COUCHDB_PORT,))
-    ),
+    Fault("hung-couchdb", "POD-HUNG", "a Fabric peer's CouchDB hangs", FaultEffect("answer", ports=(COUCHDB_PORT,))),
     make_log_fault(
-        "ca-missing", "FAB-CA", "a Fabric Job finds no CA certificate", "CA certs not found in Kubernetes secret"
+        "ca-missing", "FAB-CA", "a Fabric Job has no CA certificate", "CA certs not found in Kubernetes secret"
     ),
     make_log_fault(
         "certificates-late",
         "FAB-CERTS",
-        "a Fabric node's certificates never come",
+        "a Fabric node never gets certificates",
         "Retry attempted 10 times, orderer certificates have not been obtained.",
     ),
     make_log_fault(
-        "members-missing", "FAB-GENESIS", "the genesis Job lacks a member", "MSP Config absent in Kuberenetes"
+        "members-missing", "FAB-GENESIS", "the genesis Job can't find an MSP", "MSP Config absent in Kuberenetes"
     ),
     make_log_fault(
         "orderer-unreachable",
@@ -37,7 +35,7 @@ FAULTS: tuple[Fault, ...] = (
     make_log_fault(
         "policy",
         "FAB-POLICY",
-        "a channel's policies refuse an update",
+        "a channel's policies reject an update",
         "Error: got unexpected status: BAD_REQUEST -- error applying config update: implicit policy evaluation failed - 0 sub-policies were satisfied",
     ),
 )

@@ -1,7 +1,7 @@
-"""The Gateway service of simulated peers, for `bevel-tui contract` and for Fabric's SDKs.
+"""Simulates a peer's Gateway service, which `bevel-tui contract` and the Fabric SDKs call.
 
-Signatures, members, definitions, servers and policies are checked as by real peers. No chaincode runs: every function returns nothing.
-Peers count the outcomes of calls for their metrics.
+Signatures, membership, chaincode definitions, chaincode servers and policies are checked as on a real peer. Chaincode
+is never executed, so every function returns an empty result. Peers record the outcome of each call in their metrics.
 """
 
 from __future__ import annotations
@@ -30,8 +30,8 @@ from bevel_tui.sandbox.workloads.connections import ADDRESS, are_separated, can_
 from bevel_tui.sandbox.workloads.fake_probe_pod import InsideFaults
 from bevel_tui.sandbox.workloads.shared_state import Component, World
 
-#: the peers' own chaincodes, which a majority endorses
-_SYSTEM = dict.fromkeys(("_lifecycle", "qscc", "cscc"), SimulatedDefinition("syscc", 1, False, ""))
+#: The system chaincodes, which use the default majority endorsement policy.
+_SYSTEM_CHAINCODES = dict.fromkeys(("_lifecycle", "qscc", "cscc"), SimulatedDefinition("syscc", 1, False, ""))
 _Method = Callable[[World, Component, bytes], bytes]
 _NO_CONNECTION = "rpc error: code = Unavailable desc = connection error:"
 _POLICY_FAILURE = next(code for code, name in VALIDATION_CODES.items() if name == "ENDORSEMENT_POLICY_FAILURE")
@@ -39,7 +39,7 @@ _POLICY_FAILURE = next(code for code, name in VALIDATION_CODES.items() if name =
 
 @dataclass(frozen=True, slots=True)
 class _Call:
-    """A call whose sender is verified. `creator` is a SerializedIdentity."""
+    """A chaincode call whose sender has been verified. `creator` is a SerializedIdentity."""
 
     channel: SimulatedChannel
     channel_name: str
@@ -51,7 +51,10 @@ class _Call:
 
 
 def _open_channel(world: World, component: Component, name: str, creator: bytes, signed: bytes) -> SimulatedChannel:
-    """The channel of a request. `signed` has the content in field 1 and the creator's signature in field 2. Raises GrpcError."""
+    """Authenticate a request and return its channel, or raise GrpcError.
+
+    `signed` holds the content in field 1 and the creator's signature in field 2.
+    """
     channel = world.ledger(Ledgers).channels.get(name)
     if channel is None or digest(component.certificate or b"") not in channel.peers:
         raise GrpcError(Status.UNAVAILABLE, f"channel does not exist: {name}")
@@ -72,14 +75,14 @@ def _open_channel(world: World, component: Component, name: str, creator: bytes,
 
 
 def _read_call(world: World, component: Component, signed: bytes, proposal_payload: bytes) -> _Call:
-    """The call in a signed proposal or transaction; both begin with the same header. Raises GrpcError."""
+    """Parse and verify the call in a signed proposal or transaction, or raise GrpcError. Both use the same header."""
     header = read_bytes(signed, 1, 1)
     creator = read_bytes(header, 2, 1)
     channel_name = read_text(header, 1, 4)
     channel = _open_channel(world, component, channel_name, creator, signed)
     specification = read_bytes(proposal_payload, 1, 1)
     name = read_text(specification, 2, 2)
-    definition = channel.committed.get(name) or _SYSTEM.get(name)
+    definition = channel.committed.get(name) or _SYSTEM_CHAINCODES.get(name)
     if definition is None:
         raise GrpcError(
             Status.FAILED_PRECONDITION, f"No metadata was found for chaincode {name} in channel {channel_name}"
@@ -91,12 +94,12 @@ def _read_call(world: World, component: Component, signed: bytes, proposal_paylo
 def _find_peers(
     world: World, call: _Call, component: Component, targets: Container[str]
 ) -> tuple[dict[str, str], list[bytes]]:
-    """A peer that can run the chaincode for each organization (MSP), the sender's first; and the ErrorDetail of each that cannot.
+    """Find a peer that can run the chaincode in each organization, limited to `targets` if any are given.
 
-    Only the `targets` are asked, if there are any.
+    Return the peers by MSP, with the sender's MSP first, and an ErrorDetail for each peer that failed.
     """
     peers: dict[str, str] = {}
-    refusals = []
+    failures = []
     for peer, node in blocks.running_nodes(world, blocks.PEER_PORT).items():
         if peer not in call.channel.peers or not can_connect(component.site, node.site):
             continue
@@ -106,14 +109,14 @@ def _find_peers(
             continue
         problem = _find_lookup_error(world, component, node) or _simulate_call(world, call, peer, node)
         if problem:
-            refusals.append(encode((1, node.pod["metadata"]["name"]), (2, msp), (3, problem)))
+            failures.append(encode((1, node.pod["metadata"]["name"]), (2, msp), (3, problem)))
         else:
             peers.setdefault(msp, peer)
-    return dict(sorted(peers.items(), key=lambda item: (item[0] != read_text(call.creator, 1), item[0]))), refusals
+    return dict(sorted(peers.items(), key=lambda item: (item[0] != read_text(call.creator, 1), item[0]))), failures
 
 
 def _find_lookup_error(world: World, component: Component, node: blocks.RunningNode) -> str:
-    """gRPC's error if a peer cannot resolve the name of one in another organization."""
+    """Return the gRPC error if `component` cannot resolve the hostname of another organization's peer."""
     settings = world.ledger(Ledgers).settings.get(node.pod["metadata"]["uid"], {})
     host = settings.get("CORE_PEER_GOSSIP_EXTERNALENDPOINT", "").partition(":")[0]
     is_partner = node.pod["metadata"]["namespace"] != component.pod["metadata"]["namespace"]
@@ -123,8 +126,12 @@ def _find_lookup_error(world: World, component: Component, node: blocks.RunningN
 
 
 def _simulate_call(world: World, call: _Call, peer: str, node: blocks.RunningNode) -> str:
-    """The error of a peer that cannot run the chaincode. The peer counts the attempt."""
-    problem = "" if call.chaincode in _SYSTEM else find_launch_problem(world, call.chaincode, call.definition, peer)
+    """Simulate a call on a peer, record it in the peer's metrics, and return the error or an empty string."""
+    problem = (
+        ""
+        if call.chaincode in _SYSTEM_CHAINCODES
+        else find_launch_problem(world, call.chaincode, call.definition, peer)
+    )
     counters = world.ledger(Ledgers).counters[node.pod["metadata"]["uid"]]
     labels = f'chaincode="{call.chaincode}",channel="{call.channel_name}"'
     counters[f'endorser_proposal_duration_count{{{labels},success="{str(not problem).lower()}"}}'] += 1
@@ -133,21 +140,21 @@ def _simulate_call(world: World, call: _Call, peer: str, node: blocks.RunningNod
     return problem and f"error in simulation: {problem}"
 
 
-def _refuse(refusals: list[bytes], status: Status = Status.ABORTED) -> GrpcError:
-    if not refusals:
+def _build_endorsement_error(failures: list[bytes], status: Status = Status.ABORTED) -> GrpcError:
+    if not failures:
         return GrpcError(
             Status.FAILED_PRECONDITION, "no combination of peers can be derived which satisfy the endorsement policy"
         )
-    # the peer still waits for the right server
-    if any(b"chaincode registration failed" in refusal for refusal in refusals):
+    # The peer is still waiting for the right chaincode server.
+    if any(b"chaincode registration failed" in failure for failure in failures):
         return GrpcError(Status.DEADLINE_EXCEEDED, "endorsement timeout expired while collecting endorsements")
     message = "failed to collect enough transaction endorsements, see attached details for more info"
-    details = [(3, encode((1, "type.googleapis.com/gateway.ErrorDetail"), (2, refusal))) for refusal in refusals]
+    details = [(3, encode((1, "type.googleapis.com/gateway.ErrorDetail"), (2, failure))) for failure in failures]
     return GrpcError(status, message, encode((1, status), (2, message), *details))
 
 
 def _encode_config(world: World, channel: SimulatedChannel) -> bytes:
-    """The message Config, with the organizations and the consenters."""
+    """Encode a channel's organizations and consenters as a Config message."""
 
     def encode_organizations(ids: Iterable[str]) -> list[tuple[int, bytes]]:
         values = {msp: encode((1, "MSP"), (2, encode((2, encode((2, encode((1, msp)))))))) for msp in ids}
@@ -168,8 +175,8 @@ def _encode_config(world: World, channel: SimulatedChannel) -> bytes:
     return encode((1, channel.sequence), (2, channel_group))
 
 
-def _answer_call(world: World, call: _Call) -> bytes:
-    """The message Response. Only the peers' own chaincodes have something to say."""
+def _encode_response(world: World, call: _Call) -> bytes:
+    """Encode the Response message for a call. Only system chaincodes return a payload."""
     payload = b""
     if (call.chaincode, call.arguments[:1]) == ("qscc", [b"GetChainInfo"]):
         payload = encode((1, call.channel.height))
@@ -182,20 +189,20 @@ def _answer_call(world: World, call: _Call) -> bytes:
 
 
 def evaluate(world: World, component: Component, request: bytes) -> bytes:
-    """Gateway.Evaluate."""
+    """Handle a Gateway.Evaluate request."""
     signed = read_bytes(request, 3)
     call = _read_call(world, component, signed, read_bytes(signed, 1, 2))
     targets = {msp.decode(errors="replace") for msp in read_fields(request).get(4, ())}
-    peers, refusals = _find_peers(world, call, component, targets)
+    peers, failures = _find_peers(world, call, component, targets)
     if not peers:
-        _refuse_unreachable(world, call, component, targets)
-        is_unreached = bool(refusals) and _NO_CONNECTION.encode() in refusals[-1]
-        raise _refuse(refusals, Status.UNAVAILABLE if is_unreached else Status.ABORTED)
-    return encode((1, _answer_call(world, call)))
+        _raise_if_unreachable(world, call, component, targets)
+        is_unreachable = bool(failures) and _NO_CONNECTION.encode() in failures[-1]
+        raise _build_endorsement_error(failures, Status.UNAVAILABLE if is_unreachable else Status.ABORTED)
+    return encode((1, _encode_response(world, call)))
 
 
-def _refuse_unreachable(world: World, call: _Call, component: Component, targets: set[str]) -> None:
-    """Raises GrpcError if gossip knows a peer of the `targets` to which this one cannot connect."""
+def _raise_if_unreachable(world: World, call: _Call, component: Component, targets: set[str]) -> None:
+    """Raise GrpcError if a peer of the `targets` is known through gossip but unreachable from `component`."""
     for peer, node in blocks.running_nodes(world, blocks.PEER_PORT).items():
         msp, _ = identify_node(world, peer, blocks.PEER_PORT)
         is_known = peer in call.channel.peers and not are_separated(component.site, node.site)
@@ -204,20 +211,23 @@ def _refuse_unreachable(world: World, call: _Call, component: Component, targets
 
 
 def endorse(world: World, component: Component, request: bytes) -> bytes:
-    """Gateway.Endorse: the named organizations endorse, or else the fewest that satisfy the policy."""
+    """Handle a Gateway.Endorse request.
+
+    If the request does not specify the endorsing organizations, use the smallest set that satisfies the policy.
+    """
     signed = read_bytes(request, 3)
     call = _read_call(world, component, signed, read_bytes(signed, 1, 2))
     endorsers = [msp.decode(errors="replace") for msp in read_fields(request).get(4, ())]
-    peers, refusals = _find_peers(world, call, component, endorsers)
+    peers, failures = _find_peers(world, call, component, endorsers)
     if not endorsers:
         groups = (list(group) for size in range(1, len(peers) + 1) for group in itertools.combinations(peers, size))
         endorsers = next((group for group in groups if is_endorsed(call.channel, call.definition, group)), [])
     if not endorsers or not peers.keys() >= set(endorsers):
-        raise _refuse(refusals)
+        raise _build_endorsement_error(failures)
     identities = (identify_node(world, peers[msp], blocks.PEER_PORT) for msp in endorsers)
     endorsements = [(2, encode((1, encode((1, msp), (2, certificate))))) for msp, certificate in identities]
-    endorsed_action = encode((1, encode((2, encode((3, _answer_call(world, call)))))), *endorsements)
-    # without the transient data
+    endorsed_action = encode((1, encode((2, encode((3, _encode_response(world, call)))))), *endorsements)
+    # Omit the transient data.
     action = encode((1, encode((1, read_bytes(signed, 1, 2, 1)))), (2, endorsed_action))
     header = read_bytes(signed, 1, 1)
     payload = encode((1, header), (2, encode((1, encode((1, read_bytes(header, 2)), (2, action))))))
@@ -225,16 +235,16 @@ def endorse(world: World, component: Component, request: bytes) -> bytes:
 
 
 def submit(world: World, component: Component, request: bytes) -> bytes:
-    """Gateway.Submit: the transaction is in a block at once."""
+    """Handle a Gateway.Submit request. The transaction is included in a block immediately."""
     envelope = read_bytes(request, 3)
     action = read_bytes(envelope, 1, 2, 1, 2)
     call = _read_call(world, component, envelope, read_bytes(action, 1))
     orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
     leader = blocks.find_leader(world, call.channel, orderers)
     settings = world.ledger(Ledgers).settings.get(component.pod["metadata"]["uid"], {})
-    # a duration without a unit is in nanoseconds
-    is_hasty = settings.get("CORE_PEER_GATEWAY_BROADCASTTIMEOUT", "").isdecimal()
-    if is_hasty or leader is None or not can_connect(component.site, orderers[leader].site):
+    # A duration without a unit is interpreted as nanoseconds.
+    is_timeout_too_short = settings.get("CORE_PEER_GATEWAY_BROADCASTTIMEOUT", "").isdecimal()
+    if is_timeout_too_short or leader is None or not can_connect(component.site, orderers[leader].site):
         raise GrpcError(Status.UNAVAILABLE, "no orderers could successfully process transaction")
     endorsers = [read_bytes(endorsement, 1) for endorsement in read_fields(read_bytes(action, 2)).get(2, ())]
     creator = make_creator(read_text(call.creator, 1), read_bytes(call.creator, 2))
@@ -246,7 +256,7 @@ def submit(world: World, component: Component, request: bytes) -> bytes:
 
 
 def report_status(world: World, component: Component, signed: bytes) -> bytes:
-    """Gateway.CommitStatus."""
+    """Handle a Gateway.CommitStatus request."""
     channel = _open_channel(world, component, read_text(signed, 1, 2), read_bytes(signed, 1, 3), signed)
     for number, block in enumerate(channel.blocks, start=1):
         if block.transaction["id"] == read_text(signed, 1, 1):

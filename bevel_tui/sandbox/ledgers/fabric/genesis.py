@@ -1,5 +1,4 @@
-"""Simulation of Fabric's genesis Job, which reads every organization's material and creates a block for each channel
-(fabric-genesis)."""
+"""Simulates the fabric-genesis Job, which builds each channel's genesis block from the organizations' certificates."""
 
 from __future__ import annotations
 
@@ -15,20 +14,20 @@ from bevel_tui.sandbox.ledgers.common.jobs import vault_token
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, digest, hash_text
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
-_ABSENT = "Certficates absent in kuberenetes secrets"  # so spelled in the chart's script
+_ABSENT = "Certficates absent in kuberenetes secrets"  # The typos are in the chart's script.
 
 
 async def genesis(context: PodContext) -> None:
-    """generate-artifacts: read mounted files from handoffs, and the namespace's own Secrets."""
+    """Simulate generate-artifacts, which builds channel artifacts from mounted handoff files and local Secrets."""
     await vault_token(context)
     members = {
         name: await _read_member(context, name) for name in _find_names(r"getMSPCerts admin-msp \S+/(\S+)", context)
     }
     for name, member in members.items():
-        member["config"] = await _config_digest(context, name)
+        member["config"] = await _read_config_digest(context, name)
     for orderer, owner in re.findall(r"getOrdererTLSCerts ([^\s$]+) \S+/(\S+)", context.args):
         if owner in members:
-            members[owner]["orderers"][orderer] = await _orderer_digest(context, orderer, owner)
+            members[owner]["orderers"][orderer] = await _read_orderer_digest(context, orderer, owner)
     profiles = _read_profiles(context)
     for name in _find_names(r"writeNewOrg (\S+)-new-data", context):
         await _write_definition(context, name, members)
@@ -47,7 +46,7 @@ async def _write_config_map(context: PodContext, name: str, document: dict[str, 
 
 
 async def _write_definition(context: PodContext, name: str, members: dict[str, dict[str, object]]) -> None:
-    """``configtxgen -printOrg``: an organization's part of a channel's configuration."""
+    """Simulate ``configtxgen -printOrg``, which outputs an organization's section of a channel configuration."""
     (msp,) = _find_names(rf"-printOrg (\S+) > {name}_new", context)
     if name not in members or _read_owners(context).get(msp) != name:
         raise context.fail(f"[common.tools.configtxgen] doPrintOrg -> FATA Organization {msp} not found")
@@ -68,7 +67,7 @@ def _find_profile(context: PodContext, profiles: Object, channel: str) -> JsonVi
 async def _write_transactions(
     context: PodContext, profiles: dict[str, Any], members: dict[str, dict[str, object]]
 ) -> None:
-    """2.2: the system channel's block, and for each channel the transactions that create it and set anchors."""
+    """Write the Fabric 2.2 artifacts: the system channel block, and each channel's creation and anchor transactions."""
     system = JsonView(profiles).part("OrdererGenesis")
     if _find_names(r"writeSafeSecret (syschannel)-genesis", context):
         context.log("version 2.2.x syschannel genesis")
@@ -107,9 +106,11 @@ def _find_names(pattern: str, context: PodContext) -> list[str]:
 
 
 async def _read_member(context: PodContext, name: str) -> dict[str, Any]:
-    handed = context.files.get(f"/templates/{name}.json")
+    handoff_file = context.files.get(f"/templates/{name}.json")
     data = (
-        await context.read("Secret", "admin-msp") if handed is None else _decode_secret(context, f"{name}.json", handed)
+        await context.read("Secret", "admin-msp")
+        if handoff_file is None
+        else _decode_secret(context, f"{name}.json", handoff_file)
     )
     if data is None:
         raise context.fail(_ABSENT)
@@ -129,23 +130,23 @@ async def _read_member(context: PodContext, name: str) -> dict[str, Any]:
     }
 
 
-def _decode_secret(context: PodContext, name: str, handed: bytes) -> dict[str, bytes]:
-    """The data of a Secret from a handoff, which is JSON."""
+def _decode_secret(context: PodContext, name: str, handoff_file: bytes) -> dict[str, bytes]:
+    """Decode the data of a Secret that was handed off as JSON."""
     try:
-        data = json.loads(handed)["data"]
+        data = json.loads(handoff_file)["data"]
         return {key: base64.b64decode(value) for key, value in data.items()}
     except (ValueError, KeyError, TypeError, AttributeError):
         raise context.fail(f"jq: error: {name}: Cannot read the handed-over Secret", 5) from None
 
 
-async def _config_digest(context: PodContext, name: str) -> str:
-    """The MSP's config.yaml, for organizations with peers."""
+async def _read_config_digest(context: PodContext, name: str) -> str:
+    """Return the digest of the MSP's config.yaml, or an empty string for an organization without peers."""
     if f"/templates/{name}-config-file.json" not in context.args:
         return ""
-    handed = context.files.get(f"/templates/{name}-config-file.json")
-    if handed is not None:
+    handoff_file = context.files.get(f"/templates/{name}-config-file.json")
+    if handoff_file is not None:
         try:
-            return hash_text(str(json.loads(handed)["data"]["mspConfig"]).encode())
+            return hash_text(str(json.loads(handoff_file)["data"]["mspConfig"]).encode())
         except (ValueError, KeyError, TypeError):
             raise context.fail(f"jq: error: {name}-config-file.json: no mspConfig", 5) from None
     after = context.args.split(f"/templates/{name}-config-file.json", 1)[1]
@@ -156,19 +157,19 @@ async def _config_digest(context: PodContext, name: str) -> str:
     return hash_text(config_map.get("mspConfig", b""))
 
 
-async def _orderer_digest(context: PodContext, orderer: str, owner: str) -> str:
-    handed = context.files.get(f"/templates/{orderer}-orderer-tls.json")
-    if handed is None:
+async def _read_orderer_digest(context: PodContext, orderer: str, owner: str) -> str:
+    handoff_file = context.files.get(f"/templates/{orderer}-orderer-tls.json")
+    if handoff_file is None:
         secret = await context.read("Secret", f"{orderer}-tls")
         if secret is None:
             raise context.fail(_ABSENT)
         return context.world.ledger(Ledgers).keep_certificate(secret.get("servercrt", b""))
     folder = f"${{OUTPUT_PATH_PEER}}/{owner}/orderers/{orderer}/tls"
     if f"> {folder}/server.crt" in context.args and f"mkdir -p {folder}" not in context.args:
-        # the chart's defect: it does not create the directory for orderers of other organizations
+        # This reproduces a chart bug: the directory is not created for other organizations' orderers.
         path = folder.replace("${OUTPUT_PATH_PEER}", "/templates/crypto-config/organizations")
         raise context.fail(f"bash: line 1: {path}/server.crt: No such file or directory")
-    certificate = _decode_secret(context, f"{orderer}-orderer-tls.json", handed).get("servercrt", b"")
+    certificate = _decode_secret(context, f"{orderer}-orderer-tls.json", handoff_file).get("servercrt", b"")
     return context.world.ledger(Ledgers).keep_certificate(certificate)
 
 
@@ -185,7 +186,7 @@ def _read_profiles(context: PodContext) -> dict[str, object]:
 
 
 def _read_owners(context: PodContext) -> dict[str, str]:
-    """The organization whose folder has the certificates of each MSP."""
+    """Map each MSP name to the organization whose directory holds its certificates."""
     organizations = yaml.safe_load(context.text("/templates/configtx.yaml"))["Organizations"]
     return {organization["Name"]: organization["MSPDir"].split("/")[-2] for organization in organizations}
 

@@ -1,4 +1,4 @@
-"""Simulation of the pod that prints the blocks of channels (`platforms.fabric.ledger.ledger_script`)."""
+"""Simulates the pod that prints channel blocks (`platforms.fabric.ledger.ledger_script`)."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from bevel_tui.sandbox.ledgers.fabric.written_blocks import print_block
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
 from bevel_tui.tasks import gather_or_stop
 
-#: seconds between two looks at a channel, at a peer and at metrics
-_PAUSE = 0.25
-_PEER_PAUSE = 2.0
-_METRICS_PAUSE = 5.0
+#: Polling intervals for channels, peers and metrics.
+_CHANNEL_POLL_SECONDS = 0.25
+_PEER_POLL_SECONDS = 2.0
+_METRICS_POLL_SECONDS = 5.0
 
 
 async def simulate(context: PodContext) -> None:
-    """Print the same lines as the script: one that follows channels, or one that searches `args`."""
+    """Simulate the script, which searches for a block if given an argument and otherwise follows the channels."""
     if context.arguments:
         await _find_block(context, context.arguments[0])
         return
@@ -31,21 +31,21 @@ async def simulate(context: PodContext) -> None:
     await gather_or_stop(*tasks)
 
 
-class _Answer(NamedTuple):
-    """A channel, and its height at a peer (`node`)."""
+class _ChannelHeight(NamedTuple):
+    """A channel and its height, as reported by the peer at the address `node`."""
 
     channel: SimulatedChannel
     height: int
     node: str
 
 
-async def _read_height(context: PodContext, name: str, address: str) -> _Answer:
-    """A peer's answer. Raises ContainerFailed."""
+async def _read_height(context: PodContext, name: str, address: str) -> _ChannelHeight:
+    """Query a peer for the height of a channel. Raise ContainerFailed if the query fails."""
     trust = context.files.get("/keys/msp/tlscacerts/tlsca.crt", b"")
     if b"BEGIN" not in trust:
         raise context.fail("unable to load peer.tls.rootcert.file")
-    purpose = f"error getting endorser client for channel: endorser client failed to connect to {address}"
-    peer = digest(await context.connect(address, trust, purpose))
+    error_prefix = f"error getting endorser client for channel: endorser client failed to connect to {address}"
+    peer = digest(await context.connect(address, trust, error_prefix))
     channel = context.world.ledger(Ledgers).channels.get(name)
     running = blocks.running_nodes(context.world, blocks.PEER_PORT)
     if channel is None or peer not in channel.peers or peer not in running:
@@ -53,11 +53,11 @@ async def _read_height(context: PodContext, name: str, address: str) -> _Answer:
             f"received bad response, status 500: access denied for [GetChainInfo][{name}]: channel not found"
         )
     orderers = blocks.running_nodes(context.world, blocks.ORDERER_PORT)
-    return _Answer(channel, blocks.block_height(context.world, channel, peer, running[peer], orderers), address)
+    return _ChannelHeight(channel, blocks.block_height(context.world, channel, peer, running[peer], orderers), address)
 
 
-async def _ask_peers(context: PodContext, name: str) -> _Answer | None:
-    """The answer of the first peer that answers. None, after a line about each peer, if none does."""
+async def _query_peers(context: PodContext, name: str) -> _ChannelHeight | None:
+    """Query the peers in turn, logging each failure, and return the first response, or None if all of them fail."""
     for address in context.env["PEERS"].split():
         try:
             return await _read_height(context, name, address)
@@ -66,15 +66,15 @@ async def _ask_peers(context: PodContext, name: str) -> _Answer | None:
     return None
 
 
-async def _await_peer(context: PodContext, name: str) -> _Answer:
-    """Ask until a peer answers. Raises ContainerFailed if that takes too long for a user who does not wait for blocks."""
+async def _await_peer(context: PodContext, name: str) -> _ChannelHeight:
+    """Retry until a peer responds. Unless following blocks, raise ContainerFailed after too many failures."""
     failures = 0
-    while (answer := await _ask_peers(context, name)) is None:
+    while (response := await _query_peers(context, name)) is None:
         failures += len(context.env["PEERS"].split())
         if failures >= PEER_FAILURES and not context.env["FOLLOW"]:
             raise context.fail("")
-        await context.world.clock.sleep(_PEER_PAUSE)
-    return answer
+        await context.world.clock.sleep(_PEER_POLL_SECONDS)
+    return response
 
 
 async def _follow_channel(context: PodContext, name: str, first: str) -> None:
@@ -83,32 +83,32 @@ async def _follow_channel(context: PodContext, name: str, first: str) -> None:
 
 
 async def _print_blocks(context: PodContext, name: str, first: str) -> None:
-    answer = await _await_peer(context, name)
-    await _write_height(context, name, answer)
-    newest = answer.height - 1
+    response = await _await_peer(context, name)
+    await _write_height(context, name, response)
+    newest = response.height - 1
     number = int(first)
     if number < 0:
-        number = max(0, answer.height + number)
+        number = max(0, response.height + number)
         since = context.env["SINCE"]
         if since:
-            times = [_read_transaction(name, answer.channel, i)["time"] for i in range(answer.height)]
-            number = next((i for i, time in enumerate(times) if time >= since), answer.height)
+            times = [_read_transaction(name, response.channel, i)["time"] for i in range(response.height)]
+            number = next((i for i, time in enumerate(times) if time >= since), response.height)
     while True:
-        while number < answer.height:
-            await context.log_and_flush(print_block(name, answer.channel, number, answer.node))
+        while number < response.height:
+            await context.log_and_flush(print_block(name, response.channel, number, response.node))
             number += 1
         if not context.env["FOLLOW"] and number > newest:
             return
-        # a peer that is behind gets its blocks later than the channel
-        for _ in range(int(_PEER_PAUSE / _PAUSE)):
-            await context.world.clock.sleep(_PAUSE)
-            if answer.channel.height != answer.height:
+        # A lagging peer receives blocks later than the channel does.
+        for _ in range(int(_PEER_POLL_SECONDS / _CHANNEL_POLL_SECONDS)):
+            await context.world.clock.sleep(_CHANNEL_POLL_SECONDS)
+            if response.channel.height != response.height:
                 break
-        answer = await _await_peer(context, name)
+        response = await _await_peer(context, name)
 
 
-async def _write_height(context: PodContext, name: str, answer: _Answer) -> None:
-    await context.log_and_flush(json.dumps({"channel": name, "node": answer.node, "height": answer.height}))
+async def _write_height(context: PodContext, name: str, response: _ChannelHeight) -> None:
+    await context.log_and_flush(json.dumps({"channel": name, "node": response.node, "height": response.height}))
 
 
 def _read_transaction(name: str, channel: SimulatedChannel, number: int) -> dict[str, Any]:
@@ -116,22 +116,22 @@ def _read_transaction(name: str, channel: SimulatedChannel, number: int) -> dict
     return transaction
 
 
-async def _find_block(context: PodContext, searched: str) -> None:
-    answers = {name: await _ask_peers(context, name) for name in context.env["CHANNELS"].split()}
-    is_number = searched.isdigit() and len(searched) < 20
-    for name, answer in answers.items():
-        if answer is None:
+async def _find_block(context: PodContext, query: str) -> None:
+    responses = {name: await _query_peers(context, name) for name in context.env["CHANNELS"].split()}
+    is_number = query.isdigit() and len(query) < 20
+    for name, response in responses.items():
+        if response is None:
             continue
-        await _write_height(context, name, answer)
-        for number in range(answer.height):
-            names = str(number) if is_number else _read_transaction(name, answer.channel, number)["id"]
-            if names == searched:
-                await context.log_and_flush(print_block(name, answer.channel, number, answer.node))
+        await _write_height(context, name, response)
+        for number in range(response.height):
+            identifier = str(number) if is_number else _read_transaction(name, response.channel, number)["id"]
+            if identifier == query:
+                await context.log_and_flush(print_block(name, response.channel, number, response.node))
                 return
-    for name, answer in answers.items():
-        if answer is not None and len(searched) == 64:
-            for number in range(answer.height - 1, max(-1, answer.height - 1 - SEARCHED), -1):
-                await context.log_and_flush(print_block(name, answer.channel, number, answer.node))
+    for name, response in responses.items():
+        if response is not None and len(query) == 64:
+            for number in range(response.height - 1, max(-1, response.height - 1 - SEARCHED), -1):
+                await context.log_and_flush(print_block(name, response.channel, number, response.node))
 
 
 async def _print_metrics(context: PodContext) -> None:
@@ -146,4 +146,4 @@ async def _print_metrics(context: PodContext) -> None:
                 await context.log_and_flush(json.dumps({"node": node, "metrics": text}))
         if not context.env["FOLLOW"]:
             return
-        await context.world.clock.sleep(_METRICS_PAUSE)
+        await context.world.clock.sleep(_METRICS_POLL_SECONDS)

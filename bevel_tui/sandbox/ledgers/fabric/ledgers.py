@@ -1,4 +1,4 @@
-"""The shared state of simulated Fabric nodes in all clusters: channels, chaincodes and volumes."""
+"""Holds the state that simulated Fabric nodes share across all clusters: channels, chaincodes and volumes."""
 
 from __future__ import annotations
 
@@ -22,67 +22,70 @@ class SimulatedDefinition:
     sequence: int
     init_required: bool
     policy: str
-    #: the content of collections_config.json
+    #: The contents of collections_config.json.
     collections: str = ""
 
 
 @dataclass(frozen=True, slots=True)
 class WrittenBlock:
-    """A block with one transaction (`written_blocks`). `previous` and `data` are hashes; `orderer` is the metadata with its
-    signature, in Base64."""
+    """A block with a single transaction (see `written_blocks`).
+
+    `previous` and `data` are hashes, and `orderer` is the Base64-encoded metadata with the orderer's signature.
+    """
 
     transaction: Mapping[str, Any]
     previous: bytes
     data: bytes
     orderer: str
-    #: the validation code of the transaction
+    #: The transaction's validation code.
     code: int = 0
 
 
 @dataclass(slots=True)
 class SimulatedChannel:
-    """A channel: its genesis block, and the public keys (SHA-256) of joined components.
+    """A channel with its genesis block and the nodes that have joined it, identified by public key hash (SHA-256).
 
-    `members` (MSPs, each with the hash of its administrator's certificate), `consenters` (address -> certificate) and
-    `sequence` are its present configuration. An orderer that joined and is not a consenter is a follower.
+    The current configuration consists of `members` (MSP to admin certificate hash), `consenters` (address to
+    certificate) and `sequence`. An orderer that has joined but is not a consenter is a follower.
     """
 
     block: dict[str, Any]
     members: dict[str, str] = field(init=False)
     consenters: dict[str, str] = field(init=False)
-    #: the organizations (MSPs) that have left the orderers of the genesis block
+    #: The MSPs that were orderer organizations in the genesis block but have since left.
     former_ordering: set[str] = field(default_factory=set)
-    #: the certificates (SHA-256) in the configuration, by organization (MSP): those of its CA and its administrators
+    #: SHA-256 hashes of the configured CA certificates by MSP. `administrators` has those of the admin certificates.
     authorities: dict[str, str] = field(init=False)
-    #: the public keys (SHA-256) of the organizations' CAs, which stay the same after a renewal
+    #: SHA-256 hashes of the CAs' public keys, which do not change on renewal.
     authority_keys: dict[str, str] = field(init=False)
     administrators: dict[str, set[str]] = field(default_factory=dict)
-    #: revocation lists (PEM in Base64), by organization (MSP)
+    #: Revocation lists (Base64-encoded PEM) by MSP.
     revocations: dict[str, set[str]] = field(default_factory=dict)
     sequence: int = 0
-    #: the batch settings that updates have set, by their names in the configuration
+    #: The batch settings changed by updates, keyed by their names in the configuration.
     batch: dict[str, Any] = field(default_factory=dict)
     orderers: set[str] = field(default_factory=set)
     peers: set[str] = field(default_factory=set)
     anchors: set[str] = field(default_factory=set)
-    #: approvals by organizations (MSPs), by chaincode and sequence
+    #: The definition that each MSP has approved, keyed by chaincode and sequence.
     approvals: dict[tuple[str, int], dict[str, SimulatedDefinition]] = field(default_factory=dict)
     committed: dict[str, SimulatedDefinition] = field(default_factory=dict)
-    #: initialized chaincodes, with the sequence of their definition
+    #: Maps each initialized chaincode to the sequence of its definition.
     initialized: dict[str, int] = field(default_factory=dict)
-    #: all blocks after the first one
+    #: All blocks after the genesis block.
     blocks: list[WrittenBlock] = field(default_factory=list)
     created: str = field(default_factory=timestamp)
-    #: the block height of each peer
+    #: The block height of each peer.
     heights: dict[str, int] = field(default_factory=dict)
-    #: the peers with the content of an approval, by chaincode, sequence and organization (MSP)
+    #: The peers that hold an approval's private data, keyed by chaincode, sequence and MSP.
     private: dict[tuple[str, int, str], set[str]] = field(default_factory=dict)
-    #: nodes of an earlier channel with the same name and another first block, with their last heights
+    #: The last heights of nodes that joined an earlier channel with the same name but a different genesis block.
     outsiders: dict[str, int] = field(default_factory=dict)
-    #: the leadership that knows the blocks of each orderer, and orderers that have lost these blocks (`orderers`)
+    #: The leader term that has tracked each orderer's blocks. `returned` holds the orderers that have since lost those
+    #: blocks (see the `orderers` module).
     progress: dict[str, tuple[str, float]] = field(default_factory=dict)
     returned: set[str] = field(default_factory=set)
-    #: orderers that joined again with empty volumes while the channel had no leader; most of them begin it anew
+    #: Orderers that rejoined with empty volumes while there was no leader. A majority of them recreates the channel.
     emptied: set[str] = field(default_factory=set)
 
     def __post_init__(self) -> None:
@@ -94,33 +97,37 @@ class SimulatedChannel:
 
     @property
     def height(self) -> int:
-        """The number of blocks."""
+        """The number of blocks, including the genesis block."""
         return 1 + len(self.blocks)
 
     def trusts(self, member: str, authority: bytes) -> bool:
-        """Whether the configuration contains this CA certificate (PEM), or an earlier one with the same key, for an
-        organization (MSP)."""
+        """Return whether the channel trusts the PEM CA certificate `authority` for the MSP `member`.
+
+        A renewed certificate is trusted if it has the same key as the configured one.
+        """
         known = self.authority_keys.get(member)
         return not known or known == digest(authority)
 
     def choose_leader(self, connected_consenters: Sequence[str]) -> str | None:
-        """The Raft leader among consenters. None if they are no majority."""
+        """Return the Raft leader among the connected consenters, or None if they are not a majority."""
         return connected_consenters[0] if 2 * len(connected_consenters) > len(self.consenters) else None
 
     @property
     def led(self) -> bool:
-        """Whether more than half of the consenters run, so that Raft has a leader."""
+        """Whether the channel has a Raft leader, which requires more than half of the consenters to be running."""
         return sum(one in self.orderers for one in self.consenters.values()) * 2 > len(self.consenters)
 
 
 def hash_text(data: bytes) -> str:
-    """The SHA-256 of a file, such as a certificate, without the white space around it."""
+    """Return the SHA-256 hash of a file, such as a certificate, ignoring surrounding whitespace."""
     return hashlib.sha256(data.strip()).hexdigest()
 
 
 def digest(pem: bytes) -> str:
-    """Identifies a component by the hash of its public key, which stays the same after a renewal (hyperledger/fabric:
-    common/crypto/expiration.go)."""
+    """Return the hash of a certificate's public key, which identifies a component even after a renewal.
+
+    See hyperledger/fabric: common/crypto/expiration.go.
+    """
     try:
         key = x509.load_pem_x509_certificate(pem).public_key()
     except ValueError:
@@ -130,7 +137,10 @@ def digest(pem: bytes) -> str:
 
 @dataclass(frozen=True, slots=True)
 class InstalledPackage:
-    """An installed package. `address` is its server's; None if the peer builds the chaincode."""
+    """An installed chaincode package.
+
+    `address` is that of the chaincode server, or None if the peer builds the code.
+    """
 
     id: str
     address: str | None = None
@@ -138,19 +148,23 @@ class InstalledPackage:
 
 @dataclass(slots=True)
 class Ledgers:
-    """`channels` by name. `installed`: chaincode packages by the certificate (SHA-256) of their peer, then by label."""
+    """The state of all simulated Fabric networks.
+
+    `channels` is keyed by name. `installed` holds the chaincode packages, keyed by peer certificate digest and then by
+    label.
+    """
 
     channels: dict[str, SimulatedChannel] = field(default_factory=dict)
     installed: dict[str, dict[str, InstalledPackage]] = field(default_factory=dict)
-    #: the claim (UID) of each node's volume, by the node's certificate
+    #: The UID of each node's volume claim, keyed by certificate digest.
     volumes: dict[str, str] = field(default_factory=dict)
-    #: the TLS certificates (PEM) that configurations contain, by their `digest`
+    #: The TLS certificates (PEM) in channel configurations, keyed by their `digest`.
     certificates: dict[str, bytes] = field(default_factory=dict)
-    #: by the uid of a peer's pod: its settings at its start, and its counters by their line in the metrics
+    #: Each peer's startup settings and metric counters, keyed by pod UID. Counters are keyed by metric name and labels.
     settings: dict[str, Mapping[str, str]] = field(default_factory=dict)
     counters: dict[str, Counter[str]] = field(default_factory=lambda: defaultdict(Counter))
 
     def keep_certificate(self, pem: bytes) -> str:
-        """Store a consenter's certificate, and return the digest under which a configuration names it."""
+        """Store a consenter's certificate and return the digest that identifies it in channel configurations."""
         self.certificates[digest(pem)] = pem
         return digest(pem)

@@ -1,4 +1,4 @@
-"""The metrics that simulated peers and orderers publish about channels, in Fabric's format."""
+"""Generates the channel metrics that simulated peers and orderers publish, in Fabric's format."""
 
 from __future__ import annotations
 
@@ -15,8 +15,7 @@ from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
 
 def metrics_page(world: World, component: Component) -> str | None:
-    """The text at /metrics. None if the component's configuration names no provider, because Fabric then has no such
-    page."""
+    """Return the /metrics page, or None if the Prometheus provider is not enabled and Fabric would not serve it."""
     site = component.site
     pod = component.pod
     settings = RunningNode(site, pod).read_settings()
@@ -24,16 +23,20 @@ def metrics_page(world: World, component: Component) -> str | None:
         return None
     running = blocks.running_nodes(world, ORDERER_PORT)
     channels = sorted(world.ledger(Ledgers).channels.items())
-    lines = [line for name, channel in channels for line in _channel_metrics(world, name, channel, site, pod, running)]
+    lines = [
+        line
+        for name, channel in channels
+        for line in _generate_channel_metrics(world, name, channel, site, pod, running)
+    ]
     lines += (f"{line} {count}" for line, count in world.ledger(Ledgers).counters[pod["metadata"]["uid"]].items())
     return "\n".join(["# simulated", *lines, ""])
 
 
 def _count_known_peers(world: World, channel: SimulatedChannel, peer: RunningNode) -> int:
-    """The other running peers of a channel that a peer knows.
+    """Count the other running peers in a channel that a peer knows through gossip.
 
-    A peer without a gossip endpoint announces its pod's address to its organization, and its certificate lacks that address.
-    Peers of other organizations use its public name, and pass on that it is alive.
+    A peer without a gossip endpoint advertises its pod IP within its organization, but its certificate does not cover
+    that address. Peers of other organizations use its public hostname instead and relay its alive messages.
     """
     settings = [
         node.read_settings()
@@ -47,13 +50,13 @@ def _count_known_peers(world: World, channel: SimulatedChannel, peer: RunningNod
     return sum("CORE_PEER_GOSSIP_ENDPOINT" in other for other in others)
 
 
-def _channel_metrics(
+def _generate_channel_metrics(
     world: World, name: str, channel: SimulatedChannel, site: Site, pod: Object, running: Mapping[str, RunningNode]
 ) -> Iterator[str]:
     peer, orderer = (blocks.identify_component(of_pod(world, site, pod, port)) for port in (PEER_PORT, ORDERER_PORT))
     if peer in channel.peers:
-        has = blocks.block_height(world, channel, peer, RunningNode(site, pod), running)
-        yield f'ledger_blockchain_height{{channel="{name}"}} {has}'
+        height = blocks.block_height(world, channel, peer, RunningNode(site, pod), running)
+        yield f'ledger_blockchain_height{{channel="{name}"}} {height}'
         known_count = _count_known_peers(world, channel, RunningNode(site, pod))
         yield f'gossip_membership_total_peers_known{{channel="{name}"}} {known_count}'
     for node in channel.outsiders.keys() & {peer, orderer}:
@@ -61,7 +64,7 @@ def _channel_metrics(
     if orderer in channel.orderers:
         note_progress(world, channel)
         yield f'ledger_blockchain_height{{channel="{name}"}} {channel.height}'
-    if orderer in channel.orderers and orderer in channel.consenters.values():  # a follower runs no Raft
+    if orderer in channel.orderers and orderer in channel.consenters.values():  # Followers do not run Raft.
         consenters = blocks.find_quorum(world, channel, running, orderer)
         leader = channel.choose_leader(consenters)
         yield f'consensus_etcdraft_active_nodes{{channel="{name}"}} {len(consenters) if leader else 0}'

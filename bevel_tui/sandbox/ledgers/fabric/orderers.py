@@ -1,7 +1,7 @@
-"""Simulation of Fabric's orderers: they join channels (osnadmin), and Raft's leader remembers the blocks of each one.
+"""Simulates how Fabric orderers join channels (osnadmin) and how the Raft leader tracks their progress.
 
-An orderer that returns with an empty volume or a copy cannot follow a leader that remembers its blocks. It ends each time,
-until another leader is elected or the leader has been restarted.
+An orderer that comes back with an empty or restored volume cannot follow a leader that remembers its earlier progress.
+It crashes on every start until a new leader is elected or the leader restarts.
 """
 
 from __future__ import annotations
@@ -17,10 +17,10 @@ from bevel_tui.sandbox.workloads.shared_state import World
 
 
 async def create(context: PodContext) -> None:
-    """createchannel (2.5): every listed orderer joins with the genesis block through its admin port, inside the
-    cluster.
+    """Simulate createchannel in Fabric 2.5, which sends the genesis block to each orderer's in-cluster admin port.
 
-    Like the real script, it continues after errors of single orderers. Only the patched script fails at the end.
+    Like the real script, this continues if an individual orderer fails to join. Only the patched script then fails at
+    the end.
     """
     name = context.env.get("CHANNEL_NAME", "")
     block = _read_block(context, name)
@@ -30,15 +30,15 @@ async def create(context: PodContext) -> None:
     orderers = list(dict.fromkeys((n, url) for n, url in pairs if "$" not in n))
     if not orderers:
         raise context.fail("osnadmin: error: no orderers are listed")
-    absent = []
+    failed_orderers = []
     for orderer, url in orderers:
         try:
             await _join_channel(context, name, block, orderer, url)
         except ContainerFailed as error:
             context.log(error.message)
-            absent.append(orderer)
-    if absent and EVERY_ORDERER_LINE in context.args:
-        raise context.fail(f"Error: these orderers are not in channel {name}: {' '.join(absent)}")
+            failed_orderers.append(orderer)
+    if failed_orderers and EVERY_ORDERER_LINE in context.args:
+        raise context.fail(f"Error: these orderers are not in channel {name}: {' '.join(failed_orderers)}")
 
 
 async def _join_channel(context: PodContext, name: str, block: dict[str, object], orderer: str, url: str) -> None:
@@ -49,8 +49,8 @@ async def _join_channel(context: PodContext, name: str, block: dict[str, object]
                 "osnadmin: error: tls: failed to find any PEM data in certificate input"
             )
     trust = await context.read_value("Secret", f"{orderer}-tls", "cacrt")
-    purpose = f'osnadmin: error: Get "https://{url}/participation/v1/channels/{name}"'
-    orderer_digest = digest(await context.connect(url, trust, purpose, 7055))
+    error_prefix = f'osnadmin: error: Get "https://{url}/participation/v1/channels/{name}"'
+    orderer_digest = digest(await context.connect(url, trust, error_prefix, 7055))
     channels = context.world.ledger(Ledgers).channels
     channel = channels.get(name)
     if channel is None or channel.block != block:
@@ -71,16 +71,19 @@ async def _join_channel(context: PodContext, name: str, block: dict[str, object]
     context.log(f'Status: 201\n{{"name": "{name}", "status": "active", "consensusRelation": "consenter"}}')
     if leadership is not None and channel.progress.get(orderer_digest) == leadership:
         channel.returned.add(orderer_digest)
-        _end_orderer(context.world, orderer_digest, channel)
+        _crash_orderer(context.world, orderer_digest, channel)
     note_progress(context.world, channel)
 
 
-def _create_channel(block: dict[str, object], former: SimulatedChannel | None) -> SimulatedChannel:
-    """A channel with a new first block. Nodes that have a channel with this name keep that one."""
+def _create_channel(block: dict[str, object], previous: SimulatedChannel | None) -> SimulatedChannel:
+    """Create a channel from a new genesis block. Nodes that joined a previous channel of the same name stay on it."""
     channel = SimulatedChannel(block)
-    if former is not None:
-        nodes = former.peers | former.orderers
-        channel.outsiders = {**former.outsiders, **{node: former.heights.get(node, former.height) for node in nodes}}
+    if previous is not None:
+        nodes = previous.peers | previous.orderers
+        channel.outsiders = {
+            **previous.outsiders,
+            **{node: previous.heights.get(node, previous.height) for node in nodes},
+        }
     return channel
 
 
@@ -93,55 +96,58 @@ def _read_block(context: PodContext, name: str) -> dict[str, object]:
 
 
 async def start_orderer(context: PodContext) -> None:
-    """The start of an orderer."""
+    """Simulate the startup of an orderer, which panics if it has lost blocks that the leader expects it to have."""
     orderer = certificate_of(context, blocks.ORDERER_PORT)
     if orderer is None:
         return
     volumes = context.world.ledger(Ledgers).volumes
-    former_volume = volumes.get(orderer)
+    previous_volume = volumes.get(orderer)
     empty = is_empty(context, orderer)
-    former_keys = {node for node, volume in volumes.items() if volume == volumes.get(orderer)} - {orderer}
+    previous_keys = {node for node, volume in volumes.items() if volume == volumes.get(orderer)} - {orderer}
     for channel in context.world.ledger(Ledgers).channels.values():
-        if former_keys & channel.orderers:  # with a new key, it keeps its channels but only follows them
-            channel.orderers = channel.orderers - former_keys | {orderer}
+        if previous_keys & channel.orderers:  # With a new key, the orderer keeps its channels, but only as a follower.
+            channel.orderers = channel.orderers - previous_keys | {orderer}
         if empty:
             forget_node(channel, orderer)
-        elif former_volume not in {None, volumes.get(orderer)} and orderer in channel.progress:
-            channel.returned.add(orderer)  # a copy lacks the entries since its backup
+        elif previous_volume not in {None, volumes.get(orderer)} and orderer in channel.progress:
+            channel.returned.add(orderer)  # A restored volume is missing all entries since the backup.
         note_progress(context.world, channel)
         if orderer in channel.returned and channel.progress.get(orderer) == leadership_of(context.world, channel):
-            raise context.fail("\n".join(_panic_lines(channel)), 2)
+            raise context.fail("\n".join(_format_panic(channel)), 2)
         channel.returned.discard(orderer)
 
 
 def leadership_of(world: World, channel: SimulatedChannel) -> tuple[str, float] | None:
-    """The present leader and the time of its start. After a restart it no longer remembers the blocks of the others."""
+    """Return the current leader and its start time, or None if there is no leader.
+
+    The start time matters because a restarted leader forgets the other orderers' progress.
+    """
     orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
     leader = blocks.find_leader(world, channel, orderers)
     return None if leader is None else (leader, world.ready_since.get(orderers[leader].pod["metadata"]["uid"], 0.0))
 
 
 def note_progress(world: World, channel: SimulatedChannel) -> None:
-    """Let the leader learn the blocks of the running orderers."""
+    """Record that the current leader knows the progress of each running orderer."""
     leadership = leadership_of(world, channel)
     if leadership is not None:
         for orderer in channel.orderers & blocks.running_nodes(world, blocks.ORDERER_PORT).keys() - channel.returned:
             channel.progress[orderer] = leadership
 
 
-def _panic_lines(channel: SimulatedChannel) -> tuple[str, str]:
-    """The last lines of an orderer that is behind its own past (go.etcd.io/etcd/raft: log.go, commitTo)."""
+def _format_panic(channel: SimulatedChannel) -> tuple[str, str]:
+    """Return the panic output of an orderer with missing log entries (go.etcd.io/etcd/raft: log.go, commitTo)."""
     message = (
         f"tocommit({channel.height}) is out of range [lastIndex(1)]. Was the raft log corrupted, truncated, or lost?"
     )
     return f"PANI 03c {message} channel={channel.block.get('channel')}", f"panic: {message}"
 
 
-def _end_orderer(world: World, orderer: str, channel: SimulatedChannel) -> None:
+def _crash_orderer(world: World, orderer: str, channel: SimulatedChannel) -> None:
     node = blocks.running_nodes(world, blocks.ORDERER_PORT).get(orderer)
     if node is None:
         return
     meta = node.pod["metadata"]
     container = world.find_container(node.site.name, meta["namespace"], meta["name"], "fabric-orderer")
     if container:
-        container.end(2, *_panic_lines(channel))
+        container.end(2, *_format_panic(channel))

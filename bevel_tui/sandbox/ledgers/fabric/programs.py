@@ -1,4 +1,4 @@
-"""Simulated containers of the Fabric charts."""
+"""Maps the containers of the Fabric charts to their simulations."""
 
 from __future__ import annotations
 
@@ -26,16 +26,16 @@ from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 Program = Callable[[PodContext], Awaitable[None]]
 
-#: containers whose scripts call kubectl
+#: Containers whose scripts call kubectl.
 _KUBECTL_USERS = ("ca-certs-init", "generate-certs", "generate-artifacts")
 
 
 def find_refusal(pod: Object, container: str, env: Mapping[str, str]) -> str | None:
-    """The last line of a container that cannot work in this pod's spec. None if it can.
+    """Return the error with which a container would fail under this pod spec, or None if it would work.
 
-    The makers' images refuse some settings that Bevel's images accept.
+    The upstream images reject some settings that Bevel's images accept.
     """
-    containers = {one["name"]: one for one in (*(pod.get("initContainers") or ()), *pod["containers"])}
+    containers = {spec["name"]: spec for spec in (*(pod.get("initContainers") or ()), *pod["containers"])}
     image = containers[container]["image"]
     # fabric: orderer/common/server/main.go
     if re.search(r"/fabric-orderer:3\.", image) and env.get("ORDERER_GENERAL_BOOTSTRAPMETHOD") != "none":
@@ -50,8 +50,8 @@ def find_refusal(pod: Object, container: str, env: Mapping[str, str]) -> str | N
     return None
 
 
-def refuse_first(program: Program) -> Program:
-    """The program, which ends at once if `find_refusal` has a reason."""
+def with_spec_check(program: Program) -> Program:
+    """Wrap `program` so that it fails immediately if `find_refusal` reports an error."""
 
     async def run(context: PodContext) -> None:
         refusal = find_refusal(context.pod["spec"], context.container, context.env)
@@ -62,31 +62,33 @@ def refuse_first(program: Program) -> Program:
     return run
 
 
-def log_start(program: Program, logger: str, function: str, *messages: str) -> Program:
-    """The program of a node, which logs these messages after a successful start."""
+def with_startup_log(program: Program, logger: str, function: str, *messages: str) -> Program:
+    """Wrap a node's `program` so that it logs `messages` after starting successfully."""
 
     async def run(context: PodContext) -> None:
-        await refuse_first(program)(context)
+        await with_spec_check(program)(context)
         for number, message in enumerate(messages, start=1):
             context.log(format_fabric_line(number, logger, function, message))
 
     return run
 
 
-#: by the names in the charts' tables of pods
+#: Simulated containers, keyed by the names used in the charts' pod tables.
 CONTAINERS = {
     "fabric-certs-cleanup": jobs.delete_named_objects,
     "fabric-ca-cleanup": jobs.delete_named_objects,
     "fabric-genesis-cleanup": jobs.delete_named_objects,
-    "fabric-ca": refuse_first(ca.create_ca),
+    "fabric-ca": with_spec_check(ca.create_ca),
     "fabric-ca-passwords": ca_database.set_passwords,
     "fabric-ca-server": ca_database.start_ca,
-    "fabric-certs": refuse_first(ca.create_certificates),
-    "fabric-genesis": refuse_first(genesis.genesis),
-    "fabric-orderer": log_start(
+    "fabric-certs": with_spec_check(ca.create_certificates),
+    "fabric-genesis": with_spec_check(genesis.genesis),
+    "fabric-orderer": with_startup_log(
         orderers.start_orderer, "orderer.common.server", "Main", "Starting orderer:", "Beginning to serve requests"
     ),
-    "fabric-peer": log_start(volumes.start_peer, "nodeCmd", "serve", "Starting peer:", "Deployed system chaincodes"),
+    "fabric-peer": with_startup_log(
+        volumes.start_peer, "nodeCmd", "serve", "Starting peer:", "Deployed system chaincodes"
+    ),
     "fabric-osnadmin": orderers.create,
     "fabric-join": channels.join,
     "fabric-anchor": channels.anchor,
@@ -97,7 +99,7 @@ CONTAINERS = {
     "fabric-chaincode-approve": chaincode.approve,
     "fabric-chaincode-commit": chaincode.commit,
     "fabric-chaincode-invoke": chaincode.invoke,
-    # Jobs of bevel-tui, by their role
+    # bevel-tui's own Jobs are keyed by role.
     "role renewal": renewal.simulate,
     "role channel-certificates": renewal.change_channels,
     "role fabric-certificates": ca_database.list_certificates,

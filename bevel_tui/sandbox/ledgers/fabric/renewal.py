@@ -1,5 +1,7 @@
-"""Simulated Jobs of `bevel-tui renew`. The CA enrols known keys again, and nodes report their certificates and the
-channels in which they are consenters (`platforms.fabric.renewal.renewal_job`)."""
+"""Simulates the Jobs of `bevel-tui renew` (`platforms.fabric.renewal.renewal_job`).
+
+The CA re-enrols existing keys, and nodes report their certificates and the channels in which they are consenters.
+"""
 
 from __future__ import annotations
 
@@ -29,13 +31,13 @@ async def simulate(context: PodContext) -> None:
     for task in context.arguments:
         kind, *arguments = task.split(" ")
         if kind == "enrol":
-            context.log(f"{MARK} {await _enrol_again(context, *arguments)}")
+            context.log(f"{MARK} {await _reenrol(context, *arguments)}")
         else:
             context.log(f"{MARK} node {arguments[0]} {await _check_node(context, *arguments[1:5])}")
     context.log(f"{MARK} end")
 
 
-async def _enrol_again(
+async def _reenrol(
     context: PodContext, number: str, identity: str, profile: str, secret: str, certificate: str, key: str, hosts: str
 ) -> str:
     old = context.files.get(f"/keys/{secret}/{certificate}", b"")
@@ -45,7 +47,7 @@ async def _enrol_again(
     try:
         await context.connect(f"ca.{context.namespace}:7054", trust, "curl: (7)")
     except ContainerFailed as error:
-        if "is valid for" not in error.message:  # the script connects with the name in the certificate
+        if "is valid for" not in error.message:  # The script connects using the hostname in the certificate.
             return f"refused {number} null {error.message}"
     database = find_database(context.world, trust)
     if not database.accepts(identity, context.text(f"{MOUNT_PATH}/{identity_key(identity)}") or f"{identity}-pw"):
@@ -63,42 +65,49 @@ async def _check_node(context: PodContext, host: str, port: str, fingerprint: st
     channel_states = list[dict[str, int | str]]()
     for _ in range(PATIENCE // 2):
         component = context.find_component(f"{host}:{port}")
-        state, channel_states = _node_state(context, component, fingerprint, channels == "channels")
+        state, channel_states = _read_node_state(context, component, fingerprint, channels == "channels")
         if state == "well":
             break
         await context.world.clock.sleep(2.0)
     return f"{state} {json.dumps(channel_states, separators=(',', ':'))}"
 
 
-def _node_state(
-    context: PodContext, component: Component | None, fingerprint: str, asks: bool
+def _read_node_state(
+    context: PodContext, component: Component | None, fingerprint: str, checks_channels: bool
 ) -> tuple[str, list[dict[str, int | str]]]:
     if component is None or component.certificate is None:
         return "silent", []
     served_fingerprint = hashlib.sha256(ssl.PEM_cert_to_DER_cert(component.certificate.decode())).hexdigest()
     if fingerprint not in {"-", served_fingerprint}:
         return "other-certificate", []
-    if not asks:
+    if not checks_channels:
         return "well", []
-    me = digest(component.certificate)
+    own_digest = digest(component.certificate)
     running = running_nodes(context.world, ORDERER_PORT)
     channels = {
-        name: channel for name, channel in context.world.ledger(Ledgers).channels.items() if me in channel.orderers
+        name: channel
+        for name, channel in context.world.ledger(Ledgers).channels.items()
+        if own_digest in channel.orderers
     }
     if not channels:
         return "no-channels", []
     channel_states: list[dict[str, int | str]] = []
     for name, channel in channels.items():
         active = [key for _, key in sorted(channel.consenters.items()) if key in channel.orderers and key in running]
-        relation = "consenter" if me in channel.consenters.values() else "follower"
+        relation = "consenter" if own_digest in channel.consenters.values() else "follower"
         state = {"name": name, "consensusRelation": relation, "status": "active"}
-        channel_states.append({**state, "height": 1 + channel.sequence, "leads": channel.choose_leader(active) == me})
-    is_consenter = all(me in channel.consenters.values() for channel in channels.values())
+        channel_states.append(
+            {**state, "height": 1 + channel.sequence, "leads": channel.choose_leader(active) == own_digest}
+        )
+    is_consenter = all(own_digest in channel.consenters.values() for channel in channels.values())
     return "well" if is_consenter else "no-consenter", channel_states
 
 
 async def change_channels(context: PodContext) -> None:
-    """The Job that replaces an organization's certificates in its channels (`platforms.fabric.renewal.renewal_channels`)."""
+    """Simulate the Job that replaces an organization's certificates in its channel configurations.
+
+    See `platforms.fabric.renewal.renewal_channels`.
+    """
     signer = context.files.get("/msp/signcerts/server.crt", b"")
     for name in context.arguments:
         try:
@@ -133,7 +142,7 @@ async def _change_channel(context: PodContext, channel: SimulatedChannel | None,
         has_changed = channel.authorities[msp] != new
         channel.authorities[msp] = new
     else:
-        # an administrator's first signature uses the certificate in the genesis
+        # The first signer is assumed to use the admin certificate from the genesis block.
         old_administrators = channel.administrators.setdefault(msp, {hash_text(signer)})
         new_administrators = old_administrators | {new} if kind == "add" else old_administrators - {old}
         has_changed = new_administrators != old_administrators

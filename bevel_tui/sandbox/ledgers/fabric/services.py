@@ -1,4 +1,4 @@
-"""The answers of simulated operations services, CAs and peers."""
+"""Simulates the network endpoints of Fabric's operations service, CAs and peers."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from bevel_tui.sandbox.ledgers.fabric.metrics import metrics_page
 from bevel_tui.sandbox.workloads.shared_state import Component, HttpAnswer, PlatformServices, World, answer_json
 
 _SOCKET = "/var/run/docker.sock"
-#: the answer of a peer on a node without Docker, whose socket the chart configures (CORE_VM_ENDPOINT)
+#: The failed health check of a peer when the chart sets CORE_VM_ENDPOINT but the machine has no Docker.
 _NO_DOCKER = {
     "component": "docker",
     "reason": "failed to connect to Docker daemon: Cannot connect to the Docker daemon at "
@@ -20,16 +20,16 @@ _NO_DOCKER = {
 }
 
 
-def _answer_operations(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
+def _handle_operations_request(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
     if path == "/healthz":
-        asks_docker = any(volume.text("hostPath", "path") == _SOCKET for volume in Pod(component.pod).pod_spec.volumes)
-        # nodes have Docker if a peer has built a chaincode
+        uses_docker = any(volume.text("hostPath", "path") == _SOCKET for volume in Pod(component.pod).pod_spec.volumes)
+        # Assume that Docker is available if any peer has built a chaincode.
         installed = world.ledger(Ledgers).installed.values()
-        if asks_docker and not any(package.address is None for has in installed for package in has.values()):
+        if uses_docker and not any(package.address is None for packages in installed for package in packages.values()):
             health = {"status": "Service Unavailable", "time": timestamp(), "failed_checks": [_NO_DOCKER]}
             return answer_json(health, 503)
         return answer_json({"status": "OK", "time": timestamp()})
-    # a CA has no such page
+    # A CA does not have this endpoint.
     if path == "/logspec" and all(container["name"] != "ca" for container in component.pod["spec"]["containers"]):
         return HttpAnswer(204, b"") if method == "PUT" else answer_json({"spec": "info"})
     if path == "/version":
@@ -39,7 +39,7 @@ def _answer_operations(world: World, component: Component, method: str, path: st
     return HttpAnswer(404, b"404 page not found\n")
 
 
-def _answer_ca(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
+def _handle_ca_request(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
     if path not in {"/cainfo", "/api/v1/cainfo"}:
         errors = [{"code": 20, "message": "Authentication failure"}]
         return answer_json({"result": None, "errors": errors, "messages": [], "success": False}, 401)
@@ -54,7 +54,7 @@ def _answer_ca(world: World, component: Component, method: str, path: str, body:
 
 
 SERVICES = PlatformServices(
-    http={"fabric-operations": _answer_operations, "fabric-ca": _answer_ca},
+    http={"fabric-operations": _handle_operations_request, "fabric-ca": _handle_ca_request},
     grpc=METHODS,
     pods={"healthz": lambda world, component: '{"status":"OK"}'},
 )

@@ -1,5 +1,7 @@
-"""Simulation of the pod that sends a test transaction: peers endorse a call, orderers add it to a block, and peers
-receive the block (`platforms.fabric.health.transaction`)."""
+"""Simulates the pod that sends a test transaction (`platforms.fabric.health.transaction`).
+
+The peers endorse a call, the orderers add it to a block, and the peers receive that block.
+"""
 
 from __future__ import annotations
 
@@ -16,12 +18,12 @@ from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, 
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import identify_node, write_call
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
 
-#: every peer has this chaincode, and a majority of the channel's members must endorse its calls
+#: Every peer has this chaincode, and calls to it need endorsements from a majority of the channel's members.
 _LIFECYCLE = SimulatedDefinition("syscc", 1, False, "")
 
 
 async def simulate(context: PodContext) -> None:
-    """Print the same lines as the script."""
+    """Send the test transaction and print the same output as the real script."""
     name = context.env["CHAINCODE"]
     channel_name = context.env["CHANNEL"]
     try:
@@ -58,23 +60,23 @@ async def _send_transaction(context: PodContext, name: str, channel_name: str) -
     endorsers = [identify_node(world, peer, blocks.PEER_PORT)[0] for peer in peers.values()]
     if not is_endorsed(channel, definition, endorsers):
         raise context.fail("transaction invalidated with status (ENDORSEMENT_POLICY_FAILURE)")
-    begun = world.clock.now()
+    started_at = world.clock.now()
     number = channel.height
     arguments = json.loads(context.env["CALL"] or context.env["METADATA"])["Args"]
     transaction = write_call(context, channel, name, arguments, version=definition.version, endorsers=peers.values())
     await world.clock.sleep(1.0)
-    lines = [f"sent {transaction} {name}:{arguments[0]} {begun:.2f} {world.clock.now():.2f}"]
+    lines = [f"sent {transaction} {name}:{arguments[0]} {started_at:.2f} {world.clock.now():.2f}"]
     running = blocks.running_nodes(world, blocks.PEER_PORT)
     for endorser, peer in peers.items():
-        has = peer in running and blocks.block_height(world, channel, peer, running[peer], orderers) > number
+        has_block = peer in running and blocks.block_height(world, channel, peer, running[peer], orderers) > number
         lines.append(
-            f"read {endorser} {_encode_header(number) if has else f'- no such transaction ID [{transaction}] in index'}"
+            f"read {endorser} {_encode_header(number) if has_block else f'- no such transaction ID [{transaction}] in index'}"
         )
     return lines
 
 
 async def _fetch_authorities(context: PodContext, channel_name: str) -> dict[str, bytes]:
-    """The endorsers' TLS CA certificates, from the configuration that the sender's own peer has."""
+    """Fetch the endorsers' TLS CA certificates from the channel configuration on the sender's own peer."""
     trust = context.files.get(context.env["CORE_PEER_TLS_ROOTCERT_FILE"], b"")
     peer = await _connect_node(context, context.env["CORE_PEER_ADDRESS"], trust, "deliver client failed to connect to")
     channel = context.world.ledger(Ledgers).channels.get(channel_name)
@@ -92,7 +94,10 @@ async def _fetch_authorities(context: PodContext, channel_name: str) -> dict[str
 
 
 async def _find_authority(context: PodContext, channel: SimulatedChannel, msp: str) -> bytes:
-    """A simulated configuration has only digests, so the certificate comes from the namespace of one of the member's peers."""
+    """Return an MSP's TLS CA certificate from the namespace of one of its peers.
+
+    The simulated channel configuration cannot supply the certificate, because it stores only digests.
+    """
     for peer, node in blocks.running_nodes(context.world, blocks.PEER_PORT).items():
         if identify_node(context.world, peer, blocks.PEER_PORT)[0] != msp:
             continue
@@ -104,7 +109,7 @@ async def _find_authority(context: PodContext, channel: SimulatedChannel, msp: s
 
 
 async def _connect_orderer(context: PodContext) -> None:
-    """Connect to the first orderer that answers."""
+    """Connect to the first orderer that responds."""
     trust = context.files.get("/keys/orderer/tls/ca.crt", b"")
     *other_addresses, last_address = context.env["ORDERERS"].split()
     for address in other_addresses:
@@ -116,10 +121,10 @@ async def _connect_orderer(context: PodContext) -> None:
     await _connect_node(context, last_address, trust, "orderer client failed to connect to")
 
 
-async def _connect_node(context: PodContext, address: str, trust: bytes, purpose: str) -> str:
-    return digest(await context.connect(address, trust, f"{purpose}: {address}"))
+async def _connect_node(context: PodContext, address: str, trust: bytes, error_prefix: str) -> str:
+    return digest(await context.connect(address, trust, f"{error_prefix}: {address}"))
 
 
 def _encode_header(number: int) -> str:
-    """The first bytes of a block with this number, as the peer command prints them."""
+    """Return the first bytes of block `number` in hex, as the peer command prints them."""
     return encode((1, encode((1, number), (2, bytes(32)), (3, bytes(32)))))[:16].hex()

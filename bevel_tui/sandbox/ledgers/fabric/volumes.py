@@ -1,6 +1,7 @@
-"""The data of simulated peers and orderers in their volumes.
+"""Tracks the data that simulated peers and orderers store in their volumes.
 
-A node that starts with an empty volume has no channels, chaincodes and private data, although its keys are the same.
+A node that starts with an empty volume loses its channels, chaincodes and private data, even though its keys are
+unchanged.
 """
 
 from __future__ import annotations
@@ -13,7 +14,7 @@ from bevel_tui.sandbox.workloads.service_backends import of_pod
 
 
 async def start_peer(context: PodContext) -> None:
-    """The start of a peer."""
+    """Simulate the startup of a peer, which loses its channels and chaincodes if its volume is empty."""
     ledgers = context.world.ledger(Ledgers)
     peer = certificate_of(context, blocks.PEER_PORT)
     ledgers.settings[context.pod["metadata"]["uid"]] = context.env
@@ -25,12 +26,12 @@ async def start_peer(context: PodContext) -> None:
 
 
 def certificate_of(context: PodContext, port: int) -> str | None:
-    """The digest of the certificate that the pod's node shows at a port."""
+    """Return the digest of the certificate that the pod presents on `port`."""
     return blocks.identify_component(of_pod(context.world, context.site, context.pod, port))
 
 
 def forget_node(channel: SimulatedChannel, node: str) -> None:
-    """Remove all data of a node."""
+    """Remove all of a node's state from a channel."""
     channel.peers.discard(node)
     channel.orderers.discard(node)
     channel.heights.pop(node, None)
@@ -40,9 +41,9 @@ def forget_node(channel: SimulatedChannel, node: str) -> None:
 
 
 def is_empty(context: PodContext, node: str) -> bool:
-    """Whether a node that ran before has got another, empty volume.
+    """Record a node's current volume and return whether it is an empty replacement for an earlier one.
 
-    A claim that is older than its StatefulSet has the data of a backup.
+    A claim that is older than its StatefulSet was restored from a backup, so it does not count as empty.
     """
     view = context.site.view
     claims = (view.get("PersistentVolumeClaim", context.namespace, name) for name in claim_names(context.pod))
@@ -50,6 +51,6 @@ def is_empty(context: PodContext, node: str) -> bool:
     if claim is None:
         return False
     volumes = context.world.ledger(Ledgers).volumes
-    former = volumes.get(node)
+    previous = volumes.get(node)
     volumes[node] = str(claim["metadata"]["uid"])
-    return former not in {None, volumes[node]} and not is_restored(view, context.pod, claim)
+    return previous not in {None, volumes[node]} and not is_restored(view, context.pod, claim)

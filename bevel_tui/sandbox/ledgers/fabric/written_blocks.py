@@ -1,4 +1,4 @@
-"""The content of blocks in simulated channels, in the form in which a pod prints them (`platforms.fabric.ledger.ledger_script`)."""
+"""Builds the blocks of simulated channels in the format that `platforms.fabric.ledger.ledger_script` prints."""
 
 from __future__ import annotations
 
@@ -30,9 +30,9 @@ def write_call(
     endorsers: Iterable[str] = (),
     written: Sequence[str] = (),
 ) -> str:
-    """Add a block with the call of a chaincode by the pod's organization, and return the transaction's id.
+    """Add a block with a chaincode call from the pod's organization, and return the transaction ID.
 
-    `endorsers` are peers by the digest of their certificate.
+    `endorsers` are the certificate digests of the endorsing peers.
     """
     identities = (identify_node(context.world, endorser, blocks.PEER_PORT) for endorser in endorsers)
     serialized = [serialize_identity(*identity) for identity in identities]
@@ -43,7 +43,10 @@ def write_call(
 def describe_call(
     creator: Mapping[str, str], chaincode: str, version: str, arguments: Sequence[str | bytes], endorsers: Sequence[str]
 ) -> dict[str, object]:
-    """A transaction for `add_block` that reads and writes nothing. `endorsers` are results of `serialize_identity`."""
+    """Build a transaction with empty read and write sets for `add_block`.
+
+    `endorsers` come from `serialize_identity`.
+    """
     return {
         "type": _CALL,
         "creator": creator,
@@ -69,7 +72,7 @@ def write_definition(
     definition: SimulatedDefinition,
     endorsers: Iterable[str],
 ) -> None:
-    """Add a block in which an organization approves the definition of a chaincode, or commits it."""
+    """Add a block in which an organization approves or commits a chaincode definition."""
     argument = encode((1, definition.sequence), (2, name), (3, definition.version))
     key = f"_lifecycle/namespaces/fields/{name}/Sequence"
     written = [key] if function == "CommitChaincodeDefinition" else []
@@ -79,8 +82,10 @@ def write_definition(
 def write_configuration(
     context: PodContext, channel: SimulatedChannel, changed: Sequence[str], signers: Sequence[str], signer: bytes = b""
 ) -> None:
-    """Add a block with an update of the channel's configuration. `signers` are organizations (MSPs). `signer` is the
-    certificate of the pod's organization, if the pod does not mount it."""
+    """Add a block with a channel configuration update that was signed by the MSPs in `signers`.
+
+    If the pod does not mount its organization's signing certificate, pass it as `signer`.
+    """
     creator = make_creator(context.env.get("CORE_PEER_LOCALMSPID", ""), signer) if signer else _find_creator(context)
     add_block(
         context.world, channel, {"type": _CONFIG, "creator": creator, "signers": [*signers], "changed": [*changed]}
@@ -88,7 +93,10 @@ def write_configuration(
 
 
 def add_block(world: World, channel: SimulatedChannel, transaction: Mapping[str, object], code: int = 0) -> str:
-    """Add a block with one transaction and its validation code. Return the transaction's id, which is made if it has none."""
+    """Add a block with one transaction and its validation code, and return the transaction ID.
+
+    An ID is generated for a chaincode call that has none.
+    """
     number = len(channel.blocks) + 1
     written_at = moment()
     content = json.dumps({**transaction, "number": number, "time": written_at.isoformat()}, sort_keys=True).encode()
@@ -112,7 +120,7 @@ def add_block(world: World, channel: SimulatedChannel, transaction: Mapping[str,
 
 
 def print_block(name: str, channel: SimulatedChannel, number: int, node: str = "") -> str:
-    """The line for a block from `node`, as jq prints it."""
+    """Return the JSON line that jq would print for a block fetched from `node`."""
     if number:
         block = channel.blocks[number - 1]
     else:
@@ -156,8 +164,10 @@ def _hash_first_data(channel: SimulatedChannel) -> bytes:
 
 
 def identify_node(world: World, node: str, port: int) -> tuple[str, bytes]:
-    """The MSP and the certificate (PEM) of a running peer or orderer. Nodes of the sandbox sign with their TLS
-    certificate."""
+    """Return the MSP and PEM certificate of a running peer or orderer.
+
+    Simulated nodes sign with their TLS certificate.
+    """
     running = blocks.running_nodes(world, port).get(node)
     if running is None:
         return "", b""
@@ -168,16 +178,16 @@ def identify_node(world: World, node: str, port: int) -> tuple[str, bytes]:
 
 
 def serialize_identity(msp: str, certificate: bytes) -> str:
-    """An identity as in blocks, in Base64 [fabric-protos: msp/identities.proto, SerializedIdentity]."""
+    """Serialize a block identity as Base64 [fabric-protos: msp/identities.proto, SerializedIdentity]."""
     return base64.b64encode(encode((1, msp), (2, certificate))).decode()
 
 
 def _find_creator(context: PodContext) -> dict[str, str]:
-    """The administrator whose key the pod mounts."""
+    """Return the transaction creator for the administrator whose key is mounted in the pod."""
     signer = find_file(context.files, "msp/signcerts/server.crt")
     return make_creator(context.env.get("CORE_PEER_LOCALMSPID", ""), signer)
 
 
 def make_creator(msp: str, certificate: bytes) -> dict[str, str]:
-    """The sender of a transaction, as configtxlator prints it."""
+    """Build a transaction's creator field as configtxlator prints it."""
     return {"id_bytes": base64.b64encode(certificate).decode(), "mspid": msp}

@@ -1,1 +1,1 @@
-"""The simulation of Indy."""
+"""Indy simulation for the sandbox."""

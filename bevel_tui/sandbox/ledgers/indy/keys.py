@@ -1,6 +1,6 @@
-"""The identities that simulated keys Jobs create.
+"""Generates Indy identities for the simulated key generation Jobs.
 
-BLS keys only have the correct format, because nothing in the sandbox verifies them.
+BLS keys are just random bytes in the right format, because nothing in the sandbox verifies them.
 """
 
 from __future__ import annotations
@@ -17,13 +17,13 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from bevel_tui.platforms.common.base58 import encode
 from bevel_tui.platforms.indy.curve_keys import curve_public, z85
 
-#: lengths in bytes of a BLS key and its proof of possession, as indy-crypto prints them
+#: The length of a BLS key and of its proof of possession, as indy-crypto prints them.
 _BLS_BYTES = 128
 
 
 @dataclass(frozen=True, slots=True)
 class IndyIdentity:
-    """An identity, as `generate_identity` prints it. All values except the BLS keys follow from `seed`."""
+    """An identity as printed by `generate_identity`. Everything except the BLS keys is derived from `seed`."""
 
     name: str
     seed: str
@@ -33,7 +33,7 @@ class IndyIdentity:
 
 
 def new_identity(name: str) -> IndyIdentity:
-    """Create an identity with the JSON of all its Secrets, by Secret name.
+    """Create an identity, including the JSON contents of its Secrets, keyed by Secret name.
 
     [images/indy-key-mgmt/src/identity_crypto_generator.py]
     """
@@ -67,22 +67,22 @@ def new_identity(name: str) -> IndyIdentity:
 
 
 def _clamp_key(secret: bytes) -> bytes:
-    """A Curve25519 key as libsodium stores it (crypto_sign_ed25519_sk_to_curve25519)."""
+    """Clamp a Curve25519 secret key as libsodium does (crypto_sign_ed25519_sk_to_curve25519)."""
     return bytes([secret[0] & 248, *secret[1:31], secret[31] & 127 | 64])
 
 
 def _format_key_file(public: bytes, secret: bytes | None = None) -> str:
-    """The text of a ZeroMQ key file."""
+    """Return the contents of a ZeroMQ key file."""
     text = f'metadata\ncurve\n    public-key = "{z85(public)}"\n'
     return text if secret is None else f'{text}    secret-key = "{z85(secret)}"\n'
 
 
 def verkey_of(seed: str) -> str:
-    """The verification key for a seed. Raises ValueError for an invalid seed."""
+    """Derive the verification key from a seed. Raise ValueError if the seed is invalid."""
     key = Ed25519PrivateKey.from_private_bytes(seed.encode())
     return encode(key.public_key().public_bytes_raw())
 
 
 def format_json(document: Mapping[str, object]) -> str:
-    """JSON in one line, as jq prints it."""
+    """Format a document as compact single-line JSON, as jq prints it."""
     return json.dumps(document, separators=(",", ":"))

@@ -1,4 +1,4 @@
-"""Simulated containers of the Indy charts: keys, genesis, stewards, and registrations."""
+"""Simulates the containers of the Indy charts: key generation, genesis, stewards and identity registration."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ from bevel_tui.sandbox.workloads.pod_requirements import read_value
 from bevel_tui.sandbox.workloads.shared_state import Component, World
 
 _CALL = re.compile(r"\$\(generate_identity (\S+) (trustees|endorsers|stewards)\)")
-#: prevent_injections of images/indy-key-mgmt/src/identity_crypto_generator.py
+#: Mirrors prevent_injections in images/indy-key-mgmt/src/identity_crypto_generator.py.
 _INJECTION = re.compile(r"\b(?:SELECT|INSERT|UPDATE|DELETE|DROP|UNION|CREATE|ALTER|EXEC|--)\b", re.IGNORECASE)
 _PERSON = re.compile(r'echo "(?P<role>Trustee|Steward): (?P<name>[^"]+)"')
 _ARGUMENT = re.compile(r'--arg (client_ip|client_port|node_ip|node_port) "?([^"\s\\]*)')
 _MAPS = {"dtg": "domain_transactions_genesis", "ptg": "pool_transactions_genesis"}
-#: suffixes of the Secrets from which the node's init container writes key files
+#: Name suffixes of the Secrets that the node's init container turns into key files.
 _KEY_FILES = ("private-private", "public-public", "private-sig", "public-verif")
 _NODE_SECRETS = (
     "node-public-bls-keys",
@@ -40,7 +40,7 @@ _NODE_SECRETS = (
 
 
 class PoolNode(NamedTuple):
-    """A NODE transaction. The addresses are IP address and port, for other nodes and for clients."""
+    """The data of a NODE transaction, with the (IP, port) addresses that other nodes and clients connect to."""
 
     verkey: str
     node_address: tuple[str, int]
@@ -49,14 +49,17 @@ class PoolNode(NamedTuple):
 
 @dataclass(slots=True)
 class Pools:
-    """The contents of ledgers in addition to their genesis, by `ledger_id`. `identities`: DID -> (verification key,
-    role); `joined_nodes`: NODE transactions by alias; `known`: name of a node -> (number of its identities, Unix time of
-    the pool's signature)."""
+    """Everything written to each ledger since its genesis, keyed by `ledger_id`.
+
+    - `identities` maps a DID to its verification key and role.
+    - `joined_nodes` holds the NODE transactions by alias.
+    - `known` maps a node name to the number of identities it has synced and the Unix time of the pool's signature.
+    """
 
     identities: dict[str, dict[str, tuple[str, str]]] = field(default_factory=dict)
     joined_nodes: dict[str, dict[str, PoolNode]] = field(default_factory=dict)
     known: dict[str, dict[str, tuple[int, int]]] = field(default_factory=dict)
-    #: the Unix time of each identity and node, by ledger, then by DID or alias
+    #: The Unix time at which each identity or node was written, by ledger and then by DID or alias.
     times: dict[str, dict[str, int]] = field(default_factory=dict)
 
     def write_identity(self, ledger: str, did: str, verkey: str, role: str) -> None:
@@ -70,10 +73,11 @@ class Pools:
         self.times.setdefault(ledger, {})[alias] = int(time.time())
 
 
-async def keys(context: PodContext) -> None:
-    """generate-keys: create about twelve Secrets for each identity, and keep existing ones.
+async def generate_keys(context: PodContext) -> None:
+    """Simulate generate-keys, which creates about twelve Secrets per identity without overwriting existing ones.
 
-    Each run creates new keys. The patched script stores them in a Secret until all others are written.
+    Every run generates new keys, so the patched script saves them in a temporary Secret until all the other Secrets are
+    written.
     """
     await vault_token(context)
     context.log("Generating the secrets for each identity")
@@ -84,17 +88,17 @@ async def keys(context: PodContext) -> None:
         patched = "keysToWrite" in context.args
         unfinished = f"{name}-unfinished"
         if patched:
-            secret_texts = await _keys_to_write(context, name, secret_texts, unfinished)
+            secret_texts = await _resume_or_save_keys(context, name, secret_texts, unfinished)
         for secret, text in secret_texts.items():
             await context.write_missing("Secret", secret, {"value": text})
         if patched:
             await context.remove("Secret", unfinished)
 
 
-async def _keys_to_write(
+async def _resume_or_save_keys(
     context: PodContext, name: str, secret_texts: dict[str, str], unfinished: str
 ) -> dict[str, str]:
-    """The keys of an interrupted run, or else the new ones."""
+    """Return the keys saved by an interrupted run, or else save and return the new keys."""
     unfinished_data = await context.read("Secret", unfinished)
     if unfinished_data is not None:
         return dict(json.loads(unfinished_data["value"]))
@@ -105,8 +109,10 @@ async def _keys_to_write(
     return secret_texts
 
 
-async def keys_cleanup(context: PodContext) -> None:
-    """cleanup-keys: delete the Secrets of all identities in the script, with settings.removeKeysOnDelete."""
+async def clean_up_keys(context: PodContext) -> None:
+    """Simulate cleanup-keys, which deletes the Secrets of the script's identities if settings.removeKeysOnDelete is
+    set.
+    """
     for name, _ in _CALL.findall(context.args):
         for secret in new_identity(name).secrets:
             if await context.read("Secret", secret) is not None:
@@ -116,11 +122,11 @@ async def keys_cleanup(context: PodContext) -> None:
 # ---------------------------------------------------------------- genesis
 
 
-async def genesis(context: PodContext) -> None:
-    """The genesis Job: write both genesis files from the public keys and the addresses in its script.
+async def generate_genesis(context: PodContext) -> None:
+    """Simulate the genesis Job, which writes both genesis files from the public keys and the addresses in its script.
 
-    The script has no ``set -e``. A missing ConfigMap results in empty texts, and only the last command decides the
-    exit code.
+    The script does not use ``set -e``, so a missing ConfigMap just produces empty values, and only the last command
+    determines the exit code.
     """
     if "Secondary Genesis" in context.args:
         context.log("Secondary Genesis, config maps are created from local files.")
@@ -154,8 +160,10 @@ async def genesis(context: PodContext) -> None:
 
 
 async def _create_configmap(context: PodContext, name: str, key: str, text: str) -> int:
-    """Run ``kubectl create configmap`` and return its exit code. The patched script accepts an existing ConfigMap
-    with the same text."""
+    """Simulate ``kubectl create configmap`` and return its exit code.
+
+    The patched script accepts an existing ConfigMap with the same content.
+    """
     context.log(text)
     if re.search(rf"kubectl get configmap --namespace \S+ {name}\b", context.args):
         configmap_data = await context.read("ConfigMap", name)
@@ -172,10 +180,10 @@ def _format_nym(name: str, did: str, verkey: str, role: str, metadata: dict[str,
     return format_json(build_transaction("1", data, metadata, seqNo=number))
 
 
-def build_transaction(kind: str, data: Object, metadata: Object, **about: object) -> dict[str, object]:
-    """A transaction in a ledger or in its genesis. `about` has what the ledger adds, such as its number."""
+def build_transaction(kind: str, data: Object, metadata: Object, **txn_metadata: object) -> dict[str, object]:
+    """Build a ledger or genesis transaction. `txn_metadata` holds the fields that the ledger adds, such as `seqNo`."""
     txn = {"data": data, "metadata": metadata, "type": kind}
-    return {"reqSignature": {}, "txn": txn, "txnMetadata": about, "ver": "1"}
+    return {"reqSignature": {}, "txn": txn, "txnMetadata": txn_metadata, "ver": "1"}
 
 
 def _format_node(
@@ -197,13 +205,13 @@ def _format_node(
     }
     node = {"data": data, "dest": public.get("verkey", "")}
     author = {"from": public.get("did", "")}
-    # the hash of the name as echo prints it, with the line end
+    # The script pipes the name through echo, so the hash includes a trailing newline.
     identity = hashlib.sha256(f"{name}\n".encode()).hexdigest()
     return format_json(build_transaction("0", node, author, seqNo=number, txnId=identity))
 
 
 def parse_transactions(text: str) -> list[dict[str, Any]]:
-    """The transactions of a genesis file, without invalid lines."""
+    """Parse the transactions in a genesis file, skipping invalid lines."""
     transactions = []
     for line in text.splitlines():
         try:
@@ -219,22 +227,24 @@ def parse_transactions(text: str) -> list[dict[str, Any]]:
 
 
 async def format_certs(context: PodContext) -> None:
-    """The init container: write key files from Secrets. A missing Secret is only an error in its log, and it still
-    succeeds."""
+    """Simulate the init container that writes key files from Secrets. A missing Secret is logged but is not fatal."""
     for suffix in _NODE_SECRETS:
         await context.read("Secret", f"{context.env.get('NODE_ID', context.release)}-{suffix}")
 
 
 async def _read_key_file(context: PodContext, secret_name: str) -> bytes:
-    """The file that format-certs has written from a Secret into the steward's volume. Empty if the Secret is missing."""
+    """Return the key file that format-certs writes from a Secret, or empty bytes if the Secret is missing."""
     secret = await context.site.client.get(ObjectRef("v1", "Secret", secret_name, context.namespace))
     return b"" if secret is None else read_value(secret, "value") or b""
 
 
 async def add_org(context: PodContext) -> None:
-    """add-org: a steward outside the genesis adds its node to the pool. The container succeeds with any answer."""
+    """Simulate add-org, in which a steward that is not in the genesis adds its node to the pool.
+
+    The container succeeds regardless of the pool's response.
+    """
     name = context.env["INDY_NODE_NAME"]
-    did = _read_member((await _read_key_file(context, f"{name}-identity-public") or b"{}").decode(), "did")
+    did = _read_json_field((await _read_key_file(context, f"{name}-identity-public") or b"{}").decode(), "did")
     text = context.text(context.env["POOL_GENESIS_PATH"])
     if not find_working_pool(context.world, text):
         context.log('Pool "mysandboxpool" has not been connected.')
@@ -249,7 +259,7 @@ async def add_org(context: PodContext) -> None:
         (context.env[f"INDY_{side}_IP"], int(context.env[f"INDY_{side}_PORT"])) for side in ("NODE", "CLIENT")
     )
     new_node = PoolNode(verkey, node, client)
-    conflict = find_conflict(name, new_node, {**_list_founding_nodes(text), **joined_nodes})
+    conflict = find_conflict(name, new_node, {**_list_genesis_nodes(text), **joined_nodes})
     if conflict:
         context.log(f"Transaction has been rejected: existing data has conflicts with request data. Error: {conflict}")
         return
@@ -258,14 +268,14 @@ async def add_org(context: PodContext) -> None:
 
 
 def find_conflict(alias: str, new_node: PoolNode, listed_nodes: Mapping[str, PoolNode]) -> str:
-    """The reason why the pool refuses a NODE transaction; empty if it accepts it.
+    """Return the reason why the pool rejects a NODE transaction, or an empty string if it is accepted.
 
-    It compares the node with all others that it has ever listed, also with those that no longer run.
+    The node is compared with every node that the pool has ever listed, including those that are no longer running.
     [indy-plenum: server/request_handlers/node_handler.py, _is_node_data_conflicting]
     """
     for listed_alias, listed_node in listed_nodes.items():
         if listed_node.verkey == new_node.verkey:
-            continue  # the steward changes its own node
+            continue  # The steward is updating its own node.
         if listed_alias == alias:
             return "Node's alias must be unique"
         if listed_node.node_address == new_node.node_address:
@@ -275,9 +285,9 @@ def find_conflict(alias: str, new_node: PoolNode, listed_nodes: Mapping[str, Poo
     return ""
 
 
-def _list_founding_nodes(text: str) -> dict[str, PoolNode]:
-    """The nodes in a genesis file, by alias."""
-    founding_nodes = {}
+def _list_genesis_nodes(text: str) -> dict[str, PoolNode]:
+    """Return the nodes in a genesis file, keyed by alias."""
+    genesis_nodes = {}
     for entry in parse_transactions(text):
         alias = _read_alias(entry)
         if alias:
@@ -285,14 +295,14 @@ def _list_founding_nodes(text: str) -> dict[str, PoolNode]:
             node, client = (
                 (str(data["data"][f"{side}_ip"]), int(data["data"][f"{side}_port"])) for side in ("node", "client")
             )
-            founding_nodes[alias] = PoolNode(str(data["dest"]), node, client)
-    return founding_nodes
+            genesis_nodes[alias] = PoolNode(str(data["dest"]), node, client)
+    return genesis_nodes
 
 
-async def node(context: PodContext) -> None:
-    """indy-node: start if all key files contain keys and the genesis contains transactions.
+async def start_node(context: PodContext) -> None:
+    """Simulate indy-node, which starts only if all key files contain keys and the genesis contains transactions.
 
-    The error messages are those of ZeroMQ's key files and of Python, because Bevel has none here.
+    Bevel has no checks of its own here, so the error messages imitate those of Python and ZeroMQ's key loader.
     """
     name = context.env.get("INDY_NODE_NAME", context.release)
     network = context.env.get("INDY_NETWORK_NAME", "")
@@ -314,8 +324,8 @@ async def node(context: PodContext) -> None:
 # ---------------------------------------------------------------- the pool
 
 
-def steward_at(world: World, alias: str, verkey: str, address: str, port: int) -> Component | None:
-    """The running steward at an address in the genesis, if its name and key are those in the genesis."""
+def find_steward(world: World, alias: str, verkey: str, address: str, port: int) -> Component | None:
+    """Return the running steward at an address, provided that its name and key match the genesis entry."""
     component = world.tcp_route(address, port) if world.tcp_route is not None else None
     if component is None or not is_ready(component.pod):
         return None
@@ -334,31 +344,34 @@ def _read_alias(entry: dict[str, Any]) -> str:
 
 
 def find_working_pool(world: World, text: str) -> list[Component]:
-    """The stewards that a client reaches. Empty if they are too few for a pool."""
+    """Return the stewards that a client can reach, or an empty list if they do not form a quorum."""
     stewards, is_working = pool_of(world, text, "client")
     return stewards if is_working else []
 
 
 def pool_of(world: World, text: str, side: str) -> tuple[list[Component], bool]:
-    """The stewards of a pool genesis that are reachable at their client or node ports, and whether they are enough."""
+    """Return the reachable stewards of a pool genesis and whether they form a quorum.
+
+    `side` selects the "client" or "node" port.
+    """
     entries = [entry for entry in parse_transactions(text) if _read_alias(entry)]
     reachable_stewards = []
     for entry in entries:
         data = entry["txn"]["data"]
         address = str(data["data"].get(f"{side}_ip"))
         port = int(data["data"].get(f"{side}_port") or 0)
-        component = steward_at(world, _read_alias(entry), str(data.get("dest")), address, port)
+        component = find_steward(world, _read_alias(entry), str(data.get("dest")), address, port)
         if component:
             reachable_stewards.append(component)
     return reachable_stewards, len(reachable_stewards) >= len(entries) - (len(entries) - 1) // 3
 
 
 async def register(context: PodContext) -> None:
-    """indy-ledger.sh: the trustee registers an identity on the ledger, through the pool."""
+    """Simulate indy-ledger.sh, in which a trustee registers an identity on the ledger."""
     path = context.env.get("POOL_GENESIS_PATH", "")
     inputs = {
-        "Admin DID": _read_member(context.text("/data/admin/public/value"), "did"),
-        "Admin seed": _read_member(context.text("/data/admin/private/value"), "seed"),
+        "Admin DID": _read_json_field(context.text("/data/admin/public/value"), "did"),
+        "Admin seed": _read_json_field(context.text("/data/admin/private/value"), "seed"),
         "Identity DID": context.text("/data/identity/did").strip().strip('"'),
         "Identity Role": context.env.get("IDENTITY_ROLE", ""),
         "Identity Verkey": context.text("/data/identity/verkey").strip().strip('"'),
@@ -380,14 +393,14 @@ async def register(context: PodContext) -> None:
     if not stewards:
         raise context.fail("Pool Connection failed...")
     context.log("Pool successfully Connected")
-    if not _may_write(context.world, stewards, inputs["Admin DID"], admin_key):
+    if not _is_trustee(context.world, stewards, inputs["Admin DID"], admin_key):
         raise context.fail("Transaction Failed")
     pools = context.world.ledger(Pools)
     ledger = pools.identities.get(ledger_id(text), {})
     key_and_role = (inputs["Identity Verkey"], inputs["Identity Role"])
     if inputs["Identity DID"] in ledger:
-        # The ledger's error is "can not touch role field since only the owner can modify it". Bevel's script does not
-        # print it.
+        # The ledger's error is "can not touch role field since only the owner can modify it", but Bevel's script does
+        # not print it.
         if "get-nym" not in context.args or ledger[inputs["Identity DID"]] != key_and_role:
             raise context.fail("Transaction Failed")
         context.log("Transaction Failed\nThe ledger has this identity already.")
@@ -398,17 +411,17 @@ async def register(context: PodContext) -> None:
 
 
 async def write_identity(context: PodContext) -> None:
-    """The pod of `transaction` that writes an identity without a role, as the trustee."""
+    """Simulate the test transaction pod that uses the trustee's key to write an identity without a role."""
     did, verkey = context.args.splitlines()[-2:]
     admin, seed = (
-        _read_member(context.text(f"{ADMIN}/{side}/value"), member)
-        for side, member in (("public", "did"), ("private", "seed"))
+        _read_json_field(context.text(f"{ADMIN}/{side}/value"), field_name)
+        for side, field_name in (("public", "did"), ("private", "seed"))
     )
     text = context.text(f"{POOL}/{_MAPS['ptg']}")
     stewards = _connect_to_pool(context, text)
     if not stewards:
         return
-    if not _may_write(context.world, stewards, admin, verkey_of(seed)):
+    if not _is_trustee(context.world, stewards, admin, verkey_of(seed)):
         context.log(f"Transaction has been rejected: could not authenticate, verkey for {admin} cannot be found")
         return
     context.world.ledger(Pools).write_identity(ledger_id(text), did, verkey, "")
@@ -416,7 +429,7 @@ async def write_identity(context: PodContext) -> None:
 
 
 async def read_identity(context: PodContext) -> None:
-    """The pod of `transaction` that reads the identity in another cluster."""
+    """Simulate the test transaction pod that reads the identity back from another cluster."""
     did = context.args.splitlines()[-2]
     text = context.text(f"{POOL}/{_MAPS['ptg']}")
     if not _connect_to_pool(context, text):
@@ -434,12 +447,12 @@ def _connect_to_pool(context: PodContext, text: str) -> list[Component]:
 
 
 def ledger_id(pool: str) -> str:
-    """A ledger's name in the sandbox: the hash of its genesis, independent of spaces."""
+    """Return the sandbox's ID for a ledger, which is a hash of its pool genesis that ignores whitespace."""
     return hashlib.sha256("\n".join(format_json(entry) for entry in parse_transactions(pool)).encode()).hexdigest()
 
 
-def _may_write(world: World, stewards: list[Component], did: str, verkey: str) -> bool:
-    """Whether the stewards' genesis has the administrator as a trustee with this key."""
+def _is_trustee(world: World, stewards: list[Component], did: str, verkey: str) -> bool:
+    """Return whether the stewards' genesis lists `did` as a trustee with the key `verkey`."""
     domain = find_file(world.read_mounts(stewards[0].pod), _MAPS["dtg"])
     for entry in parse_transactions(domain.decode()):
         data = entry.get("txn", {}).get("data", {})
@@ -448,23 +461,23 @@ def _may_write(world: World, stewards: list[Component], did: str, verkey: str) -
     return False
 
 
-def _read_member(text: str, member: str) -> str:
-    """A member's value as text. Empty if it is missing."""
+def _read_json_field(text: str, field_name: str) -> str:
+    """Return a field of a JSON object as a string, or an empty string if it is missing."""
     try:
-        return str(json.loads(text)[member])
+        return str(json.loads(text)[field_name])
     except (ValueError, KeyError, TypeError):
         return ""
 
 
-#: by the names in the charts' tables of pods
+#: Simulated containers, keyed by the names used in the charts' pod tables.
 CONTAINERS = {
     "indy-genesis-cleanup": jobs.delete_named_objects,
-    "indy-keys": keys,
-    "indy-keys-cleanup": keys_cleanup,
-    "indy-genesis": genesis,
+    "indy-keys": generate_keys,
+    "indy-keys-cleanup": clean_up_keys,
+    "indy-genesis": generate_genesis,
     "indy-format-certs": format_certs,
     "indy-add-org": add_org,
-    "indy-node": node,
+    "indy-node": start_node,
     "indy-register": register,
     f"role {WRITE}": write_identity,
     f"role {READ}": read_identity,

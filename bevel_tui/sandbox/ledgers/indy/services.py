@@ -1,4 +1,4 @@
-"""The answers of simulated Indy nodes to clients, through ZeroMQ with the node's own key."""
+"""Simulates the client endpoint of an Indy node, which is served over ZeroMQ with the node's own key."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from bevel_tui.tasks import run_tasks
 if TYPE_CHECKING:
     import zmq.asyncio
 
-#: the numbers of the ledgers [plenum: common/constants.py]
+#: Ledger IDs [plenum: common/constants.py].
 _POOL = 0
 _DOMAIN = 1
 _CONFIG = 2
@@ -33,7 +33,7 @@ _SECRET_KEY = re.compile(r'secret-key = "([^"]+)"')
 async def _serve_node(
     world: World, component: Component, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
 ) -> None:
-    """Serve a connection with its own ZeroMQ socket."""
+    """Serve a client connection through a dedicated ZeroMQ socket."""
     import zmq
     import zmq.asyncio
 
@@ -42,7 +42,7 @@ async def _serve_node(
         node.curve_server = True
         node.curve_secretkey = _read_secret_key(component).encode()
         port = node.bind_to_random_port("tcp://127.0.0.1")
-        async with run_tasks(_answer_requests(world, component, node)):
+        async with run_tasks(_handle_requests(world, component, node)):
             node_reader, node_writer = await asyncio.open_connection("127.0.0.1", port)
             try:
                 async with run_tasks(_forward_bytes(reader, node_writer), _forward_bytes(node_reader, writer)) as pumps:
@@ -52,7 +52,7 @@ async def _serve_node(
 
 
 def _read_secret_key(component: Component) -> str:
-    """The secret key from the file that the node's init container writes. Raises ValueError if there is none."""
+    """Return the secret key that the node's init container writes to a file. Raise ValueError if there is none."""
     name = component.pod["metadata"]["labels"]["app"]
     namespace = component.pod["metadata"]["namespace"]
     secret = component.site.view.read("Secret", namespace, f"{name}-client-private-private-keys")
@@ -70,15 +70,15 @@ async def _forward_bytes(reader: asyncio.StreamReader, writer: asyncio.StreamWri
             await writer.drain()
 
 
-async def _answer_requests(world: World, component: Component, node: zmq.asyncio.Socket) -> None:
+async def _handle_requests(world: World, component: Component, node: zmq.asyncio.Socket) -> None:
     while True:
         sender, text = await node.recv_multipart()
         request = json.loads(text)
         request_ids = {"identifier": request["identifier"], "reqId": request["reqId"]}
         operation = request["operation"]
         if operation.get("type") == "3" and operation.get("ledgerId") in (_POOL, _DOMAIN, _CONFIG):
-            answer = read_transaction(world, component, operation["ledgerId"], int(operation["data"]))
-            replies = {"REQACK": request_ids, "REPLY": {"result": {**request_ids, "type": "3", **answer}}}
+            response = read_transaction(world, component, operation["ledgerId"], int(operation["data"]))
+            replies = {"REQACK": request_ids, "REPLY": {"result": {**request_ids, "type": "3", **response}}}
         else:
             replies = {"REQNACK": {**request_ids, "reason": "the sandbox answers GET_TXN only"}}
         for kind, fields in replies.items():
@@ -86,9 +86,9 @@ async def _answer_requests(world: World, component: Component, node: zmq.asyncio
 
 
 def read_transaction(world: World, component: Component, ledger: int = _DOMAIN, number: int = 1) -> dict[str, object]:
-    """A node's answer to GET_TXN. Its `data` is None if the ledger does not have the transaction.
+    """Return a node's response to GET_TXN, with `data` set to None if the ledger has no such transaction.
 
-    It contains new identities and signatures only while the node reaches the pool and the pool has a quorum.
+    The node picks up new identities and signatures only while it is connected to a pool that has a quorum.
     """
     genesis = {name: find_file(world.read_mounts(component.pod), key).decode() for name, key in GENESIS.items()}
     name = component.pod["metadata"]["labels"]["app"]
@@ -112,20 +112,20 @@ def read_transaction(world: World, component: Component, ledger: int = _DOMAIN, 
     content = [domain, identities[:size]] if ledger == _DOMAIN else transactions
     root = encode(hashlib.sha256(json.dumps(content).encode()).digest())
     document = transactions[number - 1]
-    about = {**JsonView(document).part("txnMetadata"), "seqNo": number}
+    txn_metadata = {**JsonView(document).part("txnMetadata"), "seqNo": number}
     sizes = {"ledgerSize": len(transactions), "rootHash": root}
-    answer: dict[str, object] = {"data": {**document, "txnMetadata": about, **sizes}, "seqNo": number}
+    response: dict[str, object] = {"data": {**document, "txnMetadata": txn_metadata, **sizes}, "seqNo": number}
     if signed:
         signature = {
             "participants": sorted(participants),
             "value": {"ledger_id": ledger, "timestamp": signed, "txn_root_hash": root},
         }
-        answer["state_proof"] = {"multi_signature": signature}
-    return answer
+        response["state_proof"] = {"multi_signature": signature}
+    return response
 
 
 def _list_identities(pools: Pools, pool: str, domain: Sequence[dict[str, Any]], size: int) -> list[dict[str, object]]:
-    """The NYM transactions after the genesis, which the first trustee has signed."""
+    """Return the first `size` NYM transactions written after the genesis, all signed by the first trustee."""
     founders = (entry["txn"]["data"] for entry in domain)
     trustee = next((str(data.get("dest")) for data in founders if data.get("role") == "0"), "")
     return [

@@ -1,1 +1,1 @@
-"""The simulation of GoQuorum."""
+"""GoQuorum simulation for the sandbox."""

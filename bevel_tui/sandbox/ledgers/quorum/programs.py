@@ -1,7 +1,7 @@
-"""Simulated containers of the GoQuorum charts: the genesis Job, the nodes' hooks, and their start (quorum-genesis,
-quorum-node).
+"""Simulates the containers of the GoQuorum charts: the genesis Job, node hooks and node startup.
 
-The defects of the hooks are simulated, too. A plan that does not avoid them fails as on a real cluster.
+The charts are quorum-genesis and quorum-node. Bugs in their hooks are reproduced too, so a plan that does not work
+around them fails just as it would on a real cluster.
 """
 
 from __future__ import annotations
@@ -21,7 +21,10 @@ from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 
 async def genesis(context: PodContext) -> None:
-    """generate-genesis: create the genesis and the validators' keys. A secondary genesis creates nothing."""
+    """Simulate generate-genesis, which creates the genesis file and the validator keys.
+
+    A secondary genesis release creates nothing.
+    """
     await vault_token(context)
     if "quorum-genesis-tool" not in context.args:
         context.log("Secondary Genesis,  configmaps are created from local files.")
@@ -51,7 +54,7 @@ async def genesis(context: PodContext) -> None:
 
 
 def _make_genesis(context: PodContext, consensus: str, keys: list[NodeKey]) -> dict[str, object]:
-    """A genesis in the format of quorum-genesis-tool for GoQuorum."""
+    """Build a GoQuorum genesis in the format that quorum-genesis-tool produces."""
     epoch = read_number(context, "epochLength", 30000)
     period = read_number(context, "blockperiod", 10)
     empty = read_number(context, "emptyBlockPeriod", 60)
@@ -68,7 +71,7 @@ def _make_genesis(context: PodContext, consensus: str, keys: list[NodeKey]) -> d
         "clique": {"policy": 0, "period": period, "epoch": epoch},
     }
     size = read_option(context, "maxCodeSize", "64")
-    if not size.isdigit():  # the chart's default, which Helm prints as 2.147483647e+09
+    if not size.isdigit():  # Helm renders the chart's default as 2.147483647e+09.
         raise context.fail(f"Invalid values: Argument: maxCodeSize, Given: {size}")
     return {
         **programs.make_first_header(context, consensus, [key.address for key in keys]),
@@ -86,7 +89,7 @@ def _make_genesis(context: PodContext, consensus: str, keys: list[NodeKey]) -> d
 
 
 def _make_node_files(context: PodContext, key: NodeKey) -> dict[str, str]:
-    """The files that quorum-genesis-tool writes for a node."""
+    """Return the files that quorum-genesis-tool writes for a node."""
     account = new_key()
     keystore = {"address": account.address, "crypto": {}, "id": account.public[:32], "version": 3}
     return {
@@ -101,8 +104,10 @@ def _make_node_files(context: PodContext, key: NodeKey) -> dict[str, str]:
 
 
 def pass_through_script(values: dict[str, str]) -> dict[str, str]:
-    """The values as the script receives them: printed in one line and split at blanks, with the keystore repeated
-    before the last value."""
+    """Return the key values as the hook script receives them after word splitting.
+
+    The values are printed on one line, with the keystore repeated before the last value, and then split on whitespace.
+    """
     sent = [values.get(field, "") for field in QUORUM_KEYS]
     parts = " ".join([*sent[:6], "base64-of-the-keystore" if sent[5] else "", sent[6]]).split()
     received = [*parts[:7], " ".join(parts[7:])]
@@ -113,10 +118,11 @@ def pass_through_script(values: dict[str, str]) -> dict[str, str]:
 # ---------------------------------------------------------------- nodes
 
 
-async def node_keys(context: PodContext) -> None:
-    """The pre-install hook: create keys unless they exist, and add this node to quorum-peers.
+async def create_node_keys(context: PodContext) -> None:
+    """Simulate the pre-install hook, which creates the node's keys if they are missing and adds it to quorum-peers.
 
-    The hook loses the keys that it creates, because it reads them from a directory whose variable is never set.
+    The unpatched hook loses the keys that it creates, because it reads them from a path in a variable that is never
+    set.
     """
     await vault_token(context)
     name = context.search(r'secret_name="([^"]+)"', "no Secret's name in the script")[1]
@@ -143,7 +149,7 @@ async def node_keys(context: PodContext) -> None:
 
 
 async def _add_peer(context: PodContext, entry: str) -> None:
-    """Add an entry unless it exists. Other entries are kept, and the ConfigMap is changed without a lock."""
+    """Append an entry to quorum-peers unless it is already there. The ConfigMap is updated without locking."""
     configmap_data = await context.read("ConfigMap", "quorum-peers")
     if configmap_data is None:
         context.log(f"ConfigMap quorum-peers does not exist in namespace {context.namespace}. Creating one.")
@@ -159,9 +165,12 @@ def _parse_peers(context: PodContext, configmap_data: dict[str, bytes]) -> list[
     return programs.parse_nodes(context, configmap_data.get("static-nodes.json", b""))
 
 
-async def node_cleanup(context: PodContext) -> None:
-    """The pre-delete hook. It searches for the keys with their name before 1.3.0 and does not find them, so it
-    deletes neither the keys nor this node's entry."""
+async def clean_up_node(context: PodContext) -> None:
+    """Simulate the pre-delete hook.
+
+    The hook looks for the keys under their pre-1.3.0 name and does not find them, so it deletes neither the keys nor
+    the node's peer entry.
+    """
     context.log(f"quorum-node-{context.release} Pre Delete hook ...")
     match = re.search(r'kubectl get secret "([^"]+)"', context.args)
     name = match.group(1) if match else f"quorum-node-{context.release}-keys"
@@ -180,7 +189,10 @@ async def node_cleanup(context: PodContext) -> None:
 
 
 def refusal(command: str, genesis: str) -> str | None:
-    """GoQuorum's error message for an invalid command or genesis. None if geth starts. [GoQuorum, params/config.go]"""
+    """Return GoQuorum's error message for an invalid command or genesis, or None if geth would start.
+
+    [GoQuorum, params/config.go]
+    """
     network = re.search(r"--networkid (\S+)", command)
     if network and not network[1].isdigit():
         return f'Incorrect Usage. invalid value "{network[1]}" for flag -networkid: parse error'
@@ -194,9 +206,12 @@ def refusal(command: str, genesis: str) -> str | None:
     return None
 
 
-async def start(context: PodContext) -> None:
-    """geth: read the genesis, connect to the transaction manager, and unlock the keystore's account if it is told to. It fails if there
-    is no account, or if the manager does not answer and the script does not wait for it."""
+async def start_node(context: PodContext) -> None:
+    """Simulate geth, which reads the genesis, connects to the transaction manager and optionally unlocks an account.
+
+    Startup fails if there is no account to unlock, or if the manager is not responding and the script does not wait for
+    it.
+    """
     genesis = next((path for path in context.files if path.endswith("/genesis.json")), "")
     problem = refusal(context.args, context.text(genesis)) if genesis else None
     if problem is not None:
@@ -205,9 +220,9 @@ async def start(context: PodContext) -> None:
         try:
             own_manager(context.world, context.site, context.pod)
             break
-        except Refused as silent:
+        except Refused as error:
             if "/upcheck" not in context.args:
-                message = f"Fatal: Error initialising Private Transaction Manager: {silent}"
+                message = f"Fatal: Error initialising Private Transaction Manager: {error}"
                 raise context.fail(message) from None
             await context.world.clock.sleep(2.0)
     keystore = context.text("/nodeSecrets/accountKeystore")
@@ -215,13 +230,13 @@ async def start(context: PodContext) -> None:
         raise context.fail('Fatal: Could not list accounts: invalid account address or index "--allow-insecure-unlock"')
 
 
-#: by the names in the charts' tables of pods
+#: Simulated containers, keyed by the names used in the charts' pod tables.
 CONTAINERS = {
     **programs.CONTAINERS,
     f"role {ledger_script.ROLE}": ledger_pod.print_ledger,
     "quorum-genesis-cleanup": jobs.delete_named_objects,
     "quorum-genesis": genesis,
-    "quorum-node-keys": node_keys,
-    "quorum-node-cleanup": node_cleanup,
-    "quorum-node": start,
+    "quorum-node-keys": create_node_keys,
+    "quorum-node-cleanup": clean_up_node,
+    "quorum-node": start_node,
 }

@@ -1,1 +1,1 @@
-"""The simulation of Substrate."""
+"""Substrate simulation for the sandbox."""

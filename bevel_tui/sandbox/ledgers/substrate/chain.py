@@ -1,7 +1,7 @@
-"""The common state of simulated Substrate nodes: connections and finalized blocks.
+"""Tracks the state shared by simulated Substrate nodes: connections and finalized blocks.
 
-Blocks are finalized while more than two thirds of a chain's authorities run and are connected (GRANDPA). A node gets
-them only from its peers, and stores them in its volume.
+Blocks are finalized as long as more than two thirds of a chain's authorities are running and connected (GRANDPA). A
+node receives blocks only from its peers and stores them in its volume.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from bevel_tui.sandbox.workloads.shared_state import Site, World
 
 KEYS_KEY = "substrate-node-keys"
 GENESIS = "substrate-genesis"
-#: nominal seconds between two blocks
+#: The block interval, in simulated seconds.
 PERIOD = 6.0
 _P2P_PORT = 30333
 
@@ -44,7 +44,7 @@ class SubstrateNode(NamedTuple):
 
     @property
     def address(self) -> tuple[str, int]:
-        """The address for other nodes: its gateway, or else its own Service."""
+        """The address at which other nodes reach this node: its gateway if it has one, otherwise its own Service."""
         text = script_of(self.pod)
         host = re.search(r'EXTERNAL_ADDRESS="?([^"\s]+)', text)
         port = re.search(r'EXTERNAL_P2P_PORT="(\d+)"', text)
@@ -56,19 +56,19 @@ class SubstrateNode(NamedTuple):
 
 @dataclass(slots=True)
 class Chains:
-    """The finalized blocks of all chains, by genesis, and the volumes that hold them."""
+    """The finalized blocks of all chains, keyed by genesis, and the volumes that store them."""
 
     blocks: dict[str, Blocks] = field(default_factory=dict)
     volumes: NodeVolumes = field(default_factory=NodeVolumes)
 
     def identify(self, node: SubstrateNode) -> str:
-        """The identity of a node's data."""
+        """Return the ID of the volume that holds a node's blocks."""
         blocks = self.blocks.setdefault(node.chain, Blocks(PERIOD))
         return self.volumes.identify(blocks, node.site, node.pod, node.authority or node.uid)
 
 
 class State(NamedTuple):
-    """The state that a node reports. `age` is the nominal age of the newest finalized block, in seconds."""
+    """The state that a node reports. `age` is the age of its latest finalized block, in simulated seconds."""
 
     peers: int
     finalized: int
@@ -77,7 +77,7 @@ class State(NamedTuple):
 
 
 def state(world: World, site: Site, pod: Object) -> State:
-    """The present state of a pod's node."""
+    """Return the current state of the node that runs in a pod."""
     nodes = {node.uid: node for node in _list_nodes(world)}
     own_node = nodes.get(str(pod["metadata"]["uid"]))
     if own_node is None or not own_node.chain:
@@ -97,13 +97,13 @@ def state(world: World, site: Site, pod: Object) -> State:
 
 
 class ChainFollower:
-    """Updates the chains when pods change. A chain grows while enough of its nodes run, and halts otherwise."""
+    """Updates the chains when pods change, so that a chain only grows while enough of its nodes are running."""
 
     def __init__(self, world: World) -> None:
         self._world = world
 
     def watch(self, site: Site) -> None:
-        """Update the chains after every change of a node's pod."""
+        """Update the chains whenever a node's pod changes."""
         site.view.listen(["Pod"], lambda _change, _kind, pod: self._handle_pod_change(pod))
 
     def _handle_pod_change(self, pod: Object) -> None:
@@ -128,7 +128,7 @@ def _read_data(site: Site, kind: str, pod: Object, name: str) -> Mapping[str, st
 
 
 def read_storage(site: Site, pod: Object) -> Mapping[str, str]:
-    """The storage of a node's chain, by key. No simulated transaction changes that of the genesis."""
+    """Return the storage entries of a node's chain. Simulated transactions never change the genesis storage."""
     with contextlib.suppress(ValueError, KeyError):
         specification = json.loads(base64.b64decode(_read_data(site, "ConfigMap", pod, GENESIS)["genesis"]))
         return dict(specification["genesis"]["raw"]["top"])
@@ -144,17 +144,17 @@ def _read_authority(site: Site, pod: Object) -> str:
 
 
 def _is_linked(world: World, node: SubstrateNode, other: SubstrateNode) -> bool:
-    """Whether one of two nodes can connect to the other. Nodes learn all addresses from the boot node."""
+    """Return whether either node can connect to the other. Nodes learn all addresses from the boot node."""
 
-    def dials(caller: SubstrateNode, called: SubstrateNode) -> bool:
-        component = reached(world, caller.site, caller.pod["metadata"]["namespace"], *called.address)
-        return component is not None and component.pod["metadata"].get("uid") == called.uid
+    def can_dial(caller: SubstrateNode, callee: SubstrateNode) -> bool:
+        component = reached(world, caller.site, caller.pod["metadata"]["namespace"], *callee.address)
+        return component is not None and component.pod["metadata"].get("uid") == callee.uid
 
-    return dials(node, other) or dials(other, node)
+    return can_dial(node, other) or can_dial(other, node)
 
 
 def _finalize_blocks(world: World, chain: str, nodes: list[SubstrateNode], links: Mapping[str, set[str]]) -> Blocks:
-    """Update the finalized blocks of a chain, and return them."""
+    """Update and return the finalized blocks of a chain."""
     chains = world.ledger(Chains)
     volumes = {node.uid: chains.identify(node) for node in nodes}
     authorities = _read_authorities(chain)
@@ -162,7 +162,7 @@ def _finalize_blocks(world: World, chain: str, nodes: list[SubstrateNode], links
     remaining = {node.uid for node in nodes}
     while remaining:
         group = [min(remaining)]
-        for member_uid in group:  # the list grows during the loop
+        for member_uid in group:  # The list grows during the loop.
             group += sorted(links[member_uid].difference(group))
         remaining.difference_update(group)
         votes = {voter.authority for voter in nodes if voter.uid in group} & authorities

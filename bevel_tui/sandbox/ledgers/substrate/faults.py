@@ -1,4 +1,4 @@
-"""Faults of Substrate's releases for the sandbox, each with the expected diagnosis."""
+"""Faults that the sandbox can inject into Substrate releases, each with its expected diagnosis."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Simulated containers of the Substrate charts: keys, genesis, nodes and IPFS nodes.
+"""Simulates the containers of the Substrate charts: key generation, genesis, nodes and IPFS nodes.
 
-Bevel's genesis Job succeeds even if a key is missing. The result is a chain without active validators, or no chain.
-The simulated Job does the same.
+Like Bevel's genesis Job, the simulated Job succeeds even if a key is missing. The result is either a chain without
+active validators or no chain at all.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from bevel_tui.sandbox.ledgers.substrate.ledger_pod import print_ledger
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
 
-#: the storage key of the validators: twox128("Aura") and twox128("Authorities")
+#: The storage key of the validator set: twox128("Aura") followed by twox128("Authorities").
 _AUTHORITIES = "0x57f8dc2f5ab09467896f47300f0424385e0621c4869aa60c02be9adcc98a0d1d"
 _GET = r'=\$\(kubectl get secret "([^"]+)-keys" --namespace "?([\w.-]+)"?'
 _READ = re.compile(rf"(secret_data|account_addr|node_id){_GET}")
@@ -35,8 +35,8 @@ _CREATE = re.compile(rf'kubectl create configmap "{GENESIS}" --namespace ([\w.-]
 _MULTIADDR = re.compile(r"/dns4/[\w.-]+/tcp/\d+/p2p/(\w+)")
 
 
-async def keys(context: PodContext) -> None:
-    """generate-keys: create the keys of a member or validator, unless they exist (substrate-key-gen)."""
+async def generate_keys(context: PodContext) -> None:
+    """Simulate generate-keys (substrate-key-gen), which creates a member's or validator's keys if they are missing."""
     await vault_token(context)
     name = f"{context.release}-keys"
     flags = re.findall(r"\[\[ (\w*) == true \]\]", context.args)
@@ -44,7 +44,7 @@ async def keys(context: PodContext) -> None:
     for kind, flag in zip(("member", "validator"), flags, strict=False):
         if flag == "true":
             context.log(f"Generating nodekey for the {kind} node named {context.release}")
-            key_fields = node_keys(member=kind == "member")
+            key_fields = generate_node_keys(member=kind == "member")
     if key_fields is not None and await context.read("Secret", name) is None:
         context.log("creating secrets")
         await context.write("Secret", name, {KEYS_KEY: json.dumps({"data": key_fields}, indent=2)})
@@ -55,12 +55,14 @@ async def keys(context: PodContext) -> None:
 # ---------------------------------------------------------------- genesis
 
 
-async def genesis(context: PodContext) -> None:
-    """generate-genesis: create the chain from all readable keys, and write it into a ConfigMap in each organization's
-    namespace."""
+async def generate_genesis(context: PodContext) -> None:
+    """Simulate generate-genesis, which builds the chain specification from all the keys that it can read.
+
+    The script writes the specification to a ConfigMap in each organization's namespace.
+    """
     await vault_token(context)
     context.log("Generate genesis")
-    sudo = key_file("Sr25519")
+    sudo = generate_key_file("Sr25519")
     authorities: list[str] = []
     members: list[str] = []
     nodes: list[list[str]] = []
@@ -82,12 +84,11 @@ async def genesis(context: PodContext) -> None:
     context.log("Key insertion process completed.")
     chain = re.search(r'\.name \|= "([^"]+)"', context.args)
     text = ""
-    # jq keeps exponents, but the node reads only whole numbers
+    # jq preserves exponent notation, but the node only accepts integers.
     inexact = next((balance for balance in _BALANCE.findall(context.args) if not balance.isdigit()), None)
-    wrong = f"invalid type: floating point `{inexact}`, expected u128" if inexact else "Invalid public address"
+    parse_error = f"invalid type: floating point `{inexact}`, expected u128" if inexact else "Invalid public address"
     if is_complete and inexact is None:
-        # A chain specification can have any `properties`. The sandbox's nodes read their data there, because they
-        # cannot decode the state.
+        # Simulated nodes cannot decode the chain state, so they read their data from the free-form `properties`.
         text = json.dumps(
             {
                 "name": chain[1] if chain else "inteli",
@@ -99,7 +100,7 @@ async def genesis(context: PodContext) -> None:
             }
         )
     else:
-        context.log(f'Error: Input("Error parsing spec file: {wrong}")')
+        context.log(f'Error: Input("Error parsing spec file: {parse_error}")')
     for namespace, options in _CREATE.findall(context.args):
         if namespace != context.namespace:
             context.log(_format_forbidden(context, "configmaps", GENESIS, namespace))
@@ -115,7 +116,7 @@ async def genesis(context: PodContext) -> None:
 
 
 def _encode_keys(authorities: list[str]) -> str:
-    """A list of fewer than 64 public keys in SCALE encoding: four times the length, then the keys."""
+    """SCALE-encode a list of fewer than 64 public keys as its length times four, followed by the keys."""
     return "0x" + bytes([len(authorities) << 2]).hex() + b"".join(map(public_of, authorities)).hex()
 
 
@@ -128,8 +129,10 @@ def _is_address(text: object) -> bool:
 
 
 async def _read_key_fields(context: PodContext, name: str, namespace: str) -> dict[str, object] | None:
-    """The fields of a node's keys. None if they cannot be read. The namespace's ServiceAccount can read only its own
-    namespace."""
+    """Return the fields of a node's key Secret, or None if it cannot be read.
+
+    The pod's ServiceAccount can only read Secrets in its own namespace.
+    """
     if namespace != context.namespace:
         context.log(_format_forbidden(context, "secrets", name, namespace))
         return None
@@ -155,9 +158,11 @@ def _format_forbidden(context: PodContext, resource: str, name: str, namespace: 
 # ---------------------------------------------------------------- nodes
 
 
-async def node(context: PodContext) -> None:
-    """The start script of substrate-node: read genesis and keys from volumes or through the API, and start the node
-    with the boot node's address."""
+async def start_node(context: PodContext) -> None:
+    """Simulate the substrate-node startup script, which starts the node with the boot node's address.
+
+    The script reads the genesis and the keys either from volumes or through the Kubernetes API.
+    """
     is_mounted = f"cat {GENESIS_FOLDER}/" in context.args
     context.log("Step 3: Extract chain specification (genesis) from Kubernetes ConfigMap and store it")
     if is_mounted:
@@ -172,8 +177,10 @@ async def node(context: PodContext) -> None:
         fields = await _read_key_fields(context, match[1] if match else "", context.namespace) or {}
     context.log("Step 5: Insert keys into Keystore using dscp-node command-line tool")
     for field, kind in (("aura_file_b64", "aura"), ("grandpa_file_b64", "gran")):
-        good = spec is not None and "secretPhrase" in _decode_text(fields.get(field, ""))
-        context.log(f"Inserted key {kind} into Keystore" if good else f"Failed to insert key {kind} into Keystore.")
+        is_inserted = spec is not None and "secretPhrase" in _decode_text(fields.get(field, ""))
+        context.log(
+            f"Inserted key {kind} into Keystore" if is_inserted else f"Failed to insert key {kind} into Keystore."
+        )
     if spec is None:
         raise context.fail('Error: Input("Error parsing spec file: EOF while parsing a value at line 1 column 0")')
     private = str(fields.get("node_key", ""))
@@ -213,8 +220,8 @@ def _decode_text(text: object) -> str:
 # ---------------------------------------------------------------- IPFS
 
 
-async def ipfs_config(context: PodContext) -> None:
-    """``...-ipfs-config``: create the node's identity, and configure the first node to which it connects."""
+async def configure_ipfs(context: PodContext) -> None:
+    """Simulate ``...-ipfs-config``, which creates the IPFS node's identity and configures its bootstrap peer."""
     context.log(f"initializing IPFS node at {context.env.get('IPFS_PATH', '')}")
     context.log("generating ED25519 keypair...done")
     address = context.env.get("ipfsBootNodeAddress", "")
@@ -226,19 +233,19 @@ async def ipfs_config(context: PodContext) -> None:
 
 
 async def ipfs_init(context: PodContext) -> None:
-    """ipfs-init: print the peer id, which is only in this log."""
+    """Simulate ipfs-init, which prints the peer ID. This log is the only place where the ID is available."""
     context.log(f"peer_id: {ipfs_peer_id(context)}")
 
 
 def ipfs_peer_id(context: PodContext) -> str:
-    """The peer id of the identity on the node's volume. Each volume has a different one."""
+    """Return the peer ID of the identity stored on the node's volume, which is unique to that volume."""
     claim = f"ipfs-data-{context.pod['metadata']['name']}"
     claim_object = context.site.view.read("PersistentVolumeClaim", context.namespace, claim)
     return peer_id(hashlib.sha256(str(claim_object.meta.get("uid")).encode()).digest())
 
 
-async def ipfs_node(context: PodContext) -> None:
-    """The service. It requests the swarm's key from a ledger node and does not fail without an answer."""
+async def start_ipfs_node(context: PodContext) -> None:
+    """Simulate the IPFS service, which requests the swarm key from a ledger node and keeps running if that fails."""
     host = context.env.get("NODE_HOST", "")
     port = context.env.get("NODE_PORT", "")
     try:
@@ -249,25 +256,25 @@ async def ipfs_node(context: PodContext) -> None:
     context.log(f"connected to ws://{host}:{port}")
 
 
-# ---------------------------------------------------------------- keys: real for Ed25519, only in the right format for Sr25519
+# ---------------------------------------------------------------- keys (Ed25519 is real, Sr25519 is faked)
 
 
-#: SS58 prefix of the generic Substrate network: one byte before the key; a checksum of two bytes follows the key
+#: The SS58 prefix of the generic Substrate network. An address is this byte, the key and a two-byte checksum.
 _NETWORK = b"\x2a"
-#: prefix of a libp2p peer id: identity multihash of a protobuf with the type Ed25519 and 32 bytes
+#: The prefix of a libp2p peer ID: an identity multihash of a protobuf message with a 32-byte Ed25519 key.
 _PEER = b"\x00\x24\x08\x01\x12\x20"
-#: the first words of BIP 39
+#: The first few words of the BIP 39 word list.
 _WORDS = ("abandon", "ability", "able", "about", "above", "absent", "absorb", "abstract", "absurd", "abuse", "access")
 
 
 def ss58(public: bytes) -> str:
-    """The address of a public key (Substrate documentation: SS58)."""
+    """Return the SS58 address of a public key (see the Substrate documentation)."""
     body = _NETWORK + public
     return base58.encode(body + hashlib.blake2b(b"SS58PRE" + body, digest_size=64).digest()[:2])
 
 
 def public_of(address: str) -> bytes:
-    """The public key in an address. Raises ValueError if the checksum is wrong."""
+    """Extract the public key from an SS58 address. Raise ValueError if the checksum is wrong."""
     data = base58.decode(address)
     if len(data) != 35 or ss58(data[1:-2]) != address:
         raise ValueError(address)
@@ -275,12 +282,12 @@ def public_of(address: str) -> bytes:
 
 
 def peer_id(seed: bytes) -> str:
-    """The libp2p peer id of an Ed25519 key (libp2p specification: peer ids)."""
+    """Return the libp2p peer ID for an Ed25519 seed (see the libp2p peer ID specification)."""
     return base58.encode(_PEER + ed25519_public(seed))
 
 
 def is_peer_id(text: str) -> bool:
-    """Whether a text is the peer id of an Ed25519 key."""
+    """Return whether `text` is the peer ID of an Ed25519 key."""
     try:
         data = base58.decode(text)
     except ValueError:
@@ -289,12 +296,12 @@ def is_peer_id(text: str) -> bool:
 
 
 def ed25519_public(seed: bytes) -> bytes:
-    """The public key for an Ed25519 seed."""
+    """Derive the public key from an Ed25519 seed."""
     return Ed25519PrivateKey.from_private_bytes(seed).public_key().public_bytes_raw()
 
 
-def key_file(scheme: str) -> dict[str, object]:
-    """The output of ``key generate --output-type json``."""
+def generate_key_file(scheme: str) -> dict[str, object]:
+    """Generate a key in the format of ``key generate --output-type json``."""
     seed = secrets.token_bytes(32)
     public = ed25519_public(seed) if scheme == "Ed25519" else hashlib.blake2b(seed, digest_size=32).digest()
     return {
@@ -307,27 +314,27 @@ def key_file(scheme: str) -> dict[str, object]:
     }
 
 
-def node_keys(*, member: bool) -> dict[str, object]:
-    """The private and public fields of a node's keys."""
+def generate_node_keys(*, member: bool) -> dict[str, object]:
+    """Generate a node's keys and return their private and public fields."""
     node = secrets.token_bytes(32)
     schemes = {"aura": "Sr25519", "grandpa": "Ed25519", **({"account": "Sr25519"} if member else {})}
     fields: dict[str, object] = {"node_id": peer_id(node), "node_key": node.hex()}
     for name, scheme in schemes.items():
-        key_data = key_file(scheme)
+        key_data = generate_key_file(scheme)
         fields[f"{name}_seed"] = key_data["secretSeed"]
         fields[f"{name}_addr"] = key_data["ss58Address"]
         fields[f"{name}_file_b64"] = base64.b64encode(json.dumps(key_data).encode()).decode()
     return fields
 
 
-#: by the names in the charts' tables of pods
+#: Simulated containers, keyed by the names used in the charts' pod tables.
 CONTAINERS = {
     f"role {ROLE}": print_ledger,
     "substrate-cleanup": jobs.delete_named_objects,
-    "substrate-keys": keys,
-    "substrate-genesis": genesis,
-    "substrate-node": node,
-    "ipfs-config": ipfs_config,
+    "substrate-keys": generate_keys,
+    "substrate-genesis": generate_genesis,
+    "substrate-node": start_node,
+    "ipfs-config": configure_ipfs,
     "ipfs-init": ipfs_init,
-    "ipfs-node": ipfs_node,
+    "ipfs-node": start_ipfs_node,
 }

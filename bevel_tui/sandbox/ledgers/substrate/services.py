@@ -1,4 +1,4 @@
-"""The answers of simulated Substrate nodes about their health and their storage."""
+"""Simulates the health and storage endpoints of Substrate nodes."""
 
 from __future__ import annotations
 
@@ -11,30 +11,30 @@ from bevel_tui.sandbox.ledgers.substrate.chain import ChainFollower, read_storag
 from bevel_tui.sandbox.workloads.shared_state import Component, HttpAnswer, PlatformServices, World, answer_json
 
 
-def _answer_health(world: World, component: Component) -> str:
-    """The answer to `system_health`, with the newest finalized block, which the probe pod's script adds."""
+def _report_health(world: World, component: Component) -> str:
+    """Return the `system_health` response, followed by the finalized block details that the probe script appends."""
     node_state = state(world, component.site, component.pod)
     result = {"peers": node_state.peers, "isSyncing": False, "shouldHavePeers": True}
-    answer = json.dumps({"jsonrpc": "2.0", "result": result, "id": 1}, separators=(",", ":"))
+    response = json.dumps({"jsonrpc": "2.0", "result": result, "id": 1}, separators=(",", ":"))
     current_time = time.time()
     block_time = int((current_time - node_state.age) * 1000).to_bytes(8, "little").hex() if node_state.finalized else ""
-    return f"{answer};number={hex(node_state.finalized)};made={block_time and '0x' + block_time};first={node_state.genesis};now={int(current_time)}"
+    return f"{response};number={hex(node_state.finalized)};made={block_time and '0x' + block_time};first={node_state.genesis};now={int(current_time)}"
 
 
-def _answer_rpc(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
-    """The answer to a batch of JSON-RPC requests, or to a probe of the kubelet."""
+def _handle_rpc_request(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
+    """Handle a batch of JSON-RPC requests or a kubelet probe."""
     if method != "POST":
         return HttpAnswer(200)
     try:
-        answers = [
-            {"jsonrpc": "2.0", "id": call["id"], **_answer_call(world, component, call)} for call in json.loads(body)
+        responses = [
+            {"jsonrpc": "2.0", "id": call["id"], **_call_method(world, component, call)} for call in json.loads(body)
         ]
     except (ValueError, LookupError, TypeError):
         return HttpAnswer(400)
-    return answer_json(answers)
+    return answer_json(responses)
 
 
-def _answer_call(world: World, component: Component, call: Mapping[str, Any]) -> dict[str, object]:
+def _call_method(world: World, component: Component, call: Mapping[str, Any]) -> dict[str, object]:
     if call["method"] == "chain_getHeader":
         return {"result": {"number": hex(state(world, component.site, component.pod).finalized)}}
     if call["method"] == "state_getStorage":
@@ -42,4 +42,6 @@ def _answer_call(world: World, component: Component, call: Mapping[str, Any]) ->
     return {"error": {"code": -32601, "message": "Method not found"}}
 
 
-SERVICES = PlatformServices(http={"substrate-rpc": _answer_rpc}, pods={"health": _answer_health}, follow=ChainFollower)
+SERVICES = PlatformServices(
+    http={"substrate-rpc": _handle_rpc_request}, pods={"health": _report_health}, follow=ChainFollower
+)
