@@ -1,1 +1,1 @@
-"""The workload simulator: Kubernetes' controllers and the kubelet, as a pure HTTP client of the API server."""
+"""Simulates the Kubernetes controllers and the kubelet, acting purely as an HTTP client of the API server."""

@@ -1,8 +1,9 @@
-"""The active faults of a sandbox. Simulated kubelets, provisioners and other controllers check them before they act.
+"""Tracks the faults that are active in a sandbox.
 
-A trouble defines the point at which it affects an object, and the resulting messages. Their wording is that of
-Kubernetes, containerd, curl and Bevel's scripts, as in the test data of diagnosis. After its removal, the affected
-objects recover by their own retries.
+Simulated kubelets, provisioners and other controllers check for faults before they act. A `FaultEffect` defines the
+stage at which an object is affected and the messages that result. The messages match those of Kubernetes, containerd,
+curl and Bevel's scripts in the diagnosis test data. Once a fault is removed, the affected objects recover through their
+normal retries.
 """
 
 from __future__ import annotations
@@ -21,21 +22,24 @@ At = Literal[
 
 @dataclass(frozen=True, slots=True)
 class FaultEffect:
-    """The effect of a fault on objects.
+    """Describes how a fault affects objects.
 
-    - `reason` and `message` belong to an event or a waiting state ({image}, {name} and {namespace} are replaced).
-    - `lines` are the container's log before it ends with `exit_code`.
-    - `part` selects the affected containers of a pod. For "init", a pod without init containers is affected in its
-      first container.
-    - `address` is the wrong address in DNS records (empty: no record).
-    - `fills`: the trouble ends when the pod's volume has grown. Likewise, "OOMKilled" ends with a higher memory limit.
+    - `reason` and `message` appear in an event or a waiting state, with {image}, {name} and {namespace} substituted.
+    - `lines` are logged by the container before it exits with `exit_code`.
+    - `part` selects which containers of a pod are affected. If it is "init" and the pod has no init containers, the
+      first container is affected instead.
+    - `address` is the incorrect address to put in DNS records. If it is empty, no record is created.
+    - `fills` marks a full volume, so the effect stops once the pod's volume is expanded. Similarly, "OOMKilled" stops
+      once the memory limit is raised.
 
-    With "answer", the programs at `ports` (empty: all) accept connections and never answer, as after SIGSTOP. The pod
-    stays ready, because probes are not simulated. Its successor works. With "vote", a validator answers but waits in
-    a late round, until its pod is replaced.
+    If `at` is "answer", the processes listening on `ports` (all ports if empty) accept connections but never respond,
+    as if stopped with SIGSTOP. The pod stays ready because probes are not simulated, and a replacement pod works
+    normally.
 
-    With "serve", a server logs `lines` repeatedly while it runs (``{count}`` grows). The trouble that is active at
-    its start stays until the server restarts.
+    If `at` is "vote", a validator still responds but is stuck in a late consensus round until its pod is replaced.
+
+    If `at` is "serve", a server logs `lines` repeatedly, with an increasing ``{count}``. The effect that was active
+    when the server started persists until it restarts.
     """
 
     at: At
@@ -49,39 +53,39 @@ class FaultEffect:
     ports: tuple[int, ...] = ()
 
     def words(self, obj: Object, image: str = "") -> str:
-        """The message for an object, with replaced placeholders."""
+        """Return the message with its placeholders filled in for `obj`."""
         meta = obj["metadata"]
         text = self.message.replace("{image}", image).replace("{name}", str(meta["name"]))
         return text.replace("{namespace}", str(meta.get("namespace") or ""))
 
 
-#: Services stay pending without any event
+#: LoadBalancer Services stay pending, and no events are recorded.
 NO_BALANCER = FaultEffect("balance")
 
 
 @dataclass(slots=True)
 class ActiveFaults:
-    """The active troubles of one sandbox, by the fault that caused them."""
+    """The active fault effects in a sandbox, keyed by the fault that caused them."""
 
     active: dict[str, tuple[FaultEffect, str]] = field(default_factory=dict)
-    #: the sizes of a pod's volumes when it first found them full, by namespace and pod
+    #: The sizes of a pod's volumes when they first filled up, by namespace and pod.
     full: dict[tuple[str, str], list[str]] = field(default_factory=dict)
-    #: the memory limit in bytes with which a container was first killed, by namespace and container
+    #: The memory limit in bytes at which a container was first OOM-killed, by namespace and container.
     exceeded_limits: dict[tuple[str, str], float] = field(default_factory=dict)
-    #: the uid of the pod that hangs, by fault, cluster, namespace and owner
+    #: The UID of each hung pod, by fault, cluster, namespace and owner.
     hung_pods: dict[tuple[str, str, str, str], str] = field(default_factory=dict)
-    #: called after every change
+    #: Callbacks to run whenever a fault is added or removed.
     listeners: list[Callable[[], None]] = field(default_factory=list)
 
-    def strike(self, key: str, trouble: FaultEffect, target: str) -> None:
-        """Add a trouble. `target` is a shell pattern for a name, a namespace, ``namespace/name`` or a cluster."""
-        self.active[key] = (trouble, target)
+    def strike(self, key: str, effect: FaultEffect, target: str) -> None:
+        """Activate a fault effect. `target` is a glob pattern for a name, namespace, ``namespace/name`` or cluster."""
+        self.active[key] = (effect, target)
         self._notify_listeners()
 
     def heal(self, key: str) -> None:
-        """Remove a trouble."""
+        """Deactivate the fault effect that was added under `key`."""
         self.active.pop(key, None)
-        self.hung_pods = {place: uid for place, uid in self.hung_pods.items() if place[0] != key}
+        self.hung_pods = {pod_key: uid for pod_key, uid in self.hung_pods.items() if pod_key[0] != key}
         self._notify_listeners()
 
     def _notify_listeners(self) -> None:
@@ -89,46 +93,52 @@ class ActiveFaults:
             listener()
 
     def unannounced(self, cluster: str) -> bool:
-        """Whether no controller processes the annotations of a cluster's Services."""
+        """Return whether a fault stops the annotations on a cluster's Services from being processed."""
         return any(t.at == "announce" and fnmatch.fnmatch(cluster, target) for t, target in self.active.values())
 
     def has_no_balancer(self, cluster: str) -> bool:
-        """Whether the sandbox's load balancer controller is turned off in a cluster."""
+        """Return whether the sandbox's load balancer controller is disabled in a cluster."""
         return (NO_BALANCER, f"{cluster}/*") in self.active.values()
 
-    def at(self, where: At, cluster: str, obj: Object, image: str = "") -> FaultEffect | None:
-        """The trouble that affects an object at this point. For a pull, the target may also match the `image`."""
-        for trouble, target in self.active.values():
-            if trouble.at == where and (
+    def at(self, stage: At, cluster: str, obj: Object, image: str = "") -> FaultEffect | None:
+        """Return the fault effect that applies to an object at `stage`, if any.
+
+        For pulls, the target can also match `image`.
+        """
+        for effect, target in self.active.values():
+            if effect.at == stage and (
                 target_matches(target, cluster, obj) or (image and fnmatch.fnmatch(image, target))
             ):
-                return trouble
+                return effect
         return None
 
     def is_hung(self, cluster: str, pod: Object, port: int) -> bool:
-        """Whether the program at a pod's port hangs."""
+        """Return whether the process listening on a pod's port is hung."""
         return self.is_stuck("answer", cluster, pod, port)
 
-    def is_stuck(self, where: At, cluster: str, pod: Object, port: int = 0) -> bool:
-        """Whether a trouble affects a pod that it has met first. It spares the pod's successors."""
-        for key, (trouble, target) in self.active.items():
-            if trouble.at == where and port in (trouble.ports or (port,)) and target_matches(target, cluster, pod):
+    def is_stuck(self, stage: At, cluster: str, pod: Object, port: int = 0) -> bool:
+        """Return whether a pod is stuck at `stage`.
+
+        A fault affects only the first matching pod of each workload, so replacement pods work normally.
+        """
+        for key, (effect, target) in self.active.items():
+            if effect.at == stage and port in (effect.ports or (port,)) and target_matches(target, cluster, pod):
                 view = Pod(pod)
-                place = (key, cluster, view.namespace or "", view.owner.name or view.name)
-                if self.hung_pods.setdefault(place, view.uid) == view.uid:
+                pod_key = (key, cluster, view.namespace or "", view.owner.name or view.name)
+                if self.hung_pods.setdefault(pod_key, view.uid) == view.uid:
                     return True
         return False
 
     def typing(self, domain: str) -> FaultEffect | None:
-        """The trouble that affects the DNS records of a domain."""
-        for trouble, target in self.active.values():
-            if trouble.at == "type" and fnmatch.fnmatch(domain, target):
-                return trouble
+        """Return the fault effect that applies to a domain's DNS records, if any."""
+        for effect, target in self.active.values():
+            if effect.at == "type" and fnmatch.fnmatch(domain, target):
+                return effect
         return None
 
 
 def target_matches(target: str, cluster: str, obj: Object) -> bool:
-    """Whether a target pattern matches an object."""
+    """Return whether a fault's target pattern matches an object."""
     meta = obj["metadata"]
     name = str(meta["name"])
     namespace = str(meta.get("namespace") or "")

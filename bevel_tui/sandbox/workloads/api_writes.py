@@ -1,6 +1,6 @@
-"""The simulator's writes to a cluster: those that controllers and kubelets make, and their Events.
+"""Writes objects and Events to a cluster on behalf of the simulated controllers and kubelets.
 
-Every answer updates the `WatchCache` immediately. Objects that were deleted in the meantime cause no error.
+Every response updates the `WatchCache` immediately. Writing to an object that has since been deleted is not an error.
 """
 
 from __future__ import annotations
@@ -22,14 +22,14 @@ T = TypeVar("T")
 
 
 def owned_by(owner: Object) -> dict[str, object]:
-    """The part of a dependent's metadata that names its controller."""
+    """Return the metadata that marks `owner` as the controller of a dependent object."""
     meta = owner["metadata"]
     reference = {"apiVersion": owner["apiVersion"], "kind": owner["kind"], "name": meta["name"], "uid": meta["uid"]}
     return {"ownerReferences": [{**reference, "controller": True, "blockOwnerDeletion": True}]}
 
 
 def controlled_by(obj: Object) -> Object | None:
-    """The controller reference of an object, or None."""
+    """Return the owner reference of an object's controller, or None if it has none."""
     for reference in obj["metadata"].get("ownerReferences") or ():
         if reference.get("controller"):
             return dict(reference)
@@ -37,8 +37,10 @@ def controlled_by(obj: Object) -> Object | None:
 
 
 async def insist(request: Callable[[], Awaitable[T]], *harmless_statuses: int) -> T | None:
-    """Retry until the API server answers, as controllers and kubelets do, because it may be restarting. Returns None
-    for a refusal with a harmless status, and raises ApiError for others."""
+    """Retry a request until the API server responds, as real controllers and kubelets do while it restarts.
+
+    Return None if the request fails with one of `harmless_statuses`, and raise ApiError for any other error status.
+    """
     while True:
         try:
             return await request()
@@ -51,7 +53,7 @@ async def insist(request: Callable[[], Awaitable[T]], *harmless_statuses: int) -
 
 
 class ClusterWriter:
-    """Writes to one cluster."""
+    """Writes objects and Events to one cluster and keeps its cache up to date."""
 
     def __init__(self, client: KubeClient, view: WatchCache) -> None:
         self.client = client
@@ -60,24 +62,24 @@ class ClusterWriter:
         self._counts: dict[str, int] = {}
 
     async def create(self, obj: Object) -> MutableObject | None:
-        """Create an object. Returns None if it exists. Raises ApiError for other refusals."""
-        return self._remember(await insist(lambda: self.client.create(obj), 409))
+        """Create an object, or return None if it already exists. Raise ApiError for any other error."""
+        return self._update_cache(await insist(lambda: self.client.create(obj), 409))
 
-    def _remember(self, answer: MutableObject | None) -> MutableObject | None:
-        if answer is not None:
-            self.view.put(answer)
-        return answer
+    def _update_cache(self, response: MutableObject | None) -> MutableObject | None:
+        if response is not None:
+            self.view.put(response)
+        return response
 
     async def status(self, obj: Object, status: Object) -> None:
-        """Write a status, unless it equals the one in the cache."""
+        """Write an object's status, unless the cached status already matches."""
         meta = obj["metadata"]
-        have = KubeObject(self.view.get(obj["kind"], meta.get("namespace"), meta["name"]) or obj).status
-        # servers omit zeros and empty lists, as Go does
-        if any((have.get(key) or None) != (value or None) for key, value in status.items()):
+        current = KubeObject(self.view.get(obj["kind"], meta.get("namespace"), meta["name"]) or obj).status
+        # The API server omits zeros and empty lists, like Go's omitempty.
+        if any((current.get(key) or None) != (value or None) for key, value in status.items()):
             await self.update_status(obj, **status)
 
     async def update(self, obj: Object, **parts: object) -> MutableObject | None:
-        """Merge parts, such as ``spec``, into an object. Returns None if it does not exist."""
+        """Merge top-level fields such as ``spec`` into an object. Return None if the object does not exist."""
         return await self.patch(obj["kind"], obj["metadata"].get("namespace"), obj["metadata"]["name"], parts)
 
     async def update_status(self, obj: Object, **fields: object) -> None:
@@ -88,20 +90,20 @@ class ClusterWriter:
     async def patch(
         self, kind: str, namespace: str | None, name: str, body: Object, *, subresource: str | None = None
     ) -> MutableObject | None:
-        """Apply a merge patch. Returns None if the object does not exist."""
+        """Apply a merge patch and return the updated object, or None if it does not exist."""
         ref = object_ref(kind, namespace, name)
-        return self._remember(await insist(lambda: self.client.patch(ref, body, subresource=subresource), 404))
+        return self._update_cache(await insist(lambda: self.client.patch(ref, body, subresource=subresource), 404))
 
     async def bind(self, pod: Object, node: str) -> None:
-        """Assign a pod to a node, as the scheduler does. Raises ApiError."""
+        """Bind a pod to a node, as the scheduler does. Raise ApiError on failure."""
         namespace = pod["metadata"]["namespace"]
         name = pod["metadata"]["name"]
         path = f"/api/v1/namespaces/{namespace}/pods/{name}/binding"
         body = build_object("Binding", namespace, name, target={"apiVersion": "v1", "kind": "Node", "name": node})
-        await insist(lambda: self.client.request("POST", path, body=body), 409)  # an earlier attempt lost its answer
+        await insist(lambda: self.client.request("POST", path, body=body), 409)  # An earlier attempt already bound it.
 
     async def delete(self, obj: Object) -> None:
-        """Delete an object without a grace period, as a kubelet does after the last container has ended."""
+        """Delete an object without a grace period, as the kubelet does once a pod's last container has exited."""
         meta = obj["metadata"]
         path = await self.client.path(object_ref(obj["kind"], meta.get("namespace"), meta["name"]))
         body: dict[str, object] = {
@@ -116,17 +118,19 @@ class ClusterWriter:
     # ------------------------------------------------------------ events
 
     def event(self, about: MutableObject, kind: str, reason: str, message: str, component: str) -> None:
-        """Record an Event (`kind` Normal or Warning) about an object. A repeated Event increases its count. Returns
-        immediately."""
+        """Queue an Event about an object and return immediately.
+
+        `kind` is Normal or Warning. Repeating an Event increments its count.
+        """
         self._events.put_nowait((about, kind, reason, message, component))
 
     async def write_events(self) -> None:
-        """Write the recorded Events until cancelled (one task per cluster)."""
+        """Write queued Events until cancelled. Each cluster runs one such task."""
         while True:
             try:
                 await self._write_event(*await self._events.get())
             except ApiError as error:
-                log.debug("an event was not written: %s", error)  # the namespace is going, most likely
+                log.debug("could not write event: %s", error)  # The namespace is probably terminating.
 
     async def _write_event(self, subject: MutableObject, kind: str, reason: str, message: str, component: str) -> None:
         meta = subject["metadata"]

@@ -1,4 +1,4 @@
-"""Commands in simulated containers (``kubectl exec``): a few commands with a useful result although no program runs."""
+"""Simulates ``kubectl exec`` for the few commands that can give a useful result without a real process."""
 
 from __future__ import annotations
 
@@ -8,8 +8,8 @@ from bevel_tui.sandbox.apiserver.command_result import CommandResult
 from bevel_tui.sandbox.workloads.pod_requirements import environment, files
 from bevel_tui.sandbox.workloads.shared_state import World
 
-#: containerd's message if an image does not contain the program
-_NO_PROGRAM = (
+#: containerd's error message for an executable that is not in the image.
+_EXECUTABLE_NOT_FOUND = (
     'OCI runtime exec failed: exec failed: unable to start container process: exec: "{program}": executable file not '
     "found in $PATH"
 )
@@ -18,8 +18,11 @@ _NO_PROGRAM = (
 async def run_command(
     world: World, cluster: str, namespace: str, pod: str, container: str, command: Sequence[str]
 ) -> CommandResult:
-    """Run a command in a container. Commands that end the container's program (``kill 1``, ``quitquitquit`` of
-    Istio's proxy) end the container."""
+    """Run a command in a simulated container.
+
+    Commands that would stop the main process, such as ``kill 1`` or the Istio proxy's ``quitquitquit``, terminate the
+    container.
+    """
     container_run = world.find_container(cluster, namespace, pod, container)
     view = world.sites[cluster].view
     obj = view.get("Pod", namespace, pod)
@@ -41,11 +44,11 @@ async def run_command(
             variables = environment(view, obj, container_run.spec)
             return CommandResult(0, "".join(f"{key}={value}\n" for key, value in variables.items()))
         case ("cat", path):
-            # the files of a deleted Secret stay in a running container
+            # A running container keeps its mounted files even after their Secret is deleted.
             mounted = world.mounted.get(obj["metadata"]["uid"], {}) | files(view, obj, container_run.spec)
             file_content = mounted.get(path)
             missing = CommandResult(1, errors=f"cat: {path}: No such file or directory\n")
             return missing if file_content is None else CommandResult(0, file_content.decode(errors="replace"))
         case _:
-            return CommandResult(126, errors=_NO_PROGRAM.replace("{program}", program))
+            return CommandResult(126, errors=_EXECUTABLE_NOT_FOUND.replace("{program}", program))
     return CommandResult(0)

@@ -1,4 +1,4 @@
-"""The lifecycle of a container: pull, configuration, start, and then a simulated program or a running server."""
+"""Simulates a container's lifecycle: pulling its image, configuring it, and running it as a task or a server."""
 
 from __future__ import annotations
 
@@ -29,20 +29,20 @@ from bevel_tui.sandbox.workloads.pod_requirements import (
 )
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 
-#: seconds for containers without a known behaviour: duration of a task, and start of a server
+#: The task duration and server startup time for containers that have no known behaviour.
 TASK_SECONDS = 0.5
 SERVER_SECONDS = 0.3
-#: seconds until the kubelet notices that a container has ended
+#: How long the kubelet takes to notice that a container has exited.
 SYNC_SECONDS = 1.0
-#: seconds between two synchronizations of a pod with an error
+#: The interval between syncs of a pod that is in an error state.
 RESYNC_SECONDS = 12.0
-#: seconds of the kubelet's back-off after the first restart (doubled each time, at most five minutes)
+#: The kubelet's back-off after the first restart. It doubles each time, up to five minutes.
 BACKOFF_SECONDS = 10.0
 BACKOFF_LIMIT = 300.0
-#: seconds between repeated log lines of a server with a fault
-SAY_SECONDS = 10.0
-#: the error of a container whose network policies block the name service [Go: net/dnsclient]
-_NO_NAMES = FaultEffect(
+#: The interval at which a faulty server repeats its log lines.
+LOG_REPEAT_SECONDS = 10.0
+#: The error that a container logs when network policies block DNS [Go: net/dnsclient].
+_DNS_BLOCKED = FaultEffect(
     "run",
     "Error",
     lines=(
@@ -50,12 +50,12 @@ _NO_NAMES = FaultEffect(
     ),
     part="init",
 )
-#: seconds between checks for certificates in the scripts
+#: The interval at which the charts' scripts poll for certificates.
 POLL_SECONDS = 1.0
 
 
 class RunningPod(Protocol):
-    """What a container needs of its pod."""
+    """The interface through which a container accesses its pod."""
 
     world: World
     site: Site
@@ -80,7 +80,7 @@ class RunningPod(Protocol):
 
 
 class ContainerRun:
-    """The state of one container, as in the pod's status, and its lifecycle."""
+    """Runs one simulated container and tracks the state that appears in the pod's status."""
 
     def __init__(self, pod: RunningPod, spec: Object, *, init: bool) -> None:
         self.pod = pod
@@ -97,24 +97,24 @@ class ContainerRun:
         self._state: MutableObject = {
             "waiting": {"reason": "PodInitializing" if is_initializing else "ContainerCreating"}
         }
-        self._last: dict[str, object] = {}
+        self._last_state: dict[str, object] = {}
         self._lines: list[str] = []
-        #: no line was logged since the last start
+        #: True if nothing has been logged since the container last started.
         self._fresh = True
         self._restored = False
-        #: the exit code if the container is ended from outside
-        self._end: asyncio.Future[int] = asyncio.get_running_loop().create_future()
+        #: Resolves to the exit code when the container is terminated externally.
+        self._exit_code: asyncio.Future[int] = asyncio.get_running_loop().create_future()
 
     def end(self, code: int, *lines: str) -> None:
-        """End the container's program, like a signal or a command in the container. It logs `lines` before."""
-        if not self._end.done():
+        """Log `lines` and terminate the container with exit code `code`, as a signal or an exec command would."""
+        if not self._exit_code.done():
             self._lines += lines
-            self._end.set_result(code)
+            self._exit_code.set_result(code)
 
     # ------------------------------------------------------------ status
 
     def status(self) -> dict[str, object]:
-        """The container's entry in the pod's status."""
+        """Return the container's entry for the pod status."""
         image = self.spec.get("image", "")
         status: dict[str, object] = {
             "name": self.name,
@@ -124,7 +124,7 @@ class ContainerRun:
             "started": "running" in self._state and (self.ready or self.init),
             "restartCount": self.restarts,
             "state": self._state,
-            "lastState": self._last,
+            "lastState": self._last_state,
         }
         if self.started:
             identity = f"{self.pod.pod['metadata']['uid']}{self.name}{self.restarts}"
@@ -132,46 +132,46 @@ class ContainerRun:
         return status
 
     def restore(self, status: ContainerStatus | None) -> bool:
-        """Restore the state that an earlier simulator wrote. Returns False if the container was not running."""
+        """Restore the state that a previous simulator wrote. Return False if the container has to be started again."""
         if status is None:
             return False
         self.restarts = status.restarts
-        self._last = dict(status.part("lastState"))
+        self._last_state = dict(status.part("lastState"))
         self._state = dict(status.part("state"))
         if "terminated" in self._state:
             self.finished = self.started = True
             self._restored = self._state["terminated"].get("exitCode") == 0
             return self._restored
-        part = self._find_part()
+        part = self._find_behaviour()
         is_running_server = "running" in self._state and part is not None and not self._is_task(part)
         self.started = self.ready = self._restored = is_running_server
         return self._restored
 
-    async def _wait(self, reason: str, message: str = "") -> None:
+    async def _set_waiting(self, reason: str, message: str = "") -> None:
         self._state = {"waiting": {"reason": reason, **({"message": message} if message else {})}}
         self.ready = False
         await self.pod.publish()
 
     # ------------------------------------------------------------ lifecycle
 
-    def _find_part(self) -> ContainerBehaviourMatch | None:
+    def _find_behaviour(self) -> ContainerBehaviourMatch | None:
         kind, workload = workload_of(self.site.view, self.pod.pod)
         return self.world.catalogue.find(kind, workload, self.name)
 
     def _is_task(self, part: ContainerBehaviourMatch | None) -> bool:
-        """Whether the container ends by itself."""
+        """Return whether the container runs to completion, as opposed to running as a server."""
         if self.init or (part and part.behaviour.kind == "Job"):
             return True
         kind, _ = workload_of(self.site.view, self.pod.pod)
         return kind == "Job" or (kind == "Pod" and self.pod.policy != "Always")
 
     async def run(self) -> bool:
-        """Run the container, with restarts. Returns whether it succeeded after it has ended permanently."""
+        """Run the container, restarting it as its policy requires, and return whether it ultimately succeeded."""
         if self._restored:
             if self.finished:
                 return True
-            self._keep_mounts(self._find_part())
-            await self._end
+            self._snapshot_mounts(self._find_behaviour())
+            await self._exit_code
         await self._pull_image()
         while True:
             await self._configure()
@@ -201,11 +201,14 @@ class ContainerRun:
             delay = min(delay * 2, BACKOFF_LIMIT)
 
     async def _fail_pull(self, image: str, error: str, cause: str, seconds: float) -> None:
-        """Wait for the next pull. Each synchronization of the pod until then records the same two Events, although
-        nothing is pulled [kubernetes: pkg/kubelet/images/image_manager.go, kuberuntime_container.go]."""
-        await self._wait("ErrImagePull", error)
+        """Report a failed image pull and back off for `seconds`.
+
+        Every pod sync during the back-off records the same two Events, even though no pull is attempted [kubernetes:
+        pkg/kubelet/images/image_manager.go, kuberuntime_container.go].
+        """
+        await self._set_waiting("ErrImagePull", error)
         await self.world.clock.sleep(2.0)
-        await self._wait("ImagePullBackOff", f'Back-off pulling image "{image}": ErrImagePull: {cause}')
+        await self._set_waiting("ImagePullBackOff", f'Back-off pulling image "{image}": ErrImagePull: {cause}')
         while seconds > 0:
             self.pod.event("Normal", "BackOff", f'Back-off pulling image "{image}"')
             self.pod.event("Warning", "Failed", "Error: ImagePullBackOff")
@@ -213,14 +216,14 @@ class ContainerRun:
             seconds -= RESYNC_SECONDS
 
     async def _wait_for_pull(self, image: str) -> None:
-        """Wait while a fault prevents the pull, with the kubelet's attempts, errors and back-off."""
+        """Wait while a fault blocks the image pull, reproducing the kubelet's retries, errors and back-off."""
         world = self.world
         pod = self.pod
-        while (trouble := world.active_faults.at("pull", pod.site.name, pod.pod, image)) is not None:
-            message = trouble.words(pod.pod, image)
-            if trouble.reason == "InvalidImageName":
+        while (effect := world.active_faults.at("pull", pod.site.name, pod.pod, image)) is not None:
+            message = effect.words(pod.pod, image)
+            if effect.reason == "InvalidImageName":
                 pod.event("Warning", "InspectFailed", message)
-                await self._wait(trouble.reason, message)
+                await self._set_waiting(effect.reason, message)
                 await world.clock.sleep(BACKOFF_SECONDS)
             else:
                 pod.event("Warning", "Failed", f'Failed to pull image "{image}": {message}')
@@ -229,33 +232,33 @@ class ContainerRun:
     async def _configure(self) -> None:
         world = self.world
         pod = self.pod
-        while (trouble := world.active_faults.at("configure", pod.site.name, pod.pod)) is not None:
-            pod.event("Warning", "Failed", f"Error: {trouble.words(pod.pod)}")
-            await self._wait(trouble.reason, trouble.words(pod.pod))
+        while (effect := world.active_faults.at("configure", pod.site.name, pod.pod)) is not None:
+            pod.event("Warning", "Failed", f"Error: {effect.words(pod.pod)}")
+            await self._set_waiting(effect.reason, effect.words(pod.pod))
             await world.clock.sleep(BACKOFF_SECONDS)
         find_problem = partial(missing_environment, self.site.view, pod.pod, self.spec)
         async for problem in self.site.view.follow_problem(["ConfigMap", "Secret"], find_problem):
             pod.event("Warning", "Failed", f"Error: {problem}")
-            await self._wait("CreateContainerConfigError", problem)
+            await self._set_waiting("CreateContainerConfigError", problem)
 
     async def _run_once(self) -> int:
-        """Start the container once. Returns its exit code."""
+        """Run the container once and return its exit code."""
         self.pod.event("Normal", "Created", f"Created container: {self.name}")
         self.pod.event("Normal", "Started", f"Started container {self.name}")
         started_at = timestamp()
         self.started = self._fresh = True
         self._state = {"running": {"startedAt": started_at}}
-        await self._flush()  # from now on what the last run wrote is that of the previous one
+        await self._flush()  # From here on, the last run's output is the previous log.
         await self.pod.publish()
-        part = self._find_part()
-        self._keep_mounts(part)
+        part = self._find_behaviour()
+        self._snapshot_mounts(part)
         if part is not None and part.behaviour.serves:
             self.world.server_started(self.site, self.pod.pod)
-        trouble = self._find_trouble()
-        if trouble is not None:
+        effect = self._find_fault_effect()
+        if effect is not None:
             await self.world.clock.sleep(TASK_SECONDS)
-            self._lines += trouble.lines
-        code = await self._do_work(part) if trouble is None else trouble.exit_code
+            self._lines += effect.lines
+        code = await self._do_work(part) if effect is None else effect.exit_code
         if code is None and part is not None and part.behaviour.consensus is not None:
             self._log(part.behaviour.consensus.line)
         if code is None and part is not None and part.behaviour.endorser_line:
@@ -270,8 +273,8 @@ class ContainerRun:
         self._state = {
             "terminated": {
                 "exitCode": code,
-                "reason": trouble.reason if trouble is not None else "Completed" if code == 0 else "Error",
-                **({"message": trouble.message} if trouble is not None and trouble.message else {}),
+                "reason": effect.reason if effect is not None else "Completed" if code == 0 else "Error",
+                **({"message": effect.message} if effect is not None and effect.message else {}),
                 "startedAt": started_at,
                 "finishedAt": timestamp(),
             }
@@ -279,63 +282,71 @@ class ContainerRun:
         return code
 
     async def _run_server(self) -> int:
-        """Run a server until it is ended. A fault that was active at its start is logged repeatedly."""
+        """Run a server until it is terminated, repeatedly logging any fault that was active when it started."""
         world = self.world
         count = 0
-        trouble = world.active_faults.at("serve", self.site.name, self.pod.pod)
-        while trouble is not None and not self._end.done():
-            for line in trouble.lines:
+        effect = world.active_faults.at("serve", self.site.name, self.pod.pod)
+        while effect is not None and not self._exit_code.done():
+            for line in effect.lines:
                 self._log(line.replace("{count}", str(count)))
             await self._flush()
             count += 10
-            await asyncio.wait([self._end], timeout=SAY_SECONDS / world.clock.speed)
-        code = await self._end
-        self._end = asyncio.get_running_loop().create_future()
+            await asyncio.wait([self._exit_code], timeout=LOG_REPEAT_SECONDS / world.clock.speed)
+        code = await self._exit_code
+        self._exit_code = asyncio.get_running_loop().create_future()
         return code
 
-    def _is_volume_full(self, trouble: FaultEffect) -> bool:
-        """Whether the sizes of the pod's volumes are unchanged since they were first full."""
+    def _is_volume_full(self, effect: FaultEffect) -> bool:
+        """Return whether the pod's volumes have not been expanded since they filled up.
+
+        Always true for other faults.
+        """
         view = self.site.view
         key = (self.pod.namespace, self.pod.name)
         claims = [view.read("PersistentVolumeClaim", self.pod.namespace, name) for name in claim_names(self.pod.pod)]
         sizes = [claim.status.text("capacity", "storage") for claim in claims]
-        return not trouble.fills or self.world.active_faults.full.setdefault(key, sizes) == sizes
+        return not effect.fills or self.world.active_faults.full.setdefault(key, sizes) == sizes
 
-    def _has_more_memory(self, trouble: FaultEffect) -> bool:
-        """Whether the container's memory limit has been raised since this trouble first killed it."""
-        if trouble.reason != "OOMKilled":
+    def _has_more_memory(self, effect: FaultEffect) -> bool:
+        """Return whether the container's memory limit has been raised since this fault first OOM-killed it."""
+        if effect.reason != "OOMKilled":
             return False
         limit = number(ContainerSpec(self.spec).limits.get("memory", "")) or 0
         return limit > self.world.active_faults.exceeded_limits.setdefault((self.pod.namespace, self.name), limit)
 
-    def _find_trouble(self) -> FaultEffect | None:
-        """The trouble that ends this container. It affects init containers or the others. If a pod has no init
-        containers, a trouble for them affects its first container. Without access to the name service, the first
-        container of a known chart also ends."""
-        trouble = self.world.active_faults.at("run", self.site.name, self.pod.pod)
-        if trouble is not None and (not self._is_volume_full(trouble) or self._has_more_memory(trouble)):
-            return None
-        if trouble is None and self._find_part() is not None and not resolves(self.site.view, self.pod.pod):
-            trouble = _NO_NAMES
-        if trouble is None or (trouble.part == "init") == self.init:
-            return trouble
-        alone = trouble.part == "init" and not self.pod.init and self.pod.main[0] is self
-        return trouble if alone else None
+    def _find_fault_effect(self) -> FaultEffect | None:
+        """Return the fault effect that makes this container fail, if any.
 
-    def _keep_mounts(self, part: ContainerBehaviourMatch | None) -> None:
-        """Keep the mounted files of a server, which reads them only at its start. Later changes of ConfigMaps do not
-        affect it."""
+        An effect applies either to init containers or to regular containers. If a pod has no init containers, an effect
+        for them applies to its first container instead. The first container of a known chart also fails if network
+        policies block DNS.
+        """
+        effect = self.world.active_faults.at("run", self.site.name, self.pod.pod)
+        if effect is not None and (not self._is_volume_full(effect) or self._has_more_memory(effect)):
+            return None
+        if effect is None and self._find_behaviour() is not None and not resolves(self.site.view, self.pod.pod):
+            effect = _DNS_BLOCKED
+        if effect is None or (effect.part == "init") == self.init:
+            return effect
+        is_fallback_target = effect.part == "init" and not self.pod.init and self.pod.main[0] is self
+        return effect if is_fallback_target else None
+
+    def _snapshot_mounts(self, part: ContainerBehaviourMatch | None) -> None:
+        """Snapshot a server's mounted files.
+
+        A server reads them only at startup, so later changes must not affect it.
+        """
         if part is not None and part.behaviour.serves:
             mounted = self.world.mounted.setdefault(self.pod.pod["metadata"]["uid"], {})
             mounted |= files(self.site.view, self.pod.pod, self.spec)
-            shown_identities = self.world.identities_shown.setdefault(self.pod.pod["metadata"]["uid"], {})
+            tls_secrets = self.world.identities_shown.setdefault(self.pod.pod["metadata"]["uid"], {})
             for name in {part.fill(serves.tls[0]) for serves in part.behaviour.serves if serves.tls}:
                 secret = self.site.view.get("Secret", self.pod.namespace, name)
                 if secret is not None:
-                    shown_identities[name] = dict(KubeObject(secret).data)
+                    tls_secrets[name] = dict(KubeObject(secret).data)
 
     async def _do_work(self, part: ContainerBehaviourMatch | None) -> int | None:
-        """Do the container's work. Returns an exit code, or None for a server that is now ready and keeps running."""
+        """Run the container's simulated work and return its exit code, or None for a server that is now ready."""
         clock = self.world.clock
         task = self._is_task(part)
         if self.name in PROXIES:
@@ -381,25 +392,26 @@ class ContainerRun:
         )
 
     async def _await_secrets(self, part: ContainerBehaviourMatch) -> bool:
-        """Wait for Secrets like the charts' certificates-init with bevel-tui's `healthCheck`: check every second,
-        until a timeout."""
+        """Poll for Secrets once per second until a timeout, like certificates-init with bevel-tui's `healthCheck`
+        values.
+        """
         secret_names = [part.fill(name) for name in part.behaviour.waits_for]
         view = self.site.view
         namespace = self.pod.namespace
         kind = "Orderer" if "orderer" in workload_of(view, self.pod.pod)[1] else "Peer"
 
-        def there() -> bool:
+        def has_secrets() -> bool:
             return all(view.get("Secret", namespace, name) for name in secret_names)
 
         tries = max(int(part.behaviour.patience // POLL_SECONDS), 1)
         for _ in range(tries):
-            if there():
+            if has_secrets():
                 self._log(f"{kind} certificates have been obtained correctly")
                 return True
             self._log(f"{kind} certificates have not been obtained, sleeping for {POLL_SECONDS:.0f}")
             await self._flush()
             try:
-                await asyncio.wait_for(view.until(["Secret"], there), POLL_SECONDS / self.world.clock.speed)
+                await asyncio.wait_for(view.until(["Secret"], has_secrets), POLL_SECONDS / self.world.clock.speed)
             except TimeoutError:
                 continue
         subject = "Orderer" if kind == "Orderer" else "The peer"
@@ -407,24 +419,24 @@ class ContainerRun:
         return False
 
     async def _back_off(self, code: int) -> None:
-        """Wait before the next start in CrashLoopBackOff (the kubelet also does so after a success).
+        """Wait in CrashLoopBackOff before restarting, which the kubelet does even after a successful exit.
 
-        The first restart has no back-off, because the kubelet then only adds the key [kubernetes:
-        pkg/kubelet/kuberuntime/kuberuntime_manager.go, doBackOff].
+        The first restart has no back-off, because the kubelet only creates the back-off entry at that point
+        [kubernetes: pkg/kubelet/kuberuntime/kuberuntime_manager.go, doBackOff].
         """
         self.started = False
         if self.restarts == 0:
             await self.pod.publish()
-            self._last = self._state
+            self._last_state = self._state
             self.restarts = 1
             await self.world.clock.sleep(SYNC_SECONDS)
             return
-        self._last = self._state
+        self._last_state = self._state
         delay = min(BACKOFF_SECONDS * 2 ** (self.restarts - 1), BACKOFF_LIMIT)
         pod_label = f"{self.pod.name}_{self.pod.namespace}({self.pod.pod['metadata']['uid']})"
         self.pod.event("Warning", "BackOff", f"Back-off restarting failed container {self.name} in pod {pod_label}")
         message = f"back-off {delay:.0f}s restarting failed container={self.name} pod={pod_label}"
-        await self._wait("CrashLoopBackOff", message)
+        await self._set_waiting("CrashLoopBackOff", message)
         await self.world.clock.sleep(delay)
         self.restarts += 1
 
@@ -443,7 +455,10 @@ class ContainerRun:
 
 
 def _guess_exit_code(command_line: str, is_task: bool) -> int | None:
-    """The exit code of an unknown container, None if it keeps running. Manual tests can use ``exit 3`` or ``false``."""
+    """Guess the exit code of an unknown container from its command, or return None if it keeps running.
+
+    Manual tests can use ``exit 3`` or ``false`` to make a container fail.
+    """
     match = re.search(r"\bexit (\d+)$", command_line)
     if match:
         return int(match.group(1))

@@ -1,4 +1,4 @@
-"""The work queue that all controllers have. Each object is processed once at a time and retried after errors."""
+"""The base class for all controllers, with a work queue that processes one object at a time and retries on errors."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class Controller:
     """Calls `reconcile` for each changed object of its `kind`, and again if the object changes during the call."""
 
     kind: str
-    #: the source of its Events
+    #: The component name that appears as the source of the controller's Events.
     component: str
 
     def __init__(self, world: World, site: Site) -> None:
@@ -32,7 +32,7 @@ class Controller:
         self.view.listen([self.kind], self._handle_change)
 
     async def reconcile(self, key: Key) -> None:
-        """Do the next step for the object ``(namespace, name)``, which may no longer exist."""
+        """Move the object with the key ``(namespace, name)`` toward its desired state. It may no longer exist."""
         raise NotImplementedError
 
     async def run(self) -> None:
@@ -67,5 +67,5 @@ class Controller:
 
 
 def object_key(obj: Object) -> Key:
-    """The namespace and the name of an object."""
+    """Return an object's namespace and name."""
     return obj["metadata"]["namespace"], obj["metadata"]["name"]

@@ -17,7 +17,7 @@ REVISION = "deployment.kubernetes.io/revision"
 
 
 class ReplicaSets(WorkloadController):
-    """Keeps the number of pods of a ReplicaSet."""
+    """Maintains the desired number of pods for each ReplicaSet."""
 
     kind = "ReplicaSet"
 
@@ -42,7 +42,7 @@ class ReplicaSets(WorkloadController):
 
 
 class Deployments(WorkloadController):
-    """Keeps one ReplicaSet per pod template. The old one is scaled down when the new one is ready."""
+    """Maintains one ReplicaSet per pod template, scaling down old ReplicaSets once the new one is ready."""
 
     kind = "Deployment"
     dependent = "ReplicaSet"
@@ -102,10 +102,10 @@ class Deployments(WorkloadController):
             progress = ("NewReplicaSetAvailable", f'ReplicaSet "{name}" has successfully progressed.')
         else:
             progress = ("ReplicaSetUpdated", f'ReplicaSet "{name}" is progressing.')
-        enough = available >= max(wanted_replicas - wanted_replicas // 4, 0)
+        is_available = available >= max(wanted_replicas - wanted_replicas // 4, 0)
         availability = (
             ("MinimumReplicasAvailable", "Deployment has minimum availability.")
-            if enough
+            if is_available
             else ("MinimumReplicasUnavailable", "Deployment does not have minimum availability.")
         )
         status = {
@@ -115,7 +115,7 @@ class Deployments(WorkloadController):
             "availableReplicas": available,
             "unavailableReplicas": max(wanted_replicas - available, 0) or None,
             "conditions": [
-                build_condition(old_conditions.get("Available"), "Available", enough, *availability),
+                build_condition(old_conditions.get("Available"), "Available", is_available, *availability),
                 build_condition(old_conditions.get("Progressing"), "Progressing", True, *progress),
             ],
         }
@@ -123,7 +123,7 @@ class Deployments(WorkloadController):
 
 
 class DaemonSets(WorkloadController):
-    """Keeps one pod on every node."""
+    """Runs one pod of each DaemonSet on every Kubernetes node."""
 
     kind = "DaemonSet"
 
@@ -134,11 +134,13 @@ class DaemonSets(WorkloadController):
         labels = {label: digest}
         pods = [p for p in self._list_dependents(owner) if not p["metadata"].get("deletionTimestamp")]
         outdated = [p for p in pods if p["metadata"]["labels"].get(label) != digest]
-        on = {assigned_node(p) for p in pods}
+        occupied_nodes = {assigned_node(p) for p in pods}
         for node in nodes:
-            if node not in on and not await self._create_pod(owner, labels, affinity=_node_affinity(owner, node)):
+            if node not in occupied_nodes and not await self._create_pod(
+                owner, labels, affinity=_build_node_affinity(owner, node)
+            ):
                 break
-        # unready pods are replaced at once, others one at a time [kubernetes: pkg/controller/daemon/update.go]
+        # Unready pods are replaced immediately, the rest one at a time [kubernetes: pkg/controller/daemon/update.go].
         broken = [p for p in outdated if not is_ready(p)]
         for pod in broken or (outdated[:1] if all(is_ready(p) for p in pods) else ()):
             await self.writer.delete(pod)
@@ -157,21 +159,21 @@ class DaemonSets(WorkloadController):
         await self._write_status(owner, status)
 
 
-def _node_affinity(owner: MutableObject, node: str) -> dict[str, object]:
-    """The affinity of a DaemonSet's pod, which the scheduler then places on this node."""
+def _build_node_affinity(owner: MutableObject, node: str) -> dict[str, object]:
+    """Return the affinity that makes the scheduler place a DaemonSet's pod on `node`."""
     affinity = Workload(owner).pod_spec.part("affinity")
     fields = [{"key": "metadata.name", "operator": "In", "values": [node]}]
     terms = {"nodeSelectorTerms": [{"matchFields": fields}]}
     return {**affinity, "nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": terms}}
 
 
-def build_condition(before: Object | None, kind: str, true: bool, reason: str, message: str) -> dict[str, object]:
-    """A condition that keeps its timestamps while nothing changes, so that an unchanged status is not written again."""
-    value = "True" if true else "False"
-    if before and (before["status"], before.get("reason"), before.get("message")) == (value, reason, message):
-        return dict(before)
+def build_condition(previous: Object | None, kind: str, is_true: bool, reason: str, message: str) -> dict[str, object]:
+    """Build a condition, reusing the previous timestamps if nothing changed so that the status is not rewritten."""
+    value = "True" if is_true else "False"
+    if previous and (previous["status"], previous.get("reason"), previous.get("message")) == (value, reason, message):
+        return dict(previous)
     current_time = timestamp()
-    transition_time = before["lastTransitionTime"] if before and before["status"] == value else current_time
+    transition_time = previous["lastTransitionTime"] if previous and previous["status"] == value else current_time
     return {
         "type": kind,
         "status": value,

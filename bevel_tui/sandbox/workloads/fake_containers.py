@@ -1,14 +1,12 @@
-"""What the programs of simulated containers can do: one function per script, which reads from the cluster and writes to
-it.
+"""Provides the API through which simulated container scripts read from and write to the cluster.
 
-`World.programs` holds them by the names in the tables of behaviours. A program must read everything that the real script
-reads, and fail if it is missing. Otherwise the sandbox would accept an incorrect plan.
+Each script is simulated by one function, registered in `World.programs` under its name in the behaviour tables. The
+function must read everything that the real script reads and fail if anything is missing, because otherwise the sandbox
+would accept an incorrect plan. It can access only what the real script can: environment variables, arguments, mounted
+files, the Kubernetes API and the network. To fail, it raises `ContainerFailed` with the real script's error message.
 
-A program gets only data that the real script can access: environment, arguments, mounted files, the API and the
-network. To fail, it raises `ContainerFailed` with the script's own message.
-
-The module also sends requests from pods as curl and Java do: to a Service of the cluster, or by a DNS name through a
-gateway.
+This module also sends requests from pods as curl or Java would, either to a Service in the cluster or to a DNS name
+behind a gateway.
 """
 
 from __future__ import annotations
@@ -33,8 +31,8 @@ from bevel_tui.sandbox.workloads.shared_state import Component, HttpAnswer, Site
 from bevel_tui.sandbox.workloads.watch_cache import build_object
 
 
-class ContainerFailed(Exception):  # noqa: N818 - what happened, in the words of the vocabulary
-    """The container ends with `exit_code` after it has logged `message` (which may have several lines)."""
+class ContainerFailed(Exception):  # noqa: N818 - named after the event
+    """Raised to make a container log `message`, which may span several lines, and exit with `exit_code`."""
 
     def __init__(self, exit_code: int, message: str) -> None:
         super().__init__(message)
@@ -44,8 +42,11 @@ class ContainerFailed(Exception):  # noqa: N818 - what happened, in the words of
 
 @dataclass(frozen=True, slots=True)
 class PodContext:
-    """One run of one container. `files` are the mounted ConfigMaps and Secrets by path. `args` is the command with
-    its arguments as one text. `groups` come from the workload's name (``release``)."""
+    """Everything that a simulated script can access during one run of a container.
+
+    `files` maps paths to the contents of mounted ConfigMaps and Secrets. `args` is the command and its arguments as a
+    single string. `groups` are the regex groups captured from the workload name, such as ``release``.
+    """
 
     world: World
     site: Site
@@ -56,7 +57,7 @@ class PodContext:
     args: str
     files: Mapping[str, bytes]
     log: Callable[[str], None]
-    #: writes the collected lines to the log immediately, for containers that do not end
+    #: Writes buffered lines to the log immediately. Long-running containers need this.
     flush: Callable[[], Awaitable[None]]
 
     @property
@@ -66,7 +67,7 @@ class PodContext:
 
     @property
     def release(self) -> str:
-        """The Helm release, from the workload's name or its labels."""
+        """The name of the Helm release, taken from the workload name or the pod's labels."""
         labels = Pod(self.pod).labels
         for key in ("app.kubernetes.io/release", "app.kubernetes.io/instance", "app"):
             if key in labels and "release" not in self.groups:
@@ -80,7 +81,7 @@ class PodContext:
 
     @property
     def has_token(self) -> bool:
-        """Whether the container has its ServiceAccount's token. The programs of Jobs always get it."""
+        """Whether the container has a ServiceAccount token. Job containers are always assumed to have one."""
         spec = self.pod["spec"]
         is_withheld = (
             spec.get("automountServiceAccountToken") is False and spec.get("restartPolicy", "Always") == "Always"
@@ -93,18 +94,18 @@ class PodContext:
         return [str(argument) for argument in self.pod["spec"]["containers"][0].get("args") or ()]
 
     def text(self, path: str) -> str:
-        """A mounted file as text. Empty if the file is not mounted."""
+        """Return the text of a mounted file, or an empty string if it is not mounted."""
         return self.files.get(path, b"").decode(errors="replace")
 
     def search(self, pattern: str, failure: str, exit_code: int = 1) -> re.Match[str]:
-        """The first match in the container's script. Raises ContainerFailed with `failure` if there is none."""
+        """Search the container's script for `pattern`. Raise ContainerFailed with `failure` if there is no match."""
         match = re.search(pattern, self.args)
         if match is None:
             raise self.fail(failure, exit_code)
         return match
 
     def decode_json(self, encoded: bytes, failure: str) -> MutableObject:
-        """A document in Base64, which stands for a binary file. Raises ContainerFailed with `failure` for other data."""
+        """Decode the Base64-encoded JSON that stands in for a binary file, or raise ContainerFailed with `failure`."""
         try:
             document: MutableObject = json.loads(base64.b64decode(encoded))
         except ValueError:
@@ -112,7 +113,7 @@ class PodContext:
         return document
 
     def fail(self, message: str, exit_code: int = 1) -> ContainerFailed:
-        """The exception for a failed container, to be raised by the caller."""
+        """Return a ContainerFailed exception for the caller to raise."""
         return ContainerFailed(exit_code, message)
 
     async def log_and_flush(self, text: str) -> None:
@@ -130,8 +131,10 @@ class PodContext:
             )
 
     async def read(self, kind: str, name: str, *, quiet: bool = False) -> dict[str, bytes] | None:
-        """The data of a ConfigMap or Secret in the pod's namespace. None if it does not exist. `quiet`: the script
-        sends kubectl's answer to /dev/null."""
+        """Return the data of a ConfigMap or Secret in the pod's namespace, or None if it does not exist.
+
+        Set `quiet` if the real script redirects kubectl's output to /dev/null.
+        """
         self._require_token()
         stored_object = await self.site.client.get(ObjectRef("v1", kind, name, self.namespace))
         if stored_object is None:
@@ -144,21 +147,21 @@ class PodContext:
         return {key: str(value).encode() for key, value in data.items()}
 
     async def read_value(self, kind: str, name: str, key: str, *, quiet: bool = False) -> bytes:
-        """Like `read`, for one key. Empty if the object or the key is missing."""
+        """Return one value from a ConfigMap or Secret, or empty bytes if the object or key is missing."""
         data = await self.read(kind, name, quiet=quiet)
         return b"" if data is None else data.get(key, b"")
 
     async def write_missing(self, kind: str, name: str, data: Mapping[str, str | bytes]) -> None:
-        """Create an object unless kubectl get finds it."""
+        """Create a ConfigMap or Secret unless it already exists."""
         if await self.read(kind, name) is None:
             await self.write(kind, name, data)
 
     async def write_certificate(self, name: str, certificate: bytes, key: bytes) -> None:
-        """Create a Secret like kubectl create secret tls."""
+        """Create a TLS Secret, like ``kubectl create secret tls``."""
         await self.write("Secret", name, {"tls.crt": certificate, "tls.key": key}, type="kubernetes.io/tls")
 
     async def write(self, kind: str, name: str, data: Mapping[str, str | bytes], **fields: str) -> bool:
-        """Create an object like kubectl create. Returns False if it exists."""
+        """Create a ConfigMap or Secret, like ``kubectl create``. Return False if it already exists."""
         self._require_token()
         raw = {key: value.encode() if isinstance(value, str) else value for key, value in data.items()}
         body = build_object(kind, self.namespace, name)
@@ -178,7 +181,10 @@ class PodContext:
         return True
 
     async def edit(self, name: str, change: Callable[[dict[str, str]], dict[str, str]]) -> bool:
-        """kubectl get configmap -o json | jq | kubectl replace. False if it is not there or was changed meanwhile."""
+        """Update a ConfigMap, like ``kubectl get configmap -o json | jq | kubectl replace``.
+
+        Return False if the ConfigMap is missing or was modified concurrently.
+        """
         config_map = await self.site.client.get(ObjectRef("v1", "ConfigMap", name, self.namespace))
         if config_map is None:
             return False
@@ -193,15 +199,17 @@ class PodContext:
         return True
 
     async def replace(self, name: str, data: Mapping[str, str]) -> None:
-        """Replace a ConfigMap like `kubectl create configmap --dry-run | kubectl replace`. Labels and other keys are
-        lost."""
+        """Replace a ConfigMap, like ``kubectl create configmap --dry-run | kubectl replace``.
+
+        Its labels and any keys that are not in `data` are lost.
+        """
         body = build_object("ConfigMap", self.namespace, name, data=dict(data))
         ref = ObjectRef("v1", "ConfigMap", name, self.namespace)
         for _ in range(5):
             old = await self.site.client.get(ref)
             if old is None:
                 raise self.fail(f'Error from server (NotFound): configmaps "{name}" not found')
-            # the new object has no labels or annotations, because kubectl replace keeps only what is sent again
+            # kubectl replace keeps only what is sent, so the new object has no labels or annotations.
             body["metadata"]["resourceVersion"] = old["metadata"]["resourceVersion"]
             try:
                 self.site.view.put(await self.site.client.replace(body))
@@ -214,7 +222,7 @@ class PodContext:
         raise self.fail(f"Error from server (Conflict): configmaps {name!r} kept changing")
 
     async def merge(self, kind: str, name: str, data: Mapping[str, bytes]) -> None:
-        """Set the given keys like kubectl patch secret -p. Other keys are kept."""
+        """Set the keys in `data` and leave the others unchanged, like ``kubectl patch secret -p``."""
         self._require_token()
         body = {"data": {key: base64.b64encode(value).decode() for key, value in data.items()}}
         try:
@@ -225,7 +233,7 @@ class PodContext:
         self.log(f"{kind.lower()}/{name} patched")
 
     async def remove(self, kind: str, name: str) -> None:
-        """Delete an object like kubectl delete."""
+        """Delete an object, like ``kubectl delete``."""
         if await self.site.client.delete(ObjectRef("v1", kind, name, self.namespace)):
             self.log(f'{kind.lower()} "{name}" deleted')
         else:
@@ -234,18 +242,18 @@ class PodContext:
     # ------------------------------------------------------------ the network
 
     def find_component(self, address: str) -> Component | None:
-        """The component at ``host:port`` of a Service. None if the pod cannot reach it."""
+        """Return the component behind a Service's ``host:port``, or None if the pod cannot reach it."""
         host, _, port = address.rpartition(":")
         with suppress(Unreachable):
             return in_cluster(self.world, self.site, host, int(port), self.namespace)
         return None
 
-    async def connect(self, address: str, trust: bytes, purpose: str, default_port: int = 443) -> bytes:
-        """Open a TLS connection to ``host[:port]`` as the pod would, verified by the PEM in `trust`. Returns the
-        server's certificate (PEM).
+    async def connect(self, address: str, trust: bytes, error_prefix: str, default_port: int = 443) -> bytes:
+        """Open a TLS connection from the pod to ``host[:port]`` and return the server's PEM certificate.
 
-        In-cluster names lead to Services, and others through the DNS server and a gateway. Raises ContainerFailed
-        with `purpose` and the message of Go's resolver, dialer or TLS.
+        The certificate is verified against the PEM in `trust`. In-cluster hostnames resolve to Services, and other
+        hostnames go through the DNS server and a gateway. On failure, raise ContainerFailed with `error_prefix`
+        followed by Go's DNS, dial or TLS error.
         """
         host, _, port_text = address.partition(":")
         port = int(port_text or default_port)
@@ -255,16 +263,18 @@ class PodContext:
             if backend is not None:
                 problem = backend.verify(host, trust)
                 if problem:
-                    raise self.fail(f"{purpose}: {problem}")
+                    raise self.fail(f"{error_prefix}: {problem}")
                 return backend.certificate or b""
             addresses = self.world.names.addresses(host)
             if not addresses:
-                raise self.fail(f"{purpose}: dial tcp: lookup {host}: no such host")
+                raise self.fail(f"{error_prefix}: dial tcp: lookup {host}: no such host")
             return await self._connect_outside(addresses[0], host, port, trust)
         except Unreachable as error:
-            raise self.fail(f"{purpose}: dial tcp {endpoint}: {error}") from None
+            raise self.fail(f"{error_prefix}: dial tcp {endpoint}: {error}") from None
         except ssl.SSLCertVerificationError as error:
-            raise self.fail(f"{purpose}: tls: failed to verify certificate: x509: {_go_words(error, host)}") from None
+            raise self.fail(
+                f"{error_prefix}: tls: failed to verify certificate: x509: {_format_go_tls_error(error, host)}"
+            ) from None
         except (OSError, TimeoutError) as error:
             reason = "connect: connection refused"
             if isinstance(error, TimeoutError):
@@ -273,7 +283,7 @@ class PodContext:
                 reason = "read: connection reset by peer"
             elif isinstance(error, ssl.SSLError):
                 reason = "EOF"
-            raise self.fail(f"{purpose}: dial tcp {endpoint}: {reason}") from None
+            raise self.fail(f"{error_prefix}: dial tcp {endpoint}: {reason}") from None
 
     async def _connect_outside(self, address: str, host: str, port: int, trust: bytes) -> bytes:
         context = _create_client_context(trust)
@@ -286,13 +296,13 @@ class PodContext:
         return ssl.DER_cert_to_PEM_cert(tls.getpeercert(binary_form=True)).encode()
 
 
-def find_file(files: Mapping[str, bytes], ending: str) -> bytes:
-    """The content of the first file whose path has this ending. Empty if there is none."""
-    return next((data for path, data in files.items() if path.endswith(ending)), b"")
+def find_file(files: Mapping[str, bytes], suffix: str) -> bytes:
+    """Return the contents of the first file whose path ends with `suffix`, or empty bytes if there is none."""
+    return next((data for path, data in files.items() if path.endswith(suffix)), b"")
 
 
 def _create_client_context(trust: bytes | None) -> ssl.SSLContext:
-    """Go and Java accept certificates that Python's strict mode refuses."""
+    """Create a TLS context without Python's strict mode, which rejects certificates that Go and Java accept."""
     context = ssl.create_default_context(cadata=trust.decode() if trust else None)
     context.verify_flags = (context.verify_flags & ~ssl.VERIFY_X509_STRICT) | ssl.VERIFY_X509_PARTIAL_CHAIN
     if trust is None:
@@ -301,21 +311,22 @@ def _create_client_context(trust: bytes | None) -> ssl.SSLContext:
     return context
 
 
-def _go_words(error: ssl.SSLCertVerificationError, host: str) -> str:
+def _format_go_tls_error(error: ssl.SSLCertVerificationError, host: str) -> str:
     if "Hostname mismatch" in str(error) or error.verify_code == 62:
         return f"certificate is not valid for any names, but wanted to match {host}"
     return "certificate signed by unknown authority"
 
 
-_TIMEOUT = 10.0
+_TIMEOUT_SECONDS = 10.0
 
 
 async def request(
     context: PodContext, method: str, url: str, body: bytes = b"", *, trust: bytes | None = None
 ) -> HttpAnswer:
-    """Send an HTTP request. `trust` (PEM) verifies an https server. None accepts any certificate (curl -k).
+    """Send an HTTP request from a pod, or raise Unreachable with a real client's error message.
 
-    Raises Unreachable with the message of a real client.
+    An HTTPS server is verified against the PEM in `trust`. If `trust` is None, any certificate is accepted, like ``curl
+    -k``.
     """
     parts = urlsplit(url)
     secure = parts.scheme == "https"
@@ -324,16 +335,16 @@ async def request(
     path = parts.path or "/"
     component = in_cluster(context.world, context.site, host, port, context.namespace)
     if component is not None:
-        answer = context.world.services.http.get(component.serves.protocol)
-        if answer is None or component.tls != secure:
+        handler = context.world.services.http.get(component.serves.protocol)
+        if handler is None or component.tls != secure:
             raise Unreachable("Empty reply from server")
-        return answer(context.world, component, method, path, body)
+        return handler(context.world, component, method, path, body)
     addresses = context.world.names.addresses(host)
     if not addresses:
         raise Unreachable(f"Could not resolve host: {host}")
     if f"{addresses[0]}:{port}" not in context.world.dial:
         raise Unreachable(f"Failed to connect to {host} port {port}: Connection refused")
-    target = Target(host, port, addresses[0], Dialer(routes=context.world.dial), _TIMEOUT)
+    target = Target(host, port, addresses[0], Dialer(routes=context.world.dial), _TIMEOUT_SECONDS)
     try:
         connection = secured(target, _create_client_context(trust), {}, sni=host) if secure else connected(target, {})
         async with connection as streams:
@@ -343,6 +354,6 @@ async def request(
             )
     except ssl.SSLCertVerificationError as error:
         raise Unreachable(f"PKIX path building failed: {error.verify_message}") from None
-    except ProbeError as no:
-        raise Unreachable(no.words) from None
+    except ProbeError as error:
+        raise Unreachable(error.words) from None
     return HttpAnswer(response.status, response.body)

@@ -1,4 +1,4 @@
-"""The record of a fault that the sandbox can cause."""
+"""Defines the type that describes a fault the sandbox can inject."""
 
 from __future__ import annotations
 
@@ -8,9 +8,12 @@ from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 
 
 class Fault(NamedTuple):
-    """A fault. `code` is the root cause that diagnosis should report. `trouble` affects single objects. Without it,
-    `script` names a function that changes a cluster (`cluster_faults`, `namespace_faults`). `target` is the default
-    target."""
+    """A fault that the sandbox can inject.
+
+    `code` is the root cause that diagnosis should report, and `target` is the default target. `trouble` is the effect
+    on individual objects. If it is None, `script` is the name of a function in `cluster_faults` or `namespace_faults`
+    that modifies the cluster instead.
+    """
 
     name: str
     code: str
@@ -21,5 +24,5 @@ class Fault(NamedTuple):
 
 
 def make_log_fault(name: str, code: str, what: str, *lines: str, part: str = "init") -> Fault:
-    """A fault in which a container logs these lines and ends with an error."""
+    """Create a fault that makes a container log `lines` and exit with an error."""
     return Fault(name, code, what, FaultEffect("run", "Error", "", lines, 1, "init" if part == "init" else "main"))

@@ -1,4 +1,4 @@
-"""The Job controller: it starts pods until enough have succeeded or the backoff limit is reached."""
+"""Simulates the Job controller, which starts pods until enough have succeeded or the backoff limit is reached."""
 
 from __future__ import annotations
 
@@ -93,7 +93,7 @@ class Jobs(WorkloadController):
         uid = job["metadata"]["uid"]
         clock_time = self.clock.now()
         if failed:
-            # 10 s, doubled with every failed pod, like the controller's pod replacement backoff
+            # Like the real controller, back off for 10 s and double the delay with every failed pod.
             due = self._not_before.setdefault(f"{uid}/{failed}", clock_time + 10 * 2 ** (failed - 1))
             if clock_time < due:
                 self._add_later(object_key(job), (due - clock_time) / self.clock.speed + 0.01)
@@ -122,7 +122,7 @@ def _has_used_up_retries(spec: Object, active: list[MutableObject], failed: int)
 
 
 def seconds_until_deadline(job: Object, started: str, speed: float) -> float | None:
-    """The real seconds until a Job's activeDeadlineSeconds have passed. None without a deadline."""
+    """Return the wall-clock seconds left until a Job's activeDeadlineSeconds expires, or None if it has no deadline."""
     deadline = job["spec"].get("activeDeadlineSeconds")
     if deadline is None:
         return None
@@ -130,31 +130,34 @@ def seconds_until_deadline(job: Object, started: str, speed: float) -> float | N
 
 
 def _choose_speed(job: Object, sandbox_speed: float) -> float:
-    """The speed of a Job's time limits. bevel-tui talks to its own Jobs and reads their logs in real time."""
+    """Return the speed factor for a Job's time limits.
+
+    bevel-tui's own Jobs are not sped up, because it interacts with them and reads their logs in real time.
+    """
     return 1.0 if ROLE in Workload(job).labels else sandbox_speed
 
 
 def seconds_since(stamp: str) -> float:
-    """The seconds since a timestamp of the API, by the machine's clock."""
+    """Return the wall-clock seconds that have elapsed since an API timestamp."""
     return (moment() - datetime.fromisoformat(stamp)).total_seconds()
 
 
 def phase(pod: Object) -> str:
-    """A pod's phase (Pending if it has no status)."""
-    status = pod.get("status") or {}  # a view takes six times as long, and the controllers call this for each pod
+    """Return a pod's phase, or Pending if it has no status yet."""
+    status = pod.get("status") or {}  # This runs for every pod, and using a view is six times slower.
     return str(status.get("phase") or "Pending")
 
 
 def is_ready(pod: Object) -> bool:
-    """Whether a pod's Ready condition is true and the pod is not being deleted."""
+    """Return whether a pod's Ready condition is true and the pod is not being deleted."""
     if pod["metadata"].get("deletionTimestamp"):
         return False
-    status = pod.get("status") or {}  # without a view, as in `phase`
+    status = pod.get("status") or {}  # Avoid a view for speed, as in `phase`.
     conditions = status.get("conditions") or ()
     return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
 
 
 def build_conditions(types: tuple[str, ...], reason: str, message: str) -> list[dict[str, object]]:
-    """Conditions that become true now."""
+    """Build conditions of the given types that have just become true."""
     times = dict.fromkeys(("lastProbeTime", "lastTransitionTime"), timestamp())
     return [{"type": kind, "status": "True", "reason": reason, "message": message, **times} for kind in types]

@@ -1,4 +1,4 @@
-"""The nodes of a simulated cluster, and the scheduler that assigns pods to them."""
+"""Simulates a cluster's Kubernetes nodes and the scheduler that assigns pods to them."""
 
 from __future__ import annotations
 
@@ -19,20 +19,20 @@ from bevel_tui.sandbox.workloads.shared_state import Site
 from bevel_tui.sandbox.workloads.watch_cache import WatchCache, build_object
 
 CAPACITY = {"cpu": "16", "memory": "64Gi", "pods": "110", "ephemeral-storage": "200Gi"}
-#: real seconds between heartbeats, because the control plane uses real time
+#: The heartbeat interval. It is in wall-clock time, because the control plane does not use simulated time.
 HEARTBEAT_SECONDS = 10.0
 
 
 def node_addresses(site: int) -> list[str]:
-    """The external addresses of a cluster's nodes."""
+    """Return the external addresses of a cluster's Kubernetes nodes."""
     return [f"127.102.{site}.{number}" for number in (1, 2, 3)]
 
 
 async def create_nodes(site: Site, version: str, kubelet_port: int) -> None:
-    """Create three Ready nodes with names from the cluster's. Their kubelets listen on `kubelet_port`.
+    """Create three Ready nodes, named after the cluster, whose kubelets listen on `kubelet_port`.
 
-    Their external addresses are ``127.102.<site>.<n>``. Like those of load balancers they are loopback addresses, so
-    that no traffic can leave the machine. The dial map leads to the listeners of their node ports.
+    Their external addresses are ``127.102.<site>.<n>``. Like load balancer addresses, these are loopback addresses, so
+    no traffic can leave the machine. The dial map routes their node ports to the listeners.
     """
     safe = "".join(c if c.isalnum() else "-" for c in site.name.lower()).strip("-") or "cluster"
     for number, external in enumerate(node_addresses(site.number), start=1):
@@ -69,7 +69,7 @@ async def create_nodes(site: Site, version: str, kubelet_port: int) -> None:
 
 
 async def keep_alive(cluster_writer: ClusterWriter) -> None:
-    """Renew the nodes' Leases until cancelled. A real control plane marks nodes without heartbeats as not ready."""
+    """Renew the nodes' Leases until cancelled, so that a real control plane does not mark the nodes as NotReady."""
     while True:
         renew_time = moment().strftime("%Y-%m-%dT%H:%M:%S.%fZ")
         for node in cluster_writer.view.all("Node"):
@@ -82,7 +82,7 @@ async def keep_alive(cluster_writer: ClusterWriter) -> None:
 
 
 def sum_requests(pod: Object) -> dict[str, Decimal]:
-    """The CPU and memory requests of a pod."""
+    """Return a pod's total CPU and memory requests."""
     totals = {"cpu": Decimal(0), "memory": Decimal(0)}
     for container in Pod(pod).pod_spec.containers:
         for resource in totals:
@@ -93,7 +93,7 @@ def sum_requests(pod: Object) -> dict[str, Decimal]:
 
 
 def host_ports(pod: Object) -> set[tuple[int, str]]:
-    """The ports of its node that a pod uses, with their protocols."""
+    """Return the host ports that a pod uses, as (port, protocol) pairs."""
     host = pod["spec"].get("hostNetwork")
     return {
         (port["containerPort"] if host else port["hostPort"], port.get("protocol", "TCP"))
@@ -104,7 +104,7 @@ def host_ports(pod: Object) -> set[tuple[int, str]]:
 
 
 def assigned_node(pod: Object) -> str | None:
-    """The node to which its DaemonSet binds a pod [kubernetes: pkg/controller/daemon/util/daemonset_util.go]."""
+    """Return the node that a DaemonSet pod is pinned to [kubernetes: pkg/controller/daemon/util/daemonset_util.go]."""
     affinity = JsonView(pod).part("spec", "affinity", "nodeAffinity")
     for term in affinity.parts("requiredDuringSchedulingIgnoredDuringExecution", "nodeSelectorTerms"):
         for field in term.parts("matchFields"):
@@ -113,9 +113,9 @@ def assigned_node(pod: Object) -> str | None:
 
 
 def find_node(view: WatchCache, pod: Object, chosen: Mapping[str, str]) -> tuple[str | None, str]:
-    """The node for a pod, or None and the scheduler's message with the reason.
+    """Select a node for a pod and return ``(node, "")``, or ``(None, message)`` if the pod is unschedulable.
 
-    `chosen` has the nodes of earlier pods by uid, because the view shows a binding only later.
+    `chosen` maps pod UIDs to earlier scheduling decisions, because bindings take a moment to appear in the cache.
     """
     claims = {name: view.read("PersistentVolumeClaim", pod["metadata"]["namespace"], name) for name in claim_names(pod)}
     for name, claim in claims.items():
@@ -123,27 +123,27 @@ def find_node(view: WatchCache, pod: Object, chosen: Mapping[str, str]) -> tuple
             return None, f'persistentvolumeclaim "{name}" not found'
     nodes = view.read_all("Node")
     if any(claim.phase != "Bound" for claim in claims.values()):
-        return None, _no_node_message(len(nodes), "pod has unbound immediate PersistentVolumeClaims")
+        return None, _format_unschedulable(len(nodes), "pod has unbound immediate PersistentVolumeClaims")
     reasons: Counter[str] = Counter()
     ranks: dict[str, tuple[int, int]] = {}
     for node in nodes:
         placed_pods = _list_placed_pods(view, node.name)
-        reason = _find_obstacle(Pod(pod), node, placed_pods)
+        reason = _find_filter_reason(Pod(pod), node, placed_pods)
         if reason:
             reasons[reason] += 1
         else:
-            ranks[node.name] = (_weigh_neighbours(view, Pod(pod), node, chosen), len(placed_pods))
+            ranks[node.name] = (_compute_spread_penalty(view, Pod(pod), node, chosen), len(placed_pods))
     if ranks:
         return min(ranks, key=lambda name: ranks[name]), ""
-    return None, _no_node_message(len(nodes), ", ".join(f"{count} {reason}" for reason, count in reasons.items()))
+    return None, _format_unschedulable(len(nodes), ", ".join(f"{count} {reason}" for reason, count in reasons.items()))
 
 
 def _list_placed_pods(view: WatchCache, node: str) -> list[Object]:
     return [p for p in view.all("Pod") if p["spec"].get("nodeName") == node and phase(p) in {"Pending", "Running"}]
 
 
-def _find_obstacle(pod: Pod, node: KubeObject, placed_pods: Sequence[Object]) -> str | None:
-    """The scheduler's reason against a node. None if the pod fits beside the pods that are placed there."""
+def _find_filter_reason(pod: Pod, node: KubeObject, placed_pods: Sequence[Object]) -> str | None:
+    """Return the scheduler's reason for filtering out a node, or None if the pod fits alongside `placed_pods`."""
     if not pod.pod_spec.node_selector.items() <= node.labels.items() or assigned_node(pod) not in {None, node.name}:
         return "node(s) didn't match Pod's node affinity/selector"
     if node.spec.flag("unschedulable"):
@@ -161,10 +161,11 @@ def _find_obstacle(pod: Pod, node: KubeObject, placed_pods: Sequence[Object]) ->
     return None
 
 
-def _weigh_neighbours(view: WatchCache, pod: Pod, node: KubeObject, chosen: Mapping[str, str]) -> int:
-    """How much a pod's soft spread constraints and preferred anti-affinities speak against a node.
+def _compute_spread_penalty(view: WatchCache, pod: Pod, node: KubeObject, chosen: Mapping[str, str]) -> int:
+    """Return a node's penalty under a pod's soft spread constraints and preferred anti-affinity rules.
 
-    The constraints are ignored on a node that lacks any of their keys [kubernetes: plugins/podtopologyspread/scoring.go].
+    The constraints are ignored if the node is missing any of their topology keys [kubernetes:
+    plugins/podtopologyspread/scoring.go].
     """
     labels = node.labels
     constraints = [c for c in pod.spec.parts("topologySpreadConstraints") if c["whenUnsatisfiable"] == "ScheduleAnyway"]
@@ -177,9 +178,9 @@ def _weigh_neighbours(view: WatchCache, pod: Pod, node: KubeObject, chosen: Mapp
         wanted_labels = term.mapping("labelSelector", "matchLabels")
         if key not in labels:
             continue
-        near = {other.name for other in view.read_all("Node") if other.labels.get(key) == labels[key]}
+        same_domain = {other.name for other in view.read_all("Node") if other.labels.get(key) == labels[key]}
         total += weight * sum(
-            (other["spec"].get("nodeName") or chosen.get(other["metadata"]["uid"])) in near
+            (other["spec"].get("nodeName") or chosen.get(other["metadata"]["uid"])) in same_domain
             and ("namespaceSelector" in term or other["metadata"]["namespace"] == pod["metadata"]["namespace"])
             and wanted_labels.items() <= Pod(other).labels.items()
             for other in view.all("Pod")
@@ -187,5 +188,5 @@ def _weigh_neighbours(view: WatchCache, pod: Pod, node: KubeObject, chosen: Mapp
     return total
 
 
-def _no_node_message(total: int, reason: str) -> str:
+def _format_unschedulable(total: int, reason: str) -> str:
     return f"0/{total} nodes are available: {reason}. preemption: 0/{total} nodes are available: {total} Preemption is not helpful for scheduling."

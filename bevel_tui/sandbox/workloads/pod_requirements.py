@@ -1,7 +1,7 @@
-"""The objects that a pod needs before it can start, with the kubelet's messages if they are missing.
+"""Resolves the objects that a pod needs in order to start, and produces the kubelet's errors if any are missing.
 
-All functions only read the cache. As in the kubelet, volumes come first (the pod stays ContainerCreating,
-FailedMount), then the environment of each container (CreateContainerConfigError).
+These functions only read from the cache. As in the kubelet, volumes are checked first (FailedMount, with the pod stuck
+in ContainerCreating), followed by each container's environment (CreateContainerConfigError).
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 
 _SOURCES = (("configMapRef", "ConfigMap"), ("secretRef", "Secret"))
 _KEY_SOURCES = (("configMapKeyRef", "ConfigMap"), ("secretKeyRef", "Secret"))
-#: the fields of a pod that variables can have
+#: The pod fields that environment variables can reference.
 _POD_FIELDS = {
     "metadata": {"name", "namespace", "uid"},
     "spec": {"nodeName", "serviceAccountName"},
@@ -28,7 +28,7 @@ def _data_keys(obj: Object) -> set[str]:
 
 
 def read_value(obj: Object, key: str) -> bytes | None:
-    """A data value of a ConfigMap or Secret."""
+    """Return the decoded value of `key` in a ConfigMap or Secret, or None if the key is missing."""
     source = KubeObject(obj)
     if source.kind != "Secret" and key in source.data:
         return str(source.data[key]).encode()
@@ -37,7 +37,7 @@ def read_value(obj: Object, key: str) -> bytes | None:
 
 
 def _list_sources(volume: Object) -> Iterator[tuple[str, str, Object]]:
-    """The ConfigMaps and Secrets behind a volume: kind, name, source."""
+    """Yield (kind, name, source) for each ConfigMap and Secret that backs a volume."""
     if "configMap" in volume:
         source = JsonView(volume["configMap"])
         yield "ConfigMap", source.get("name", ""), source
@@ -52,13 +52,13 @@ def _list_sources(volume: Object) -> Iterator[tuple[str, str, Object]]:
 
 
 def missing_volume(view: WatchCache, pod: Object) -> str | None:
-    """The reason why a volume cannot be mounted, as in the FailedMount event. None if all volumes can be mounted."""
+    """Return the FailedMount message for the first volume that cannot be mounted, or None if all of them can."""
     namespace = pod["metadata"]["namespace"]
     for volume in pod["spec"].get("volumes") or ():
         for kind, name, source in _list_sources(volume):
             if source.get("optional") or not name:
-                # Charts create a ConfigMap volume without a name for the vault type kubernetes. The kubelet mounts
-                # nothing.
+                # With the vault type "kubernetes", the charts create an unnamed ConfigMap volume, which the kubelet
+                # leaves empty.
                 continue
             kind_name = kind.lower()
             source_object = view.get(kind, namespace, name)
@@ -74,8 +74,7 @@ def missing_volume(view: WatchCache, pod: Object) -> str | None:
 
 
 def missing_environment(view: WatchCache, pod: Object, container: Object) -> str | None:
-    """The reason why a container's environment cannot be created (CreateContainerConfigError). None if it can be
-    created."""
+    """Return the CreateContainerConfigError message for a container's environment, or None if it can be resolved."""
     namespace = pod["metadata"]["namespace"]
     for source in container.get("envFrom") or ():
         for field, kind in _SOURCES:
@@ -97,7 +96,7 @@ def missing_environment(view: WatchCache, pod: Object, container: Object) -> str
 
 
 def environment(view: WatchCache, pod: Object, container: Object) -> dict[str, str]:
-    """The environment of a container with resolved references, without optional ones that are missing."""
+    """Return a container's environment with all references resolved, omitting optional ones that are missing."""
     namespace = pod["metadata"]["namespace"]
     variables: dict[str, str] = {}
     for source in container.get("envFrom") or ():
@@ -116,7 +115,7 @@ def environment(view: WatchCache, pod: Object, container: Object) -> dict[str, s
 
 
 def _expand_value(value: str, variables: Mapping[str, str]) -> str:
-    """Expand a value like the kubelet: ``$(NAME)`` is a variable defined above, and ``$$`` is ``$``."""
+    """Expand a value as the kubelet does: ``$(NAME)`` refers to an earlier variable, and ``$$`` is a literal ``$``."""
     return re.sub(
         r"\$(?:\$|\(([^)]*)\))", lambda match: variables.get(match[1], match[0]) if match[1] else match[0][-1], value
     )
@@ -133,7 +132,7 @@ def _resolve_reference(view: WatchCache, pod: Object, namespace: str, origin: Js
 
 
 def files(view: WatchCache, pod: Object, container: Object) -> dict[str, bytes]:
-    """The current files from ConfigMaps and Secrets in a container: absolute path -> content."""
+    """Return the current contents of a container's ConfigMap and Secret mounts, keyed by absolute path."""
     namespace = pod["metadata"]["namespace"]
     volumes: dict[str, dict[str, bytes]] = {}
     for volume in pod["spec"].get("volumes") or ():
@@ -161,24 +160,27 @@ def files(view: WatchCache, pod: Object, container: Object) -> dict[str, bytes]:
 
 
 def command_of(container: Object) -> list[str]:
-    """The command of a container with its arguments."""
+    """Return a container's command followed by its arguments."""
     return [*(container.get("command") or ()), *(container.get("args") or ())]
 
 
 def script_of(pod: Object) -> str:
-    """The arguments of a pod's containers as one text."""
+    """Return the arguments of all of a pod's containers as a single string."""
     return "\n".join(str(argument) for c in pod["spec"].get("containers") or () for argument in c.get("args") or ())
 
 
 def is_restored(view: WatchCache, pod: Object, claim: Object) -> bool:
-    """Whether a claim is older than the pod's StatefulSet. If it is new to the ledger, it has the data of a backup."""
+    """Return whether a claim is older than the pod's StatefulSet.
+
+    If the ledger has not seen such a claim before, it was restored from a backup.
+    """
     owners = (view.get("StatefulSet", pod["metadata"]["namespace"], owner.name) for owner in KubeObject(pod).owners)
-    began = min((str(owner["metadata"]["creationTimestamp"]) for owner in owners if owner), default="")
-    return str(claim["metadata"]["creationTimestamp"]) < began
+    owner_created = min((str(owner["metadata"]["creationTimestamp"]) for owner in owners if owner), default="")
+    return str(claim["metadata"]["creationTimestamp"]) < owner_created
 
 
 def claim_names(pod: Object) -> list[str]:
-    """Names of the PersistentVolumeClaims that a pod mounts."""
+    """Return the names of the PersistentVolumeClaims that a pod mounts."""
     return [
         volume["persistentVolumeClaim"]["claimName"]
         for volume in pod["spec"].get("volumes") or ()
@@ -187,8 +189,10 @@ def claim_names(pod: Object) -> list[str]:
 
 
 def held_elsewhere(view: WatchCache, pod: Object) -> str:
-    """The attach controller's message if pods on other nodes use one of the pod's volumes, and only one node may.
-    Otherwise empty."""
+    """Return a Multi-Attach error if one of the pod's single-node volumes is in use on another node.
+
+    Otherwise, return an empty string.
+    """
     namespace = pod["metadata"]["namespace"]
     node = pod["spec"].get("nodeName")
     for name in claim_names(pod):

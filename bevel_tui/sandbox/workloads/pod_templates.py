@@ -1,4 +1,4 @@
-"""What the controllers of workloads share: their dependents, and the creation of pods from their templates."""
+"""Code shared by the workload controllers, for tracking dependents and creating pods from templates."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ from bevel_tui.sandbox.workloads.watch_cache import build_object
 
 
 def template_hash(template: Object) -> str:
-    """A short hash of a pod template. Equal templates have equal hashes."""
+    """Return a short, deterministic hash of a pod template."""
     text = json.dumps(template, sort_keys=True)
     return hashlib.sha256(text.encode()).hexdigest()[:10]
 
 
 class WorkloadController(Controller):
-    """A controller that also reacts to changes of its dependents and of ServiceAccounts."""
+    """A controller that also reconciles a workload when its dependents or the namespace's ServiceAccounts change."""
 
     dependent = "Pod"
 
@@ -39,7 +39,7 @@ class WorkloadController(Controller):
             self._add((dependent["metadata"]["namespace"], owner["name"]))
 
     def _queue_neighbours(self, _change: str, _kind: str, changed_object: MutableObject) -> None:
-        """Queue all owners in an object's namespace."""
+        """Queue every workload of this kind in the changed object's namespace."""
         for owner in self.view.all(self.kind, changed_object["metadata"]["namespace"]):
             self._add(object_key(owner))
 
@@ -49,7 +49,7 @@ class WorkloadController(Controller):
             await self._sync(owner)
 
     async def _sync(self, owner: MutableObject) -> None:
-        """Do the next step for a workload that is not being deleted, and update its status."""
+        """Reconcile a workload that is not being deleted, and update its status."""
         raise NotImplementedError
 
     def _list_dependents(self, owner: Object) -> list[MutableObject]:
@@ -63,8 +63,11 @@ class WorkloadController(Controller):
     async def _create_pod(
         self, owner: MutableObject, labels: Mapping[str, str], name: str = "", **spec: object
     ) -> bool:
-        """Create a pod from the owner's template. Returns False if its ServiceAccount is missing, which the admission of
-        a real server refuses. Raises ApiError for other refusals."""
+        """Create a pod from the owner's template.
+
+        Return False if its ServiceAccount is missing, since a real API server would reject the pod during admission.
+        Raise ApiError for any other error.
+        """
         namespace, owner_name = object_key(owner)
         name = name or f"{owner_name[:57]}-{secrets.token_hex(3)[:5]}"
         template = Workload(owner).template

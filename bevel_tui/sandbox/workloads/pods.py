@@ -1,6 +1,6 @@
-"""The kubelet, which runs every pod from its start to its end, and the scheduler if there is no real one.
+"""Simulates the kubelet, which runs each pod through its lifecycle, and the scheduler if no real one is running.
 
-Each pod has one task. It waits for changes in the cache and does not poll.
+Each pod has its own task, which waits for cache changes instead of polling.
 """
 
 from __future__ import annotations
@@ -23,16 +23,19 @@ log = logging.getLogger(__name__)
 
 SCHEDULE_SECONDS = 0.1
 CREATE_SECONDS = 0.3
-#: seconds between retries of an action that a fault prevents
+#: The interval between retries of an action that a fault is blocking.
 RETRY_SECONDS = 10.0
-#: initial and maximum delay between two mounts of a volume, doubled each time [kubernetes:
-#: pkg/util/goroutinemap/exponentialbackoff]
+#: The initial and maximum delay between mount attempts. The delay doubles each time [kubernetes:
+#: pkg/util/goroutinemap/exponentialbackoff].
 MOUNT_SECONDS = 0.5
 MOUNT_LIMIT = 122.0
 
 
 class Kubelet:
-    """The pods of one cluster. With `scheduler` False, pods wait until a real scheduler assigns them to a node."""
+    """Runs the pods of one cluster.
+
+    If `scheduler` is False, pods wait for a real scheduler to assign them to a node.
+    """
 
     def __init__(self, world: World, site: Site, *, scheduler: bool = True) -> None:
         self.world = world
@@ -52,7 +55,8 @@ class Kubelet:
             if task is not None:
                 self.world.running.pop((self.site.name, pod["metadata"]["namespace"], pod["metadata"]["name"]), None)
             if task is not None and task.get_name() == "stop":
-                # A real API server deletes in two writes. It keeps the pod if its client hangs up after the first.
+                # A real API server deletes in two writes and keeps the pod if the client disconnects in between, so let
+                # the task finish.
                 task.add_done_callback(lambda _: self._runs.pop(uid, None))
             elif task is not None:
                 del self._runs[uid]
@@ -80,13 +84,13 @@ class Kubelet:
         return current_address or f"10.{self.site.number}.{self._addresses // 250}.{self._addresses % 250 + 1}"
 
     async def stop(self) -> None:
-        """End all pod tasks. The pods are kept."""
+        """Cancel all pod tasks without deleting the pods."""
         await stop_tasks(*self._runs.values())
         self._runs.clear()
 
 
 class PodRun:
-    """The lifecycle of one pod, from Pending to its end."""
+    """Runs one pod through its lifecycle, from Pending to termination."""
 
     def __init__(self, world: World, site: Site, pod: MutableObject, address: str, *, scheduler: bool) -> None:
         self.world = world
@@ -115,7 +119,7 @@ class PodRun:
         self.site.cluster_writer.event(self.pod, kind, reason, message, component)
 
     async def run(self) -> None:
-        """Run the pod until its end."""
+        """Run the pod until it terminates."""
         try:
             if phase(self.pod) == "Running" and self._restore_containers():
                 await self._run_containers()
@@ -141,7 +145,7 @@ class PodRun:
             log.exception("pod %s/%s", self.namespace, self.name)
 
     def _restore_containers(self) -> bool:
-        """Restore a pod that an earlier simulator was running. Returns False if it must be started again."""
+        """Restore a pod that a previous simulator was running. Return False if the pod has to be started again."""
         pod = Pod(self.pod)
         main_statuses = {status.name: status for status in pod.statuses}
         if not all(c.restore(main_statuses.get(c.name)) for c in self.main):
@@ -156,20 +160,20 @@ class PodRun:
         view = self.site.view
         if not self.pod["spec"].get("nodeName") and self.scheduler:
             await self.world.clock.sleep(SCHEDULE_SECONDS)
-            while (trouble := self.world.active_faults.at("schedule", self.site.name, self.pod)) is not None:
-                await self._report_unscheduled(trouble.reason, trouble.message)
+            while (effect := self.world.active_faults.at("schedule", self.site.name, self.pod)) is not None:
+                await self._report_unscheduled(effect.reason, effect.message)
                 await self.world.clock.sleep(RETRY_SECONDS)
             last_reason = ""
 
-            def answer() -> tuple[str | None, str] | None:
-                """A node, or the reason why there is none if it has changed."""
+            def try_schedule() -> tuple[str | None, str] | None:
+                """Try to pick a node. Return None if the pod is still unschedulable for the same reason as before."""
                 node, reason = find_node(view, self.pod, self.site.chosen_nodes)
                 if node:
                     self.site.chosen_nodes[self.pod["metadata"]["uid"]] = node
                 return (node, reason) if node or reason != last_reason else None
 
             while True:
-                node, last_reason = await view.until(["PersistentVolumeClaim", "Node", "Pod"], answer)
+                node, last_reason = await view.until(["PersistentVolumeClaim", "Node", "Pod"], try_schedule)
                 if node:
                     break
                 await self._report_unscheduled("Unschedulable", last_reason)
@@ -177,11 +181,11 @@ class PodRun:
             message = f"Successfully assigned {self.namespace}/{self.name} to {node}"
             self.event("Normal", "Scheduled", message, "default-scheduler")
 
-        def bound() -> MutableObject | None:
+        def find_bound_pod() -> MutableObject | None:
             scheduled_pod = view.get("Pod", self.namespace, self.name)
             return scheduled_pod if scheduled_pod and scheduled_pod["spec"].get("nodeName") else None
 
-        self.pod = await view.until(["Pod"], bound)
+        self.pod = await view.until(["Pod"], find_bound_pod)
         self._set_condition("PodScheduled", True)
 
     async def _report_unscheduled(self, reason: str, message: str) -> None:
@@ -192,11 +196,11 @@ class PodRun:
     async def _mount_volumes(self) -> None:
         view = self.site.view
         delay = MOUNT_SECONDS
-        while (trouble := self.world.active_faults.at("mount", self.site.name, self.pod)) is not None:
-            self.event("Warning", trouble.reason, trouble.words(self.pod))
-            await self.world.clock.sleep(RETRY_SECONDS if trouble.reason == "FailedCreatePodSandBox" else delay)
+        while (effect := self.world.active_faults.at("mount", self.site.name, self.pod)) is not None:
+            self.event("Warning", effect.reason, effect.words(self.pod))
+            await self.world.clock.sleep(RETRY_SECONDS if effect.reason == "FailedCreatePodSandBox" else delay)
             delay = min(delay * 2, MOUNT_LIMIT)
-        # a pod on another node may use a volume that only one node may use [kubernetes: attachdetach/reconciler]
+        # A single-node volume may still be in use on another node [kubernetes: attachdetach/reconciler].
         async for problem in view.follow_problem(["Pod"], lambda: held_elsewhere(view, self.pod)):
             self.event("Warning", "FailedAttachVolume", problem, "attachdetach-controller")
         async for problem in view.follow_problem(["ConfigMap", "Secret"], lambda: missing_volume(view, self.pod)):
@@ -209,8 +213,8 @@ class PodRun:
 
     # ------------------------------------------------------------ status
 
-    def _set_condition(self, kind: str, true: bool, reason: str = "", message: str = "") -> None:
-        new_condition = build_condition(self.conditions.get(kind), kind, true, reason, message)
+    def _set_condition(self, kind: str, is_true: bool, reason: str = "", message: str = "") -> None:
+        new_condition = build_condition(self.conditions.get(kind), kind, is_true, reason, message)
         new_condition.pop("lastUpdateTime", None)
         self.conditions[kind] = {k: v for k, v in new_condition.items() if v != ""} | {"lastProbeTime": None}
 

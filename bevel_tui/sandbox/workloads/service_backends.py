@@ -1,4 +1,4 @@
-"""The backends of Services: the component that a ready pod simulates, and its certificate."""
+"""Resolves Services and in-cluster hostnames to the simulated components behind them, including their certificates."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from bevel_tui.sandbox.workloads.services import target_port
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
 
-class Unreachable(Exception):  # noqa: N818 - what happened, in the words of the vocabulary
-    """No component answers at an address. The text is the message of a dialer."""
+class Unreachable(Exception):  # noqa: N818 - named after the condition
+    """Raised when no component responds at an address. The message imitates a real client's dial error."""
 
 
 def endpoint_pods(site: Site, service: Object) -> list[Object]:
-    """The ready pods in the Service's EndpointSlices."""
+    """Return the ready pods in a Service's EndpointSlices."""
     namespace = service["metadata"]["namespace"]
     name = service["metadata"]["name"]
     ready_pods: list[Object] = []
@@ -35,7 +35,7 @@ def endpoint_pods(site: Site, service: Object) -> list[Object]:
 
 
 def component_behind(world: World, site: Site, namespace: str, name: str, port: int | str) -> Component:
-    """The component behind a Service's port. Raises Unreachable."""
+    """Return the component behind a Service port, or raise Unreachable."""
     service = site.view.get("Service", namespace, name)
     if service is None:
         raise Unreachable("no such host")
@@ -53,32 +53,32 @@ def component_behind(world: World, site: Site, namespace: str, name: str, port: 
 
 
 def of_pod(world: World, site: Site, pod: Object, port: int) -> Component | None:
-    """The component that answers on a pod's port. None if no container listens on it."""
+    """Return the component that listens on a pod's port, or None if there is none."""
     kind, workload = workload_of(site.view, pod)
-    is_described = False
+    is_known_chart = False
     for container in pod["spec"].get("containers") or ():
         part = world.catalogue.find(kind, workload, container["name"])
-        is_described = is_described or part is not None
+        is_known_chart = is_known_chart or part is not None
         container_ports = {p.get("containerPort") for p in container.get("ports") or ()}
         for serves in part.behaviour.serves if part else ():
             if part and (serves.port == port or (serves.port == 0 and port in container_ports)):
                 if serves.after and world.clock.now() < world.ready_since[pod["metadata"]["uid"]] + serves.after:
                     return None
-                return _with_certificate(world, site, pod, part, serves)
-    if is_described:
+                return _build_component(world, site, pod, part, serves)
+    if is_known_chart:
         return None
-    # containers of unknown charts answer plain HTTP on their declared ports
+    # Containers from unknown charts serve plain HTTP on their declared ports.
     declared = {p.get("containerPort") for c in pod["spec"].get("containers") or () for p in c.get("ports") or ()}
     return Component(site, pod, ServedPort(port, "http")) if port in declared or not declared else None
 
 
-def _with_certificate(
+def _build_component(
     world: World, site: Site, pod: Object, part: ContainerBehaviourMatch, serves: ServedPort
 ) -> Component:
     if serves.tls is None:
         return Component(site, pod, serves)
     name, certificate, key = serves.tls
-    # a server reads its certificate only at its start
+    # A server reads its certificate only at startup.
     data = world.identities_shown.get(str(pod["metadata"].get("uid")), {}).get(part.fill(name))
     if data is None:
         data = dict(site.view.read("Secret", pod["metadata"]["namespace"], part.fill(name)).data)
@@ -87,7 +87,7 @@ def _with_certificate(
 
 
 def split_service(host: str, namespace: str) -> tuple[str, str, str | None]:
-    """Split an in-cluster name into service, namespace and pod (``pod.service.namespace.svc.cluster.local``)."""
+    """Split an in-cluster hostname (``pod.service.namespace.svc.cluster.local``) into service, namespace and pod."""
     labels = strip_service_suffix(host).split(".")
     if len(labels) == 1:
         return labels[0], namespace, None
@@ -97,7 +97,7 @@ def split_service(host: str, namespace: str) -> tuple[str, str, str | None]:
 
 
 def is_service_name(site: Site, host: str) -> bool:
-    """Whether the cluster's resolver takes a name for that of a Service or its pod, with the pod's search list."""
+    """Return whether cluster DNS treats `host` as a Service or one of its pods, taking search domains into account."""
     corefile = site.view.read("ConfigMap", COREDNS.namespace, COREDNS.name).data.get("Corefile", "")
     domains = list_cluster_domains(corefile) or [DEFAULT_DOMAIN]
     if host.removesuffix(".").endswith((".svc", *(f".svc.{domain}" for domain in domains))):
@@ -106,7 +106,10 @@ def is_service_name(site: Site, host: str) -> bool:
 
 
 def in_cluster(world: World, site: Site, host: str, port: int, namespace: str = "default") -> Component | None:
-    """The component behind an in-cluster name. None for other names. Raises Unreachable."""
+    """Return the component behind an in-cluster hostname, or None if the hostname is external.
+
+    Raise Unreachable if the hostname does not resolve or the connection fails.
+    """
     if not is_service_name(site, host if "." in host else f"{host}.{namespace}"):
         if host.removesuffix(".").endswith(f".{DEFAULT_DOMAIN}"):
             raise Unreachable("no such host")

@@ -1,4 +1,4 @@
-"""Endpoints for Services, and addresses for all Services of type LoadBalancer."""
+"""Simulates the controllers that maintain Service endpoints and assign addresses to LoadBalancer Services."""
 
 from __future__ import annotations
 
@@ -13,18 +13,19 @@ from bevel_tui.sandbox.workloads.shared_state import Site, World
 from bevel_tui.sandbox.workloads.watch_cache import WatchCache, build_object
 
 LB_SECONDS = 1.5
-#: seconds between retries after the provider refused an address
+#: The interval between retries after the cloud provider fails to assign an address.
 RETRY_SECONDS = 10.0
-#: the zone with the host names of load balancers, which contain their addresses; the test that labels the nodes adds it
+#: The DNS zone for load balancer hostnames, which encode their addresses. It is added by the test that labels the
+#: nodes.
 BALANCER_ZONE = "elb.example.net"
 
 
 def selected_pods(view: WatchCache, service: Object) -> list[MutableObject]:
-    """The pods that a Service selects (none without a selector)."""
+    """Return the pods that a Service selects, or an empty list if it has no selector."""
     selector = service["spec"].get("selector")
     if not selector:
         return []
-    # without a view, which doubles the time of this frequent loop
+    # This loop runs often, and using a view would make it twice as slow.
     return [
         pod
         for pod in view.all("Pod", service["metadata"]["namespace"])
@@ -33,7 +34,7 @@ def selected_pods(view: WatchCache, service: Object) -> list[MutableObject]:
 
 
 def target_port(port: Object, pod: Object) -> int | None:
-    """The container port behind a Service port. None if the pod has no port with that name."""
+    """Return the container port that a Service port targets, or None if the pod has no port with that name."""
     port_reference = port.get("targetPort") or port["port"]
     if isinstance(port_reference, int):
         return port_reference
@@ -47,14 +48,14 @@ def target_port(port: Object, pod: Object) -> int | None:
 
 
 class Endpoints(Controller):
-    """The endpoint controllers. They write one EndpointSlice and the older Endpoints per Service with a selector."""
+    """Maintains an EndpointSlice and a legacy Endpoints object for each Service that has a selector."""
 
     kind = "Service"
     component = "endpoint-controller"
 
     def __init__(self, world: World, site: Site) -> None:
         super().__init__(world, site)
-        self._known: dict[Key, object] = {}
+        self._last_written: dict[Key, object] = {}
         self.view.listen(["Pod"], self._queue_services)
 
     def _queue_services(self, _change: str, _kind: str, pod: MutableObject) -> None:
@@ -68,7 +69,7 @@ class Endpoints(Controller):
         """Write the endpoints of one Service."""
         service = self.view.get("Service", *key)
         if service is None or not service["spec"].get("selector"):
-            self._known.pop(key, None)
+            self._last_written.pop(key, None)
             return
         pods = [
             pod
@@ -85,20 +86,20 @@ class Endpoints(Controller):
             if port is not None
         ]
         state = (service["metadata"]["uid"], ports, [(p["metadata"]["uid"], is_ready(p)) for p in pods])
-        if self._known.get(key) == state:
+        if self._last_written.get(key) == state:
             return
         await self._write_slice(service, pods, ports)
         await self._write_endpoints(service, pods, ports)
-        self._known[key] = state
+        self._last_written[key] = state
 
     async def _write_slice(self, service: Object, pods: list[MutableObject], ports: Sequence[Object]) -> None:
         namespace, name = object_key(service)
-        always = bool(service["spec"].get("publishNotReadyAddresses"))
+        publishes_unready = bool(service["spec"].get("publishNotReadyAddresses"))
         endpoints = [
             {
                 "addresses": [pod["status"]["podIP"]],
                 "conditions": {
-                    "ready": is_ready(pod) or always,
+                    "ready": is_ready(pod) or publishes_unready,
                     "serving": is_ready(pod),
                     "terminating": bool(pod["metadata"].get("deletionTimestamp")),
                 },
@@ -122,7 +123,7 @@ class Endpoints(Controller):
 
     async def _write_endpoints(self, service: Object, pods: list[MutableObject], ports: Sequence[Object]) -> None:
         namespace, name = object_key(service)
-        always = bool(service["spec"].get("publishNotReadyAddresses"))
+        publishes_unready = bool(service["spec"].get("publishNotReadyAddresses"))
         lists: dict[str, list[dict[str, object]]] = {"addresses": [], "notReadyAddresses": []}
         for pod in pods:
             entry = {
@@ -130,7 +131,7 @@ class Endpoints(Controller):
                 "nodeName": pod["spec"].get("nodeName"),
                 "targetRef": _build_target_reference(pod),
             }
-            lists["addresses" if is_ready(pod) or always else "notReadyAddresses"].append(entry)
+            lists["addresses" if is_ready(pod) or publishes_unready else "notReadyAddresses"].append(entry)
         subset = {key: value for key, value in lists.items() if value}
         subsets = [{**subset, "ports": ports}] if subset and ports else []
         if await self.writer.patch("Endpoints", namespace, name, {"subsets": subsets}) is None:
@@ -143,10 +144,10 @@ def _build_target_reference(pod: Object) -> dict[str, object]:
 
 
 class LoadBalancers(Controller):
-    """A cloud's load balancer controller. Every Service of that type gets ``127.101.<cluster>.<n>`` after a delay.
+    """Simulates a cloud load balancer controller, which assigns ``127.101.<cluster>.<n>`` addresses after a delay.
 
-    These are loopback addresses, so that no traffic can leave the machine. The dial map leads to their listeners.
-    If the nodes have the label of EKS, the Service only shows a host name.
+    These are loopback addresses, so no traffic can leave the machine, and the dial map routes them to their listeners.
+    If the nodes have the EKS label, the Service reports a hostname instead of an IP address.
     """
 
     kind = "Service"
@@ -171,12 +172,12 @@ class LoadBalancers(Controller):
         if wait > 0:
             self._add_later(key, wait / self.clock.speed + 0.005)
             return
-        trouble = self.world.active_faults.at("balance", self.site.name, service)
-        if trouble:
-            self._record_event(service, "Warning", trouble.reason, trouble.words(service))
+        effect = self.world.active_faults.at("balance", self.site.name, service)
+        if effect:
+            self._record_event(service, "Warning", effect.reason, effect.words(service))
             self._add_later(key, RETRY_SECONDS / self.clock.speed)
             return
-        if not self.view.all("Node"):  # as in GKE
+        if not self.view.all("Node"):  # GKE behaves this way.
             message = "failed to ensure load balancer: cannot EnsureLoadBalancer() with no hosts"
             self._record_event(service, "Warning", "SyncLoadBalancerFailed", f"Error syncing load balancer: {message}")
             self._add_later(key, RETRY_SECONDS / self.clock.speed)
@@ -198,6 +199,6 @@ class LoadBalancers(Controller):
 
 
 def balancer_addresses(service: Object) -> list[str]:
-    """The addresses of a Service's load balancer."""
+    """Return the IP addresses of a Service's load balancer."""
     entries = [str(entry.get("ip") or entry.get("hostname")) for entry in KubeService(service).balancer_entries]
     return [address_names.read_address(entry, BALANCER_ZONE) or entry for entry in entries]

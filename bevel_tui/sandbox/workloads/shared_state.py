@@ -1,5 +1,4 @@
-"""The shared state of a sandbox's parts: the clusters, simulated time, names, the dial map, and what the platforms
-simulate."""
+"""Holds the state shared across a sandbox: clusters, simulated time, DNS, the dial map and the simulated ledgers."""
 
 from __future__ import annotations
 
@@ -29,8 +28,7 @@ log = logging.getLogger(__name__)
 
 
 class BackgroundTasks:
-    """Background tasks without a waiting caller. References to them are kept, because asyncio may otherwise drop
-    them."""
+    """Holds references to fire-and-forget tasks so that they are not garbage-collected while running."""
 
     def __init__(self) -> None:
         self._tasks: set[asyncio.Task[object]] = set()
@@ -39,31 +37,31 @@ class BackgroundTasks:
         """Start a task in the background."""
         task = asyncio.create_task(work)
         self._tasks.add(task)
-        task.add_done_callback(self._done)
+        task.add_done_callback(self._on_task_done)
 
     async def stop(self) -> None:
-        """End all tasks."""
+        """Cancel all tasks and wait for them to finish."""
         await stop_tasks(*self._tasks)
 
-    def _done(self, task: asyncio.Task[object]) -> None:
+    def _on_task_done(self, task: asyncio.Task[object]) -> None:
         self._tasks.discard(task)
         if not task.cancelled() and task.exception() is not None:
-            log.info("an errand failed: %s", task.exception())
+            log.info("a background task failed: %s", task.exception())
 
 
 class LogSink(Protocol):
-    """Stores the output of containers."""
+    """A destination for container logs."""
 
     async def __call__(
         self, namespace: str, pod: str, container: str, lines: Sequence[str], *, restart: bool, end: bool
     ) -> None:
-        """Append lines. `restart` starts a new log with them, and `end` closes the log after them."""
+        """Append lines to a container's log. `restart` starts a new log first, and `end` closes the log afterwards."""
         ...
 
 
 @dataclass(slots=True)
 class Site:
-    """A simulated cluster from its simulator's view. Its addresses contain `number` (from 1)."""
+    """A cluster as seen by its simulator. `number` starts at 1 and is part of the cluster's IP addresses."""
 
     name: str
     number: int
@@ -72,13 +70,13 @@ class Site:
     cluster_writer: ClusterWriter
     logs: LogSink
     background_tasks: BackgroundTasks = field(default_factory=BackgroundTasks)
-    #: the scheduler's decisions, by the uid of a pod
+    #: The node that the scheduler chose for each pod, by pod UID.
     chosen_nodes: dict[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
 class Component:
-    """A container of a ready pod that answers on one port. `certificate` and `key` are PEM, or None without TLS."""
+    """A container in a ready pod that listens on one port. `certificate` and `key` are PEM, or None without TLS."""
 
     site: Site
     pod: Object
@@ -92,8 +90,7 @@ class Component:
         return self.certificate is not None and self.key is not None
 
     def verify(self, host: str, trust: bytes) -> str | None:
-        """Verify the component's certificate for `host` with the PEM in `trust`. Returns Go's error message, or None
-        if it is valid."""
+        """Verify the certificate for `host` against the PEM in `trust`. Return Go's error message, or None if valid."""
         if not self.tls or self.certificate is None:
             return "tls: first record does not look like a TLS handshake"
         if not signed_by(self.certificate, trust):
@@ -107,7 +104,7 @@ class Component:
 
 @dataclass(frozen=True, slots=True)
 class HttpAnswer:
-    """An HTTP answer. The component needs `seconds` of simulated time for it."""
+    """An HTTP response. `seconds` is the simulated time that the component takes to produce it."""
 
     status: int
     body: bytes = b""
@@ -121,39 +118,39 @@ class HttpAnswer:
 
 
 def answer_json(document: object, status: int = 200, seconds: float = 0.0) -> HttpAnswer:
-    """An HTTP answer with a JSON document."""
+    """Build an HTTP response with a JSON body."""
     return HttpAnswer(status, json.dumps(document).encode(), "application/json", seconds)
 
 
-#: (world, component, method, path, body) -> the answer
+#: An HTTP handler, called with (world, component, method, path, body).
 Answer = Callable[["World", Component, str, str, bytes], HttpAnswer]
 
-#: handles a raw connection until its end
+#: A handler that serves a raw connection until it is closed.
 Connected = Callable[["World", Component, asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
 
 
 class Follower(Protocol):
-    """An object that must receive all changes of the clusters."""
+    """An object that needs to be notified of changes in every cluster."""
 
     def watch(self, site: Site) -> None:
-        """Watch a cluster. Called once, before any deployment there."""
+        """Start watching a cluster. This is called once per cluster, before anything is deployed to it."""
         ...
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PlatformServices:
-    """The answers of platforms' components."""
+    """The request handlers for a platform's simulated components."""
 
     http: Mapping[str, Answer] = field(default_factory=dict)
-    """Answers to HTTP requests, by `Serves.protocol`."""
+    """HTTP request handlers, keyed by `ServedPort.protocol`."""
     raw: Mapping[str, Connected] = field(default_factory=dict)
-    """Handlers for protocols other than HTTP, by `Serves.protocol`."""
+    """Handlers for protocols other than HTTP, keyed by `ServedPort.protocol`."""
     grpc: Mapping[str, Callable[[World, Component, bytes], bytes]] = field(default_factory=dict)
-    """Responses to gRPC requests, by the method's path. They raise GrpcError."""
+    """gRPC handlers, keyed by method path. They raise GrpcError on failure."""
     pods: Mapping[str, Callable[[World, Component], str | None]] = field(default_factory=dict)
-    """Answers to probe pods' checks of a Service, by `reachability.probe_pod.script.Try`. None: no answer."""
+    """Handlers for probe pod checks, keyed by `reachability.probe_pod.script.Try`. None means no response."""
     follow: Callable[[World], Follower] | None = None
-    """Creates the state that all nodes of the sandbox share."""
+    """A factory for the state that all of the platform's nodes in the sandbox share."""
 
 
 class RunningContainer(Protocol):
@@ -163,77 +160,78 @@ class RunningContainer(Protocol):
     spec: Object
 
     def status(self) -> Object:
-        """The container's entry in the pod's status."""
+        """Return the container's entry for the pod status."""
         ...
 
     def end(self, code: int, *lines: str) -> None:
-        """End the container's program, like a signal or a command in the container. It logs `lines` before."""
+        """Log `lines` and terminate the container with exit code `code`, as a signal or an exec command would."""
         ...
 
 
 @dataclass(slots=True)
 class World:
-    """The state of a sandbox. `dial` maps ``address:port`` of load balancers to the loopback ``address:port`` of the
-    listener. `unpullable` has shell patterns of images that no registry provides (faults)."""
+    """The state of a sandbox.
+
+    `dial` maps a load balancer's ``address:port`` to the loopback ``address:port`` of its listener. `unpullable` holds
+    glob patterns for images that a fault has made unavailable.
+    """
 
     clock: Clock
     names: NameServer
     catalogue: Catalogue
-    #: the programs of containers, by the names in the tables of behaviours; each gets the container's `PodContext`
+    #: Simulated container scripts, keyed by their names in the behaviour tables. Each is called with a `PodContext`.
     programs: Mapping[str, Callable[[Any], Awaitable[None]]] = field(default_factory=dict)
-    #: the answers of all platforms' components
+    #: The request handlers of all platforms.
     services: PlatformServices = field(default_factory=PlatformServices)
     sites: dict[str, Site] = field(default_factory=dict)
     dial: dict[str, str] = field(default_factory=dict)
     unpullable: set[str] = field(default_factory=set)
-    #: active faults
     active_faults: ActiveFaults = field(default_factory=ActiveFaults)
-    #: the platforms' state of their ledgers in all clusters, by its class (see `ledger`)
+    #: Each platform's ledger state across all clusters, keyed by its class (see `ledger`).
     ledgers: dict[type, Any] = field(default_factory=dict)
-    #: files from ConfigMaps and Secrets at the start of a server container, by the pod's uid
+    #: The ConfigMap and Secret files that were mounted when a server container started, by pod UID.
     mounted: dict[str, dict[str, bytes]] = field(default_factory=dict)
-    #: the time (`clock.now`) at which a server container became ready, by the pod's uid
+    #: The time (`clock.now`) at which a server container became ready, by pod UID.
     ready_since: dict[str, float] = field(default_factory=dict)
-    #: the Secrets (their `data`) with a server container's certificates, as they were at its start: by the pod's uid,
-    #: then by name
+    #: The `data` of a server container's certificate Secrets at startup, by pod UID and then by Secret name.
     identities_shown: dict[str, dict[str, dict[str, str]]] = field(default_factory=dict)
-    #: the simulated containers, by cluster, namespace and pod
+    #: The simulated containers, by cluster, namespace and pod.
     running: dict[tuple[str, str, str], Sequence[RunningContainer]] = field(default_factory=dict)
-    #: age in days of ledgers' certificates when a deployment creates them
+    #: How many days old ledger certificates already are when a deployment creates them.
     certificate_age: float = 0.0
-    #: the component behind a load balancer's ``address, port``, or behind ``address, port, TLS server name`` (set by
-    #: the gateways)
+    #: Finds the component behind a load balancer's address and port, and optionally a TLS server name. Set by the
+    #: gateways.
     tcp_route: Callable[..., Component | None] | None = None
-    #: the component behind a load balancer's ``address, port`` for an HTTP request to a host, and for TLS a function that
-    #: accepts or refuses the certificate (set by the gateways)
+    #: Finds the component behind a load balancer's address and port for an HTTP request to a host. For TLS, it also
+    #: takes a function that accepts or rejects the certificate. Set by the gateways.
     http_route: Callable[..., Component | None] | None = None
-    #: a node's answer to a JSON-RPC request (set by the ledger)
+    #: Returns a node's response to a JSON-RPC request. Set by the ledger.
     rpc: Callable[[Component, object], object] | None = None
-    #: called for every server container that starts, with its cluster and pod (set by the ledger)
+    #: Called with the cluster and pod whenever a server container starts. Set by the ledger.
     server_started: Callable[[Site, MutableObject], None] = lambda _site, _pod: None
-    #: the binding of each of Vault's Kubernetes auth paths (cluster, namespace, ServiceAccount; the last one applies)
+    #: Maps each Vault Kubernetes auth path to its most recent binding, as (cluster, namespace, ServiceAccount).
     vault: dict[str, tuple[str, str, str]] = field(default_factory=dict)
-    #: runs a container's access to a real Vault (its context, and ``manage`` or ``login``); None: Vault is simulated
+    #: Performs a container's ``manage`` or ``login`` step against a real Vault. If None, Vault is simulated.
     vault_program: Callable[[Any, Literal["manage", "login"]], Awaitable[None]] | None = None
 
     def ledger(self, kind: type[L]) -> L:
-        """A platform's state of its ledgers in all clusters, created on first use."""
+        """Return a platform's sandbox-wide ledger state of type `kind`, creating it on first use."""
         if kind not in self.ledgers:
             self.ledgers[kind] = kind()
         return cast("L", self.ledgers[kind])
 
     def list_pods(self) -> Iterator[tuple[Site, MutableObject]]:
-        """The pods of all clusters."""
+        """Iterate over the pods in all clusters, as (site, pod) pairs."""
         return ((site, pod) for site in self.sites.values() for pod in site.view.all("Pod"))
 
     def read_mounts(self, pod: Object) -> Mapping[str, bytes]:
-        """The files that a pod's servers read at their start, by path."""
+        """Return the files that a pod's servers read at startup, keyed by path."""
         return self.mounted.get(pod["metadata"]["uid"], {})
 
     def find_container(self, cluster: str, namespace: str, pod: str, name: str) -> RunningContainer | None:
-        """A container of a pod that the kubelet runs."""
+        """Return a container that the simulated kubelet is running, or None if there is no such container."""
         return next((run for run in self.running.get((cluster, namespace, pod), ()) if run.name == name), None)
 
     def pullable(self, image: str) -> bool:
-        """Whether an image can be pulled."""
+        """Return whether an image can be pulled."""
         return not any(fnmatch.fnmatch(image, pattern) for pattern in self.unpullable)

@@ -1,4 +1,4 @@
-"""The simulator of one cluster: its view, controllers and kubelet, which start and stop together."""
+"""Runs the cache, controllers and kubelet of one simulated cluster, starting and stopping them together."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def log_sink(client: KubeClient) -> LogSink:
         method = "PUT" if restart else "POST"
         body = "\n".join(lines).encode()
         with contextlib.suppress(ApiError):
-            # a node keeps its logs while the API server is away
+            # A real node keeps its logs while the API server is down, so retry.
             await insist(
                 lambda: client.request(method, path, body=body, query=query, content_type="text/plain", raw=True)
             )
@@ -44,14 +44,17 @@ def log_sink(client: KubeClient) -> LogSink:
 
 
 class Simulator:
-    """Simulates one cluster. With `controllers` False, a real control plane runs the controllers and the scheduler,
-    and only the nodes, the kubelet, the provisioner and the load balancers are simulated."""
+    """Simulates one cluster.
+
+    If `controllers` is False, a real control plane runs the controllers and the scheduler, and only the nodes, kubelet,
+    provisioner and load balancers are simulated.
+    """
 
     def __init__(self, world: World, name: str, number: int, client: KubeClient, *, controllers: bool = True) -> None:
         client.manager = "bevel-tui-simulator"
         view = WatchCache(client)
         self.world = world
-        #: the endpoint from which a real API server reads logs
+        #: The endpoint from which a real API server reads logs.
         self._kubelets = None if controllers else KubeletApi(view)
         sink = log_sink(client) if self._kubelets is None else self._kubelets.write
         self.site = Site(name, number, client, view, ClusterWriter(client, view), sink)
@@ -60,8 +63,10 @@ class Simulator:
         self._kubelet: Kubelet | None = None
 
     async def start(self) -> None:
-        """Start all parts. Returns when nodes and the StorageClass exist and all watches are open. Raises ApiError,
-        OSError."""
+        """Start the simulator, and return once the nodes and StorageClass exist and all watches are open.
+
+        Raise ApiError or OSError on failure.
+        """
         site = self.site
         await site.view.start()
         self.world.sites[site.name] = site
@@ -78,7 +83,7 @@ class Simulator:
         self._kubelet = Kubelet(self.world, site, scheduler=self.controllers)
 
     async def stop(self) -> None:
-        """Stop all parts. The cluster's objects are kept."""
+        """Stop the simulator without deleting the cluster's objects."""
         self.world.sites.pop(self.site.name, None)
         if self._kubelet is not None:
             await self._kubelet.stop()
@@ -90,9 +95,9 @@ class Simulator:
 
 
 class KubeletApi:
-    """Serves the logs of one cluster's containers on the addresses of all its nodes, as kubelets do.
+    """Serves a cluster's container logs on each of its node addresses, as kubelets do.
 
-    A simulated API server keeps the logs itself. A real one only knows the address of a node's kubelet.
+    A simulated API server stores the logs itself, but a real one has to fetch them from the node's kubelet.
     """
 
     def __init__(self, view: WatchCache) -> None:
@@ -101,9 +106,9 @@ class KubeletApi:
         view.listen(["Pod"], self._handle_pod)
 
     async def start(self, addresses: Sequence[str]) -> int:
-        """Listen on these loopback addresses. Returns the port, which is the same on all. Raises OSError."""
+        """Listen on the same port on all the loopback `addresses` and return that port. Raise OSError on failure."""
         app = web.Application()
-        app.router.add_get("/containerLogs/{namespace}/{pod}/{container}", self._answer_log)
+        app.router.add_get("/containerLogs/{namespace}/{pod}/{container}", self._serve_log)
         self._runner = web.AppRunner(app, access_log=None, shutdown_timeout=1.0)
         await self._runner.setup()
         context = CertificateAuthority("bevel-tui simulated kubelets").server_context(list(addresses))
@@ -114,7 +119,7 @@ class KubeletApi:
         return port
 
     async def stop(self) -> None:
-        """End all answers and close the ports."""
+        """Finish all open log streams and close the ports."""
         self.logs.close()
         if self._runner is not None:
             await self._runner.cleanup()
@@ -123,7 +128,7 @@ class KubeletApi:
     async def write(
         self, namespace: str, pod: str, container: str, lines: Sequence[str], *, restart: bool, end: bool
     ) -> None:
-        """Store a container's log lines (a `shared_state.LogSink`)."""
+        """Store a container's log lines. This implements `shared_state.LogSink`."""
         if restart:
             self.logs.restart(namespace, pod, container)
         if lines:
@@ -135,10 +140,10 @@ class KubeletApi:
         if change == "DELETED":
             self.logs.forget(pod["metadata"]["namespace"], pod["metadata"]["name"])
 
-    async def _answer_log(self, request: web.Request) -> web.StreamResponse:
+    async def _serve_log(self, request: web.Request) -> web.StreamResponse:
         query = request.query
-        place = request.match_info
-        key = (place["namespace"], place["pod"], place["container"])
+        path_params = request.match_info
+        key = (path_params["namespace"], path_params["pod"], path_params["container"])
         previous = query.get("previous") in {"true", "1"}
         log = self.logs.get(*key, previous=previous)
         if log is None:

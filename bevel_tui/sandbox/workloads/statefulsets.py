@@ -1,4 +1,7 @@
-"""The StatefulSet controller: numbered pods with their own claims, created in order unless the policy is Parallel."""
+"""Simulates the StatefulSet controller, which creates numbered pods that each have their own volume claims.
+
+Pods are created in order unless the pod management policy is Parallel.
+"""
 
 from __future__ import annotations
 
@@ -13,21 +16,21 @@ from bevel_tui.sandbox.workloads.watch_cache import build_object
 REVISION = "controller-revision-hash"
 
 
-def _revision_of(pod: Object) -> str | None:
+def _get_revision(pod: Object) -> str | None:
     return Pod(pod).labels.get(REVISION)
 
 
 class StatefulSets(WorkloadController):
-    """One cluster's StatefulSet controller."""
+    """The StatefulSet controller of one cluster."""
 
     kind = "StatefulSet"
 
     def __init__(self, world: World, site: Site) -> None:
         super().__init__(world, site)
-        self.view.listen(["PersistentVolumeClaim"], self._claim)
+        self.view.listen(["PersistentVolumeClaim"], self._on_claim_change)
 
-    def _claim(self, change: str, _kind: str, claim: MutableObject) -> None:
-        if change == "DELETED":  # a pod may have waited for it to go
+    def _on_claim_change(self, change: str, _kind: str, claim: MutableObject) -> None:
+        if change == "DELETED":  # A pod may have been waiting for this deletion.
             self._queue_neighbours(change, "", claim)
 
     async def _sync(self, owner: MutableObject) -> None:
@@ -39,7 +42,7 @@ class StatefulSets(WorkloadController):
         await self._run_pass(owner, wanted_replicas, update)
         pods = self._find_pods(owner)
         current_set = self.view.get("StatefulSet", namespace, name) or owner
-        updated = [p for p in pods.values() if _revision_of(p) == update]
+        updated = [p for p in pods.values() if _get_revision(p) == update]
         ready_pods = [p for p in pods.values() if is_ready(p)]
         current = Workload(current_set).status.text("currentRevision") or update
         rolling = Workload(owner).spec.text("updateStrategy", "type") != "OnDelete"
@@ -49,7 +52,7 @@ class StatefulSets(WorkloadController):
             "replicas": len(pods),
             "readyReplicas": len(ready_pods),
             "availableReplicas": len(ready_pods),
-            "currentReplicas": sum(_revision_of(p) == current for p in pods.values()),
+            "currentReplicas": sum(_get_revision(p) == current for p in pods.values()),
             "updatedReplicas": len(updated),
             "currentRevision": current,
             "updateRevision": update,
@@ -58,7 +61,7 @@ class StatefulSets(WorkloadController):
         await self._write_status(owner, status)
 
     async def _adopt_pods(self, owner: MutableObject) -> None:
-        """Become the owner of the pods that a StatefulSet of the same name has left behind."""
+        """Adopt the orphaned pods of a previous StatefulSet with the same name."""
         namespace, name = object_key(owner)
         for number in range(owner["spec"].get("replicas", 1)):
             pod = self.view.get("Pod", namespace, f"{name}-{number}")
@@ -70,11 +73,11 @@ class StatefulSets(WorkloadController):
         return {int(number): pod for number, pod in pods.items() if number.isdigit()}
 
     async def _run_pass(self, owner: MutableObject, wanted_replicas: int, update: str) -> None:
-        """Run one pass with the steps of [kubernetes: pkg/controller/statefulset/stateful_set_control.go,
-        updateStatefulSet].
+        """Run one reconciliation pass that creates, deletes and updates replicas.
 
-        With OrderedReady, a pod that is not ready ends the pass, whatever its template. A pod that never became ready
-        is therefore not replaced after a change of the template until a user deletes it.
+        With OrderedReady, the pass stops at the first pod that is not ready, regardless of its template. As a result, a
+        pod that never became ready is not replaced after a template change until a user deletes it. [kubernetes:
+        pkg/controller/statefulset/stateful_set_control.go, updateStatefulSet]
         """
         pods = self._find_pods(owner)
         ordered = owner["spec"].get("podManagementPolicy", "OrderedReady") == "OrderedReady"
@@ -97,7 +100,7 @@ class StatefulSets(WorkloadController):
             return
         partition = strategy.number("rollingUpdate", "partition")
         for number in sorted((n for n in pods if partition <= n < wanted_replicas), reverse=True):
-            if _revision_of(pods[number]) != update and not Pod(pods[number]).is_being_deleted:
+            if _get_revision(pods[number]) != update and not Pod(pods[number]).is_being_deleted:
                 await self._delete_replica(owner, pods[number])
                 return
             if not is_ready(pods[number]):

@@ -1,4 +1,4 @@
-"""Volumes: a default StorageClass, a provisioner for every class, which also expands volumes, and the binder."""
+"""Simulates storage: a default StorageClass, volume provisioning and expansion for every class, and claim binding."""
 
 from __future__ import annotations
 
@@ -11,27 +11,26 @@ from bevel_tui.sandbox.workloads.shared_state import Site, World
 from bevel_tui.sandbox.workloads.watch_cache import build_object
 
 PROVISIONER = "sandbox.bevel-tui.io/simulated"
-#: annotation of a claim that names who provisions its volume
+#: The claim annotation that identifies the provisioner responsible for its volume.
 STORAGE_PROVISIONER = "volume.kubernetes.io/storage-provisioner"
-#: annotation of a volume that names who created it
+#: The volume annotation that identifies the provisioner that created it.
 PROVISIONED_BY = "pv.kubernetes.io/provisioned-by"
-#: the provisioner of classes whose volumes are created manually
+#: The provisioner of StorageClasses whose volumes are created manually.
 NO_PROVISIONER = "kubernetes.io/no-provisioner"
-#: provisioners of clouds, by the driver that creates the volumes today; each works in its own cloud only
+#: Maps the in-tree cloud provisioners to the CSI drivers that replaced them. Each works only in its own cloud.
 CLOUD_DRIVERS = {
     "kubernetes.io/aws-ebs": "ebs.csi.aws.com",
     "kubernetes.io/azure-disk": "disk.csi.azure.com",
     "kubernetes.io/gce-pd": "pd.csi.storage.gke.io",
 }
 BIND_SECONDS = 0.2
-#: seconds between retries of a provisioner that fails
+#: The interval between retries of a failing provisioner.
 RETRY_SECONDS = 10.0
 _NO_VOLUMES = "no persistent volumes available for this claim and no storage class is set"
 
 
 class Volumes(Controller):
-    """Provisions volumes and binds claims to them. With `binder` False it only provisions, because a real control
-    plane binds."""
+    """Provisions volumes and binds claims to them. If `binder` is False, binding is left to a real control plane."""
 
     kind = "PersistentVolumeClaim"
     component = "persistentvolume-controller"
@@ -40,7 +39,7 @@ class Volumes(Controller):
         super().__init__(world, site)
         self.binder = binder
         self._released: set[str] = set()
-        #: the driver of the cloud that this cluster runs in: that of its oldest volumes
+        #: The driver of the cloud that this cluster runs in, inferred from its oldest volumes.
         self._cloud: str | None = None
         self.view.listen(["StorageClass"], self._queue_all)
         self.view.listen(["Pod"], self._queue_claims)
@@ -48,7 +47,7 @@ class Volumes(Controller):
             self.view.listen(["PersistentVolume"], self._queue_unbound)
 
     async def prepare(self) -> None:
-        """Create the StorageClass `standard`, the default."""
+        """Create the default StorageClass, `standard`."""
         metadata = {"annotations": {DEFAULT_CLASS: "true"}}
         storage_class = build_object("StorageClass", None, "standard", metadata, provisioner=PROVISIONER)
         policies = {"reclaimPolicy": "Delete", "volumeBindingMode": "Immediate", "allowVolumeExpansion": True}
@@ -64,7 +63,7 @@ class Volumes(Controller):
             self._add(object_key(claim))
 
     def _queue_unbound(self, change: str, _kind: str, volume: MutableObject) -> None:
-        """Queue the unbound claims if a volume without a claim appears."""
+        """Queue all unbound claims when an unclaimed volume appears."""
         if change != "DELETED" and not JsonView(volume).value("spec", "claimRef", "uid"):
             for claim in self.view.all("PersistentVolumeClaim"):
                 if KubeObject(claim).phase != "Bound":
@@ -76,7 +75,7 @@ class Volumes(Controller):
                 self._add((pod["metadata"]["namespace"], claim))
 
     async def reconcile(self, key: Key) -> None:
-        """Provision a volume for one claim and bind it, or report the reason why not."""
+        """Provision and bind a volume for one claim, or report why that is not possible."""
         for uid in tuple(self._released):
             await self._release_volume(uid)
             self._released.discard(uid)
@@ -102,22 +101,22 @@ class Volumes(Controller):
         key = object_key(claim)
         if provisioner == NO_PROVISIONER:
             return await self._keep_waiting(claim, "Normal", "FailedBinding", _NO_VOLUMES)
-        late = storage_class.get("volumeBindingMode") == "WaitForFirstConsumer"
-        if late and not any(key[1] in claim_names(p) for p in self.view.all("Pod", key[0])):
+        waits_for_consumer = storage_class.get("volumeBindingMode") == "WaitForFirstConsumer"
+        if waits_for_consumer and not any(key[1] in claim_names(p) for p in self.view.all("Pod", key[0])):
             message = "waiting for first consumer to be created before binding"
             return await self._keep_waiting(claim, "Normal", "WaitForFirstConsumer", message)
         if JsonView(claim).text("spec", "dataSource", "kind") == "VolumeSnapshot" or not self._has_driver(provisioner):
             return await self._leave_to_driver(claim, provisioner)
-        trouble = self.world.active_faults.at("provision", self.site.name, claim)
-        if trouble:
-            self.writer.event(claim, "Warning", trouble.reason, trouble.words(claim), provisioner)
+        effect = self.world.active_faults.at("provision", self.site.name, claim)
+        if effect:
+            self.writer.event(claim, "Warning", effect.reason, effect.words(claim), provisioner)
             await self._set_pending(claim)
             self._add_later(key, RETRY_SECONDS / self.clock.speed)
         else:
             await self._provision_volume(claim, storage_class)
 
     def _has_driver(self, provisioner: str) -> bool:
-        """Whether this cluster has the driver of a provisioner. The driver of another cloud never creates a volume."""
+        """Return whether the cluster has a provisioner's driver. Another cloud's driver never creates a volume."""
         driver = CLOUD_DRIVERS.get(provisioner, provisioner)
         if driver not in CLOUD_DRIVERS.values():
             return True
@@ -133,8 +132,11 @@ class Volumes(Controller):
         return False
 
     async def _leave_to_driver(self, claim: MutableObject, provisioner: str) -> None:
-        """Leave a claim to a driver that this module does not simulate, such as one with snapshots: it acts once the
-        claim has its name [kubernetes: pkg/controller/volume/persistentvolume, provisionClaimOperationExternal]."""
+        """Hand a claim to a driver that this module does not simulate, such as one that restores snapshots.
+
+        The driver acts once the claim is annotated with its name [kubernetes: pkg/controller/volume/persistentvolume,
+        provisionClaimOperationExternal].
+        """
         if self.binder and STORAGE_PROVISIONER not in KubeObject(claim).annotations:
             await self.writer.update(claim, metadata={"annotations": {STORAGE_PROVISIONER: provisioner}})
         message = (
@@ -155,7 +157,7 @@ class Volumes(Controller):
                 await self.writer.delete(volume)
 
     async def _expand_volume(self, claim: MutableObject) -> None:
-        """Expand a volume to the size that its claim requests, without a restart, like a CSI driver's resizer."""
+        """Expand a volume to its claim's requested size without a restart, like a CSI driver's resizer."""
         requested_size = JsonView(claim).mapping("spec", "resources", "requests").get("storage")
         current_size = JsonView(claim).value("status", "capacity", "storage")
         if not requested_size or not current_size or quantity(requested_size) <= quantity(current_size):
@@ -167,8 +169,11 @@ class Volumes(Controller):
         self.writer.event(claim, "Normal", "FileSystemResizeSuccessful", message, "kubelet")
 
     async def _bind_existing(self, claim: MutableObject) -> bool:
-        """Bind a claim to an existing volume: the one that it names, or one that is reserved for it. Returns True if
-        no volume must be provisioned [kubernetes: pkg/controller/volume/persistentvolume, syncUnboundClaim]."""
+        """Bind a claim to the existing volume that it specifies or that is reserved for it.
+
+        Return True if the claim does not need a new volume [kubernetes: pkg/controller/volume/persistentvolume,
+        syncUnboundClaim].
+        """
         meta = claim["metadata"]
         volume_name = claim["spec"].get("volumeName")
         if not self.binder:
@@ -228,10 +233,16 @@ class Volumes(Controller):
         message = f"Successfully provisioned volume {name}"
         self.writer.event(claim, "Normal", "ProvisioningSucceeded", message, provisioner)
 
-    async def _record_binding(self, claim: Object, volume: Object, storage_class: str | None, notes: Object) -> None:
-        """Record the binding in a claim and its volume."""
+    async def _record_binding(
+        self, claim: Object, volume: Object, storage_class: str | None, extra_annotations: Object
+    ) -> None:
+        """Mark a claim and its volume as bound."""
         await self.writer.update_status(volume, phase="Bound")
-        annotations = {"pv.kubernetes.io/bind-completed": "yes", "pv.kubernetes.io/bound-by-controller": "yes", **notes}
+        annotations = {
+            "pv.kubernetes.io/bind-completed": "yes",
+            "pv.kubernetes.io/bound-by-controller": "yes",
+            **extra_annotations,
+        }
         spec = {"volumeName": volume["metadata"]["name"]}
         if storage_class:
             spec["storageClassName"] = storage_class

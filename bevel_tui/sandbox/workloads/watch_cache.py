@@ -1,7 +1,7 @@
-"""The simulator's cache of one cluster, fed by one watch per kind, with functions to wait for changes.
+"""Caches the objects of one cluster using one watch per kind, and lets callers wait for changes without polling.
 
-The module does not poll. Answers to the simulator's own writes update the cache immediately, so that a controller
-does not repeat an action because its watch is late.
+Responses to the simulator's own writes update the cache immediately, so that a controller does not repeat an action
+just because its watch is lagging.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ T = TypeVar("T")
 
 log = logging.getLogger(__name__)
 
-#: kinds that are watched in every simulated cluster: kind -> apiVersion
+#: The kinds that are watched in every simulated cluster, mapped to their apiVersion.
 CORE: Mapping[str, str] = {
     "Namespace": "v1",
     "Node": "v1",
@@ -45,7 +45,7 @@ CORE: Mapping[str, str] = {
     "NetworkPolicy": "networking.k8s.io/v1",
     "CustomResourceDefinition": "apiextensions.k8s.io/v1",
 }
-#: kinds of the gateways, watched after their CRDs are established
+#: Gateway kinds, which are watched once their CRDs are established.
 ROUTES: Mapping[str, str] = {
     **dict.fromkeys(("Mapping", "TCPMapping", "Listener", "Host", "TLSContext"), AMBASSADOR_API),
     **dict.fromkeys(("Gateway", "ReferenceGrant", *GATEWAY_API_ROUTES), GATEWAY_API),
@@ -58,23 +58,23 @@ API_VERSIONS: Mapping[str, str] = {
     "Lease": "coordination.k8s.io/v1",
 }
 
-#: seconds between attempts while an API server is away
+#: Seconds between retries while an API server is unavailable.
 AWAY = 0.5
-#: Helm's release records are excluded, because they are large and numerous, and no pod mounts them
-_FIELDS = {"Secret": WITHOUT_HELM_RECORDS}
+#: Helm's release records are excluded because they are large and numerous, and no pod mounts them.
+_FIELD_SELECTORS = {"Secret": WITHOUT_HELM_RECORDS}
 
 
 def object_ref(kind: str, namespace: str | None, name: str) -> ObjectRef:
-    """The reference of an object whose kind the sandbox watches."""
+    """Return an ObjectRef for an object of a kind that the sandbox knows."""
     return ObjectRef(API_VERSIONS[kind], kind, name, namespace)
 
 
 def build_object(
     kind: str, namespace: str | None, name: str, metadata: Object | None = None, **fields: object
 ) -> MutableObject:
-    """A new object of a kind that the sandbox knows. `metadata` has further fields, such as labels."""
-    place = {"name": name, "namespace": namespace} if namespace else {"name": name}
-    return {"apiVersion": API_VERSIONS[kind], "kind": kind, "metadata": place | dict(metadata or ()), **fields}
+    """Build an object of a kind that the sandbox knows. `metadata` supplies extra metadata, such as labels."""
+    identity = {"name": name, "namespace": namespace} if namespace else {"name": name}
+    return {"apiVersion": API_VERSIONS[kind], "kind": kind, "metadata": identity | dict(metadata or ()), **fields}
 
 
 def _resource_version(obj: Object) -> int:
@@ -85,7 +85,7 @@ def _resource_version(obj: Object) -> int:
 
 
 class WatchCache:
-    """The cache of one cluster, with notifications of changes. Call `start` before use and `stop` at the end."""
+    """A cache of one cluster's objects, with change notifications. Call `start` before use and `stop` afterwards."""
 
     def __init__(self, client: KubeClient) -> None:
         self.client = client
@@ -97,29 +97,31 @@ class WatchCache:
     # ------------------------------------------------------------ reading
 
     def get(self, kind: str, namespace: str | None, name: str) -> MutableObject | None:
-        """One object from the cache."""
+        """Return an object from the cache, or None if it does not exist."""
         return self._objects[kind].get((namespace, name))
 
     def read(self, kind: str, namespace: str | None, name: str) -> KubeObject:
-        """Like `get`, as a view. It is empty if the object does not exist."""
+        """Return an object wrapped in a KubeObject, which is empty if the object does not exist."""
         return KubeObject(self.get(kind, namespace, name))
 
     def read_all(self, kind: str, namespace: str | None = None) -> list[KubeObject]:
-        """Like `all`, as views."""
+        """Return the same objects as `all`, each wrapped in a KubeObject."""
         return [KubeObject(obj) for obj in self.all(kind, namespace)]
 
     def all(self, kind: str, namespace: str | None = None) -> list[MutableObject]:
-        """All objects of a kind, or those in one namespace."""
+        """Return all objects of a kind, optionally limited to one namespace."""
         objects = self._objects[kind]
         if namespace is None:
             return list(objects.values())
         return [obj for (object_namespace, _), obj in objects.items() if object_namespace == namespace]
 
-    async def until(self, kinds: Iterable[str], question: Callable[[], T | None]) -> T:
-        """Wait until `question` returns a true value, and return it. It is called now and after every change of one
-        of `kinds`."""
+    async def until(self, kinds: Iterable[str], condition: Callable[[], T | None]) -> T:
+        """Wait until `condition` returns a truthy value, and return that value.
+
+        `condition` is evaluated immediately and again whenever an object of one of `kinds` changes.
+        """
         kinds = tuple(kinds)
-        while not (answer := question()):
+        while not (result := condition()):
             waiter: asyncio.Future[None] = asyncio.get_running_loop().create_future()
             for kind in kinds:
                 self._waiters[kind].add(waiter)
@@ -128,10 +130,10 @@ class WatchCache:
             finally:
                 for kind in kinds:
                     self._waiters[kind].discard(waiter)
-        return answer
+        return result
 
     async def follow_problem(self, kinds: Iterable[str], find_problem: Callable[[], str | None]) -> AsyncIterator[str]:
-        """Yield a problem, and each other one that follows from a change of `kinds`, until there is none."""
+        """Yield each new result of `find_problem` until it reports no problem, rechecking whenever `kinds` change."""
 
         def has_changed() -> bool:
             return find_problem() != problem
@@ -147,10 +149,10 @@ class WatchCache:
             for obj in list(self._objects[kind].values()):
                 listener("ADDED", kind, obj)
 
-    # ------------------------------------------------------------ feeding
+    # ------------------------------------------------------------ updating
 
     def put(self, obj: MutableObject) -> None:
-        """Update the cache with an object from the server's answer, unless the cache has a newer version."""
+        """Store an object from an API response, unless the cache already has the same or a newer version."""
         kind = obj["kind"]
         meta = obj["metadata"]
         key = (meta.get("namespace"), meta["name"])
@@ -187,30 +189,33 @@ class WatchCache:
     # ------------------------------------------------------------ lifecycle
 
     async def start(self) -> None:
-        """Open the watches. Returns when every kind has been listed once."""
-        ready = [self._follow(kind, version) for kind, version in CORE.items()]
-        self.listen(["CustomResourceDefinition"], self._route_kinds)
+        """Open the watches, and return once every kind has been listed."""
+        ready = [self._start_watch(kind, version) for kind, version in CORE.items()]
+        self.listen(["CustomResourceDefinition"], self._on_crd_change)
         await gather_or_stop(*ready)
 
     async def stop(self) -> None:
-        """End all watches."""
+        """Stop all watches."""
         await stop_tasks(*self._tasks.values())
         self._tasks.clear()
 
-    def _follow(self, kind: str, api_version: str) -> asyncio.Future[None]:
+    def _start_watch(self, kind: str, api_version: str) -> asyncio.Future[None]:
         synced: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self._tasks[kind] = asyncio.create_task(self._watch(kind, api_version, synced), name=f"watch {kind}")
         return synced
 
     async def _watch(self, kind: str, api_version: str, synced: asyncio.Future[None]) -> None:
-        """Feed the cache until the server no longer has the kind. After any other error the watch is opened again: an
-        API server that is busy or away answers later."""
+        """Keep the cache updated until the server no longer serves the kind.
+
+        After the initial list, any other error reopens the watch, because a busy or unavailable API server will
+        recover.
+        """
         while True:
             try:
-                await self._feed(kind, api_version, synced)
+                await self._consume_watch(kind, api_version, synced)
             except ApiError as error:
                 if synced.done() and error.status != 404:
-                    log.info("the watch of %s is opened again: %s", kind, error)
+                    log.info("reopening the watch of %s: %s", kind, error)
                     await asyncio.sleep(AWAY)
                     continue
                 if not synced.done():
@@ -219,10 +224,13 @@ class WatchCache:
                     self.drop(obj)
                 return
 
-    async def _feed(self, kind: str, api_version: str, synced: asyncio.Future[None]) -> None:
-        """Feed the cache from one watch. Objects that were deleted before it began are dropped. Raises ApiError."""
+    async def _consume_watch(self, kind: str, api_version: str, synced: asyncio.Future[None]) -> None:
+        """Update the cache from a single watch, dropping objects deleted before it started.
+
+        Raise ApiError on failure.
+        """
         old_objects = {obj["metadata"].get("uid"): obj for obj in self.all(kind)}
-        async for change, obj in self.client.watch(api_version, kind, fields=_FIELDS.get(kind)):
+        async for change, obj in self.client.watch(api_version, kind, fields=_FIELD_SELECTORS.get(kind)):
             if change == "SYNCED":
                 for deleted in old_objects.values():
                     self.drop(deleted)
@@ -238,7 +246,7 @@ class WatchCache:
                 old_objects.pop(obj["metadata"].get("uid"), None)
                 self.put(obj)
 
-    def _route_kinds(self, change: str, _: str, crd: MutableObject) -> None:
+    def _on_crd_change(self, change: str, _: str, crd: MutableObject) -> None:
         definition = KubeObject(crd)
         kind = definition.spec.text("names", "kind")
         if kind not in ROUTES or definition.name.partition(".")[2] != ROUTES[kind].partition("/")[0]:
@@ -250,12 +258,14 @@ class WatchCache:
             for obj in self.all(kind):
                 self.drop(obj)
         elif definition.condition("Established").is_true and (running is None or running.done()):
-            # the result is not awaited, because routes apply only after the watch has reported them
-            self._follow(kind, ROUTES[kind]).add_done_callback(lambda f: f.cancelled() or f.exception())
+            # There is no need to await the initial list, because routes only apply once the watch reports them.
+            self._start_watch(kind, ROUTES[kind]).add_done_callback(lambda f: f.cancelled() or f.exception())
 
 
 def _is_deleted(obj: Object) -> bool:
-    """Whether an object is the last state of a deleted one, as in some answers to DELETE: no grace period and no
-    finalizers."""
+    """Return whether an object is the final state of a deleted object, as some DELETE responses return it.
+
+    Such an object has no grace period and no finalizers.
+    """
     meta = obj["metadata"]
     return meta.get("deletionGracePeriodSeconds") == 0 and not meta.get("finalizers")
