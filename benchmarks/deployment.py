@@ -26,7 +26,7 @@ import looptime
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.execute_plan import BEGUN, needs_and_parts
+from bevel_tui.operations.deploy.execute_plan import BEGUN, list_needs_and_milestones
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
 from bevel_tui.operations.export.releases import ExportPlan
 from bevel_tui.plan.graph import Plan
@@ -87,7 +87,7 @@ def moments(step: Step, pods: Mapping[str, Moments]) -> Moments:
 
 def ours(plan: Plan, pods: Mapping[str, Moments]) -> tuple[list[Task], dict[str, Result]]:
     """The plan as a deployment carries it out."""
-    needs, parts = needs_and_parts(plan.steps)
+    needs, parts = list_needs_and_milestones(plan.steps)
     steps = {step.id: step for step in plan.steps}
     wanted: dict[str, set[Hashable]] = defaultdict(set)
     for table in parts.values():

@@ -24,7 +24,7 @@ import dns.message
 import dns.rdatatype
 import dns.rrset
 
-from bevel_tui.platforms.ethereum.checks import CHECKS, node_questions
+from bevel_tui.platforms.ethereum.checks import CHECKS, build_ethereum_node_checks
 from bevel_tui.reachability.checks import SOCKETS, check_cluster
 from bevel_tui.reachability.dns.answers import Server
 from bevel_tui.reachability.dns.resolver import Resolver
@@ -116,7 +116,7 @@ async def everything(
         async for result in check_cluster(
             cluster, endpoints, f"{cluster}.test", addresses=(f"192.0.2.{number}",), service_ports=(80,), resolver=resolver,
             dialer=dialer, trust={}, probes=CHECKS.probes, timeout=TIMEOUT, sockets=sockets,
-            nodes=node_questions(9),
+            nodes=build_ethereum_node_checks(9),
         ):  # fmt: skip
             spent[result.target.removeprefix("http://")] += result.duration
         done[cluster] = time.perf_counter() - began

@@ -27,7 +27,7 @@ from contextlib import AbstractContextManager, ExitStack, contextmanager
 from typing import Any, NamedTuple
 
 from bevel_tui import api
-from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.paths import list_client_endpoints
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.platforms.ethereum.rpc_interfaces import CONTAINER as PROXY_CONTAINER
@@ -55,7 +55,7 @@ class Target:
         self.options = options
         self.snapshot = asyncio.run(api.snapshot([api.load(options.preset)], kubeconfig=options.kubeconfig, probe=True))
         (self.network,) = self.snapshot.networks
-        self.nodes = judge_health(self.snapshot, self.network).nodes
+        self.nodes = evaluate_health(self.snapshot, self.network).nodes
         #: the last node for clients, which is in the second cluster
         self.entry = self.list_nodes("peer", "member")[-1]
         self.other = next(state for state in self.nodes if state.cluster != self.entry.cluster)

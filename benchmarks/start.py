@@ -45,7 +45,7 @@ def build_short_lived_wizard(*arguments, build_wizard=setup.build_wizard):
     app, state = build_wizard(*arguments)
     from bevel_tui.ui.wizard.start import StartScreen
     type(app).on_ready = lambda self: self.call_after_refresh(os._exit, 0)
-    StartScreen._later = lambda self: None  # what comes after the frame
+    StartScreen._finish_loading = lambda self: None  # what comes after the frame
     return app, state
 setup.build_wizard = build_short_lived_wizard
 launch.main()

@@ -40,7 +40,7 @@ async def steps() -> None:
     from textual.widgets import DataTable, Static
 
     from bevel_tui.network.wizard.questions import SECTIONS
-    from bevel_tui.ui.wizard.step import screen_of
+    from bevel_tui.ui.wizard.step import create_step_screen
     from tests.ui.snapshot import running
     from tests.ui.wizard import ready, wizard
 
@@ -75,13 +75,13 @@ async def steps() -> None:
             empty = await push(Empty)
             print(f"an empty screen of Textual: {empty:.0f} ms CPU here")
             for section in SECTIONS[1:]:
-                took = await push(lambda s=section: screen_of(s.id, setup))
+                took = await push(lambda s=section: create_step_screen(s.id, setup))
                 print(
                     f"step {section.title}: {took:.0f} ms CPU here, {took / slower:.0f} ms there (aim {AIM_MS:.0f}); "
                     f"{took / empty:.1f} empty screens"
                 )
             started = time.process_time()
-            await app.push_screen(screen_of("clusters", setup))
+            await app.push_screen(create_step_screen("clusters", setup))
             await pilot.pause()
             await app.workers.wait_for_complete()
             await pilot.pause()

@@ -15,7 +15,7 @@ import yaml
 from bevel_tui import api, cli, locations
 from bevel_tui.bug_reports import report_bug, report_task_failure, show_background_bugs
 from bevel_tui.clusters.helm.driver import HelmOperation
-from bevel_tui.clusters.helm.sdk_driver import HelmWorker, is_available
+from bevel_tui.clusters.helm.sdk_driver import HelmSdkDriver, is_available
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.secret_references import read_secret
@@ -165,7 +165,7 @@ async def test_helm_calls_are_logged_without_their_values(tmp_path, caplog):
     place = {"release": "r", "namespace": "n", "kubeconfig": None, "context": "east"}
     operation = HelmOperation(verb="install", chart=tmp_path / "chart", values={"a": FROM_CLUSTER}, **place)
     with caplog.at_level(logging.DEBUG, "bevel_tui"):
-        await HelmWorker().render(operation)
+        await HelmSdkDriver().render(operation)
     assert re.fullmatch(r"east: helm template n/r -> ok in \d+ ms", "".join(caplog.messages))
 
 

@@ -62,10 +62,12 @@ def create_key(path: Path) -> tuple[Path, str]:
     """Generate a private age key like `age-keygen`, and return its path and the public key. Never overwrites a file."""
     import pyrage
 
-    from bevel_tui.operations.backup.backup_file import write_new
+    from bevel_tui.operations.backup.backup_file import write_new_file
 
     identity = pyrage.x25519.Identity.generate()
-    return write_new(path, f"# public key: {identity.to_public()}\n{identity}\n".encode()), str(identity.to_public())
+    return write_new_file(path, f"# public key: {identity.to_public()}\n{identity}\n".encode()), str(
+        identity.to_public()
+    )
 
 
 async def write_backups(
@@ -137,11 +139,11 @@ def _combine_failures(first: BevelError, *others: BevelError) -> BevelError:
 def _write_backup(network: Network, backup: Backup, options: BackupOptions, tell: Tell, warn: Tell) -> None:
     from rich.filesize import decimal
 
-    from bevel_tui.operations.backup.backup_file import file_stem, write_new
+    from bevel_tui.operations.backup.backup_file import file_stem, write_new_file
     from bevel_tui.operations.backup.decide.completeness import describe_gaps, unsaved_volumes
 
     steps.publish_volumes(backup, options.folder)
-    path = write_new(options.folder / f"{file_stem(backup)}.age", steps.seal_backup(backup, options.recipients))
+    path = write_new_file(options.folder / f"{file_stem(backup)}.age", steps.seal_backup(backup, options.recipients))
     tell(f"{path}: {len(backup.objects)} objects from {backup.organization}")
     for volume in backup.volumes:
         location = f"snapshot {volume.snapshot['handle']}" if volume.snapshot else str(options.folder / volume.file)

@@ -25,12 +25,17 @@ async def hand_over(network: Network, receivers: Iterable[str], options: RunOpti
     """
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.deploy.handoff.bundle_export import make_bundle
-    from bevel_tui.operations.deploy.read_running_network import read_past
+    from bevel_tui.operations.deploy.read_running_network import read_recorded_state
 
-    stored_past = await read_past(network, options or RunOptions())
-    past = None if stored_past is None else stored_past.after(network)
+    stored_state = await read_recorded_state(network, options or RunOptions())
+    recorded_state = None if stored_state is None else stored_state.after(network)
     return await make_bundle(
-        network, _build_plan(network, past), receivers, options, agreed=_get_shared_plan_id(network), past=past
+        network,
+        _build_plan(network, recorded_state),
+        receivers,
+        options,
+        agreed=_get_shared_plan_id(network),
+        recorded_state=recorded_state,
     )
 
 
@@ -41,20 +46,20 @@ def open_bundle(path: Path, network: Network | None = None) -> Bundle:
     """
     from bevel_tui.clusters.state.bundle_file import load_bundle
     from bevel_tui.operations.deploy.handoff.bundle_import import check_against_plan
-    from bevel_tui.plan.running.past import read_bundled_past
+    from bevel_tui.plan.observed.recorded_state_loader import read_bundled_state
 
     bundle = load_bundle(path)
     if network is not None:
-        check_against_plan(network, _build_plan(network, read_bundled_past(bundle.memory, network)), bundle)
+        check_against_plan(network, _build_plan(network, read_bundled_state(bundle.memory, network)), bundle)
     return bundle
 
 
-def _build_plan(network: Network, past: PermanentFacts | None) -> Plan:
+def _build_plan(network: Network, recorded_state: PermanentFacts | None) -> Plan:
     """Build the network's plan, taking its recorded state into account if there is any."""
     from bevel_tui.network.permanent_facts import predict_facts
     from bevel_tui.plan.build import build
 
-    return build(network, None if past is None else predict_facts(past, network))
+    return build(network, None if recorded_state is None else predict_facts(recorded_state, network))
 
 
 async def take_over(network: Network, bundle: Bundle, options: RunOptions | None = None) -> Taken:
@@ -64,15 +69,15 @@ async def take_over(network: Network, bundle: Bundle, options: RunOptions | None
     """
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.deploy.handoff.bundle_import import store_bundle
-    from bevel_tui.operations.deploy.read_running_network import read_past
-    from bevel_tui.plan.running.past import read_bundled_past
+    from bevel_tui.operations.deploy.read_running_network import read_recorded_state
+    from bevel_tui.plan.observed.recorded_state_loader import read_bundled_state
 
-    own_past = await read_past(network, options or RunOptions())
-    past = own_past or read_bundled_past(bundle.memory, network)
+    own_state = await read_recorded_state(network, options or RunOptions())
+    recorded_state = own_state or read_bundled_state(bundle.memory, network)
     import_result = await store_bundle(
-        network, _build_plan(network, past), bundle, options, agreed=_get_shared_plan_id(network)
+        network, _build_plan(network, recorded_state), bundle, options, agreed=_get_shared_plan_id(network)
     )
-    if own_past is None and past is not None:
+    if own_state is None and recorded_state is not None:
         note = (
             "This network existed before you joined it, so start the deployment now. If a run is already waiting, "
             "restart it."
@@ -83,6 +88,6 @@ async def take_over(network: Network, bundle: Bundle, options: RunOptions | None
 
 def _get_shared_plan_id(network: Network) -> str:
     """Return the plan ID that all operators share."""
-    from bevel_tui.network.ownership import seen_by_all
+    from bevel_tui.network.ownership import with_all_managed
 
-    return plan(seen_by_all(network)).id
+    return plan(with_all_managed(network)).id

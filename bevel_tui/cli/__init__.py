@@ -132,10 +132,10 @@ def _refuse_misplaced_options(ctx: click.Context, names: tuple[str, ...]) -> Non
 
 def kubectl() -> NoReturn:
     """Run the `kubectl-bevel` console script, which kubectl invokes for `kubectl bevel`."""
-    main("kubectl bevel", move_options_behind(sys.argv[1:]))
+    main("kubectl bevel", move_options_after_command(sys.argv[1:]))
 
 
-def move_options_behind(arguments: list[str]) -> list[str]:
+def move_options_after_command(arguments: list[str]) -> list[str]:
     """Move kubectl-style options to after the command, since kubectl users may put them before it."""
     place = 0
     while place < len(arguments) and arguments[place].partition("=")[0] in _KUBECTL_OPTIONS:

@@ -11,7 +11,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.common.output_file import must_be_new, write_preset
+from bevel_tui.cli.common.output_file import require_new_file, write_preset
 
 if TYPE_CHECKING:
     from bevel_tui.operations.adopt.releases_to_networks import Adopted
@@ -53,7 +53,7 @@ def command(
       bevel-tui check --preset my-network.yaml         test it
       bevel-tui plan --preset my-network.yaml --diff   preview the changes
     """
-    must_be_new(output, force=force)
+    require_new_file(output, force=force)
     adopted = asyncio.run(
         api.adopt(tuple(dict.fromkeys(contexts)), namespaces=namespaces, name=name, kubeconfig=kubeconfig)
     )

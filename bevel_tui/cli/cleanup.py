@@ -10,7 +10,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.common.confirmation import can_ask, confirm
+from bevel_tui.cli.common.confirmation import can_prompt, confirm
 from bevel_tui.cli.common.run_output import show_run, write_summary
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.records.effects import ShownEffects
@@ -60,7 +60,7 @@ def command(
         )
         target = await find_cleanup_target(network, context, kubeconfig)
         lines = await preview_cleanup(target, run_options)
-        if not yes and can_ask():
+        if not yes and can_prompt():
             for line in lines:
                 TextStream(sys.stderr).line(line, hang=2)
             run_options = replace(run_options, shown=ShownEffects())

@@ -13,7 +13,7 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import describe_contexts
-from bevel_tui.cli.common.effects_question import confirm_effects, needs_new_consent, print_preview
+from bevel_tui.cli.common.effects_prompt import confirm_effects, needs_new_consent, print_preview
 from bevel_tui.cli.common.run_output import show_run, write_summary
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.records.errors import BevelError, Code, ExitCode

@@ -16,8 +16,8 @@ import click
 from bevel_tui import api
 from bevel_tui.api import contracts
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.common.confirmation import can_ask, confirm, describe_contexts
-from bevel_tui.cli.common.effects_question import confirm_effects
+from bevel_tui.cli.common.confirmation import can_prompt, confirm, describe_contexts
+from bevel_tui.cli.common.effects_prompt import confirm_effects
 from bevel_tui.cli.common.output_file import write_output
 from bevel_tui.cli.common.run_output import show_run, write_summary
 from bevel_tui.cli.common.signals import cancel_on_signals
@@ -228,14 +228,16 @@ def _edit_preset(preset: str, source: ContractSource) -> str | None:
     """Return the preset's text with the contract added, or None if it is already there. Raises BevelError."""
     from ruamel.yaml.error import YAMLError
 
-    from bevel_tui.cli.common.deployed_network import write_show_command
+    from bevel_tui.cli.common.deployed_network import format_show_command
     from bevel_tui.network import load
     from bevel_tui.network.update_preset import update_text
 
     deployed = options.get_found_network()
     if deployed is not None or not Path(preset).is_file():
         show_command = (
-            write_show_command(deployed.found) if deployed else f"bevel-tui presets show {preset.removesuffix('.yaml')}"
+            format_show_command(deployed.found)
+            if deployed
+            else f"bevel-tui presets show {preset.removesuffix('.yaml')}"
         )
         raise BevelError(
             Code.USAGE,
@@ -275,7 +277,7 @@ def _confirm_run(network: Network, source: ContractSource, run_options: api.RunO
         _confirm_repeated_call(wanted, run_options)
     with suppress(BevelError):  # the contract may depend on undeployed edits, such as its channel
         deployed = contracts.add_contract(deployed, source, source.preset_folder) or deployed
-    if not can_ask() or not has_edits(wanted, deployed, suspects_folders=True):
+    if not can_prompt() or not has_edits(wanted, deployed, assume_folders_changed=True):
         return run_options
     question = (
         f"The preset also has other changes. Deploy them to network {network.name} in {describe_contexts(network)}?"

@@ -51,7 +51,7 @@ def command(preset: str | None, kubeconfig: str | None, readonly: bool, probe: f
       bevel-tui dashboard
       bevel-tui dashboard my-network --readonly
     """
-    if not options.shows_screens():
+    if not options.can_show_screens():
         raise BevelError(
             Code.USAGE,
             "The dashboard needs a terminal with a UTF-8 locale.",
@@ -59,9 +59,9 @@ def command(preset: str | None, kubeconfig: str | None, readonly: bool, probe: f
         )
     shrink_tls_buffers()
     network = options.load_deployed(preset) if preset is not None else None
-    contexts = () if network is not None else options.named_contexts()
+    contexts = () if network is not None else options.get_context_options()
     probe_interval = None if no_probe else probe
-    namespaces = options.named_namespaces()
+    namespaces = options.get_namespace_options()
     watching = api.watch(
         networks=[network] if network is not None else [],
         contexts=contexts,

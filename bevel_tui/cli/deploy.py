@@ -21,9 +21,9 @@ from bevel_tui import api
 from bevel_tui.cli.common import help_format
 from bevel_tui.cli.common import options as shared
 from bevel_tui.cli.common.confirmation import describe_contexts
-from bevel_tui.cli.common.effects_question import confirm_effects, needs_new_consent
-from bevel_tui.cli.common.options import is_served, shows_screens
-from bevel_tui.cli.common.run_output import onto_path, show_run, write_summary
+from bevel_tui.cli.common.effects_prompt import confirm_effects, needs_new_consent
+from bevel_tui.cli.common.options import can_show_screens, is_served
+from bevel_tui.cli.common.run_output import show_run, suggest_path_export, write_summary
 from bevel_tui.cli.common.run_settings import read_appearance
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.records.events import AnyEvent
     from bevel_tui.ui.deployment.session import StartClusters
-    from bevel_tui.views.state import RunView
+    from bevel_tui.views.run_state import RunView
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -148,7 +148,7 @@ async def _deploy_on_screen(
         preset=preset_file,
         clusters=partial(_open_clusters, options=options, kubeconfig=None) if options.sandbox else None,
         start_clusters=start_clusters,
-        flags=shared.repeat_options(),
+        flags=shared.format_current_options(),
         rehearsal=options.sandbox,
     )
     app = BevelApp(DeployScreen(deployment), **read_appearance())
@@ -195,10 +195,10 @@ async def _start_local_clusters(preset: str, network: Network, emit: Callable[[A
 
 
 def _refuse_conflicting_options(options: DeployArguments) -> None:
-    if options.output == "screen" and not shows_screens():
+    if options.output == "screen" and not can_show_screens():
         message = "-o screen needs a terminal with a UTF-8 locale."
         raise BevelError(Code.USAGE, message, remedy="Use -o text or -o jsonl.")
-    if options.local and (options.sandbox or shared.named_contexts()):
+    if options.local and (options.sandbox or shared.get_context_options()):
         message = "--local creates its own clusters, so it cannot be combined with --sandbox or --context."
         raise BevelError(Code.USAGE, message, remedy="Omit one of the options.")
 
@@ -214,7 +214,7 @@ def _write_result(
     steps = after(
         view.finished,
         preset_file,
-        flags=shared.repeat_options(),
+        flags=shared.format_current_options(),
         kubeconfig=kubeconfig,
         rehearsal=options.sandbox,
         records_missing=bool(view.list_missing_domains()),
@@ -222,10 +222,10 @@ def _write_result(
         network=None if options.sandbox else network,
     )
     if options.output != "plain" and short_summary.is_short(view) and view.finished is not None:
-        first_steps = (*onto_path(), *steps[: 2 if is_local(network) else 1])
+        first_steps = (*suggest_path_export(), *steps[: 2 if is_local(network) else 1])
         short_summary.write(results(colour=options.color), view, view.finished, first_steps)
     else:
-        write_summary(view, options.color, lines((*onto_path(), *steps)), is_short=options.output != "plain")
+        write_summary(view, options.color, lines((*suggest_path_export(), *steps)), is_short=options.output != "plain")
 
 
 @asynccontextmanager

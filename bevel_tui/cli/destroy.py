@@ -12,8 +12,8 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.common.confirmation import can_ask, confirm, describe_contexts
-from bevel_tui.cli.common.effects_question import needs_new_consent
+from bevel_tui.cli.common.confirmation import can_prompt, confirm, describe_contexts
+from bevel_tui.cli.common.effects_prompt import needs_new_consent
 from bevel_tui.cli.common.run_output import show_run, write_summary
 from bevel_tui.cli.common.signals import cancel_on_signals
 from bevel_tui.records.errors import BevelError, Code
@@ -22,7 +22,7 @@ from bevel_tui.records.text.shell import quoted
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.views.next_steps import NextStep
-    from bevel_tui.views.state import RunView
+    from bevel_tui.views.run_state import RunView
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -103,12 +103,12 @@ def _require_unambiguous_network(*, is_named: bool) -> None:
 def _format_target(network: Network, preset: str, kubeconfig: str | None) -> str:
     """Return the arguments that select this network in a follow-up command."""
     # With a preset file, --as would make the next deployment drop this operator's other organizations.
-    needs_connection_options = options.repeat_options(kubeconfig, with_own=False) or any(
+    needs_connection_options = options.format_current_options(kubeconfig, with_own=False) or any(
         cluster.kubeconfig for cluster in network.clusters
     )
     needs_file = options.get_found_network() is None and needs_connection_options
     target = f"--preset {quoted(preset)}" if needs_file else network.name
-    return target + options.repeat_options(kubeconfig)
+    return target + options.format_current_options(kubeconfig)
 
 
 async def _confirm_removal(network: Network, run_options: api.RunOptions) -> api.RunOptions:
@@ -120,7 +120,7 @@ async def _confirm_removal(network: Network, run_options: api.RunOptions) -> api
 
     # Local clusters may be stopped, and in this case they are deleted entirely, so there is no preview.
     is_whole_and_local = is_local(network) and all(organization.managed for organization in network.organizations)
-    if can_ask() and not is_whole_and_local:
+    if can_prompt() and not is_whole_and_local:
         run_options = await _show_losses(network, run_options)
     places = "local clusters" if is_local(network) else "namespaces"
     loss = (

@@ -74,7 +74,7 @@ def command(
         diagnosis = api.diagnose(snapshot, kubeconfig=kubeconfig)
         snapshot, diagnosis = select_network(snapshot, diagnosis, network)
         has_file = preset is not None and options.get_found_network() is None
-        preset_option = f"--preset {quoted(preset or '')}{options.repeat_options()}" if has_file else ""
+        preset_option = f"--preset {quoted(preset or '')}{options.format_current_options()}" if has_file else ""
         diagnosis = adapt_findings(diagnosis, snapshot, preset_option=preset_option)
         if output == "prompt":
             _print_prompt(snapshot, diagnosis, kubeconfig, is_live=file is None)

@@ -13,7 +13,7 @@ from bevel_tui.records.errors import BevelError, ExitCode
 from bevel_tui.records.survey import Answer
 
 
-@click.command(cls=help_format.ForgivingCommand)
+@click.command(cls=help_format.SettingsOptionalCommand)
 @options.preset
 @click.option(
     "--roles",

@@ -10,7 +10,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.common.output_file import must_be_new, write_output
+from bevel_tui.cli.common.output_file import require_new_file, write_output
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text import address_names
 from bevel_tui.records.text.enumerations import join_names
@@ -207,7 +207,7 @@ def write_network_yaml(network: Network, output: Path | None, *, force: bool) ->
     """Write a network.yaml for Bevel's playbooks."""
     from bevel_tui.records.preset_problem import format_path
 
-    must_be_new(output, force=force)
+    require_new_file(output, force=force)
     exported = api.export_network_yaml(network)
     write_output(exported.text, output)
     for problem in exported.lost:

@@ -10,7 +10,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.common.output_file import must_be_new, write_preset
+from bevel_tui.cli.common.output_file import require_new_file, write_preset
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.views.state_labels import plural
@@ -70,11 +70,13 @@ def describe_running(
 ) -> None:
     """Write a preset for the running network that a network.yaml refers to (`--existing`). Raises BevelError."""
     from bevel_tui.cli.adopt import write_adopted_preset
-    from bevel_tui.network.bevel_yaml.contexts_and_namespaces import read_places
+    from bevel_tui.network.bevel_yaml.contexts_and_namespaces import read_locations
     from bevel_tui.network.load import read_text
 
-    must_be_new(output, force=force)
-    file_places = read_places(read_text(file), str(file), {org.lower(): context for org, context in contexts.items()})
+    require_new_file(output, force=force)
+    file_places = read_locations(
+        read_text(file), str(file), {org.lower(): context for org, context in contexts.items()}
+    )
 
     adopted = asyncio.run(_describe_network(file_places, name or file_places.name or None, kubeconfig))
     write_adopted_preset(adopted, output, kubeconfig)
@@ -141,7 +143,7 @@ def import_file(
     from bevel_tui.network.save import dump
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options
 
-    must_be_new(output, force=force)
+    require_new_file(output, force=force)
     contexts_by_organization = dict(_split_pair(text) for text in contexts)
     imported = api.import_network_yaml(
         file, Options(name=name, contexts=contexts_by_organization, as_new=as_new, without_vault=without_vault)

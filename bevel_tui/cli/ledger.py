@@ -69,7 +69,7 @@ def command(entry: str | None, preset: str | None, **given: Any) -> int:
     if entry is not None:
         return asyncio.run(_print_entry(network, entry, arguments))
     is_plain = arguments.output == "text" and not arguments.follow and arguments.since is None
-    if is_plain and options.shows_screens():
+    if is_plain and options.can_show_screens():
         return _open_screen(network, arguments)
     return asyncio.run(_print_ledger(network, arguments))
 

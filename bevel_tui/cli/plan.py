@@ -11,7 +11,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.common.effects_question import judge_changes, print_preview
+from bevel_tui.cli.common.effects_prompt import decide_plan_exit_code, print_preview
 from bevel_tui.garbage_collection import pause_garbage_collection
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
@@ -73,7 +73,7 @@ def _print_changes(network: Network, run_options: api.RunOptions, output: str, *
     if output != "json":
         sys.stderr.writelines(f"note: {note}\n" for note in preview.notes)
         _warn_about_exposure(network, run_options.kubeconfig)
-    return judge_changes(preview.changes, exit_code=exit_code)
+    return decide_plan_exit_code(preview.changes, exit_code=exit_code)
 
 
 def _warn_about_exposure(network: Network, kubeconfig: str | None) -> None:

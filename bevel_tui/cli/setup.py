@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, cast
 import click
 
 from bevel_tui.cli.common import help_format, options
-from bevel_tui.cli.common.options import is_served, shows_screens
+from bevel_tui.cli.common.options import can_show_screens, is_served
 from bevel_tui.cli.common.run_settings import read_appearance, read_run_settings
 from bevel_tui.garbage_collection import exempt_from_garbage_collection
 from bevel_tui.records.errors import BevelError, Code, ExitCode
@@ -55,10 +55,10 @@ def run_wizard(*, kubeconfig: str | None = None, output: Path | None = None, spe
 
     Raises BevelError(usage) if there is no terminal.
     """
-    if options.has_terminal() and not shows_screens():
+    if options.has_terminal() and not can_show_screens():
         click.echo("Full-screen mode needs a UTF-8 locale, such as LANG=C.UTF-8. Using plain prompts instead.")
         return ask_questions(kubeconfig=kubeconfig, output=output, speed=speed)
-    if not shows_screens():
+    if not can_show_screens():
         raise BevelError(Code.USAGE, "The wizard needs a terminal.", remedy="bevel-tui setup --plain")
     from bevel_tui import api
     from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
@@ -227,7 +227,7 @@ def ask_questions(*, kubeconfig: str | None = None, output: Path | None = None, 
         if isinstance(stream, io.TextIOWrapper):
             stream.reconfigure(errors="replace")
     prompts = TerminalPrompts()
-    if shows_screens():
+    if can_show_screens():
         from bevel_tui.ui.wizard.menu_prompts import MenuPrompts
 
         prompts = MenuPrompts()

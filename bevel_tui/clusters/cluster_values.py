@@ -12,7 +12,7 @@ from typing import Any
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.diagnosis.preflight.storage import find_default_class
-from bevel_tui.plan.object_values import put_object_values
+from bevel_tui.plan.object_values import resolve_object_values
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ClusterFact, ObjectRef, ObjectValue, find_placeholders
@@ -76,4 +76,4 @@ async def fill_object_values(tree: object, client: ClusterClient) -> Any:
     May raise BevelError(STEP_FAILED) or ApiError.
     """
     refs = dict.fromkeys(value.ref for value in find_placeholders(tree, ObjectValue))
-    return put_object_values(tree, {ref: await client.get(ref) for ref in refs}.get)
+    return resolve_object_values(tree, {ref: await client.get(ref) for ref in refs}.get)

@@ -148,7 +148,7 @@ async def _connect_one(name: str, context: str, kubeconfig: str | None, open_clu
             error.remedy = local.start_remedy
         raise
     try:
-        simulation = await simulation_of(client)
+        simulation = await read_simulation(client)
         file = Path(kubeconfig) if kubeconfig else None
         return ConnectedCluster(name, context, file, client, simulation, _is_unverified(kubeconfig, context))
     except BaseException:
@@ -156,7 +156,7 @@ async def _connect_one(name: str, context: str, kubeconfig: str | None, open_clu
         raise
 
 
-async def simulation_of(client: ClusterClient) -> Simulation | None:
+async def read_simulation(client: ClusterClient) -> Simulation | None:
     """Return the sandbox description, or None for a real cluster. May raise BevelError.
 
     A cluster that denies access to kube-system is assumed to be real.

@@ -5,7 +5,7 @@ Simulated and local clusters expose their gateways and DNS servers on loopback p
 
 from __future__ import annotations
 
-from bevel_tui.clusters.connect_clusters import simulation_of
+from bevel_tui.clusters.connect_clusters import read_simulation
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.network.model import Network
@@ -26,7 +26,7 @@ async def read_dialer(access: ConnectedCluster) -> Dialer:
 
     May raise BevelError.
     """
-    simulation = access.simulation and await simulation_of(access.client)
+    simulation = access.simulation and await read_simulation(access.client)
     return Dialer(dict(simulation.dial), is_simulated=True) if simulation else make_dialer(access)
 
 

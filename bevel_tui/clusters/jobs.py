@@ -19,13 +19,13 @@ from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.api_errors import ApiError, suppress_status
 from bevel_tui.clusters.kube.job_copies import copy_job
-from bevel_tui.clusters.mesh_sidecars import let_job_finish
-from bevel_tui.clusters.survey.permissions import find_missing_rights
-from bevel_tui.clusters.wait_until_gone import until_gone
+from bevel_tui.clusters.mesh_sidecars import adapt_job_to_mesh
+from bevel_tui.clusters.survey.permissions import find_missing_permissions
+from bevel_tui.clusters.wait_until_gone import wait_until_deleted
 from bevel_tui.diagnosis.relations import autoscaling
-from bevel_tui.plan.running.rights import describe_needs, list_job_rights
+from bevel_tui.plan.observed.rbac import describe_needs, list_job_permissions
 from bevel_tui.reachability.probe_pod.job import ROLE
-from bevel_tui.records.kubernetes.readiness import State, has_exited_successfully, judge_readiness
+from bevel_tui.records.kubernetes.readiness import State, evaluate_readiness, has_exited_successfully
 from bevel_tui.records.labels import NETWORK
 from bevel_tui.records.objects import (
     KubeEvent,
@@ -64,10 +64,10 @@ def name_job(role: str) -> str:
     return f"bevel-tui-{role}-{secrets.token_hex(4)}"
 
 
-async def require_job_rights(access: ConnectedCluster, namespace: str) -> None:
+async def require_job_permissions(access: ConnectedCluster, namespace: str) -> None:
     """Check the permissions needed to run a Job up front, and raise a JobFailed that lists all the missing ones."""
     with _explain_api_errors(access, namespace):
-        denied = await find_missing_rights(access.client, list_job_rights(namespace))
+        denied = await find_missing_permissions(access.client, list_job_permissions(namespace))
     if denied:
         cause = f"you do not have permission to start a pod in {access.name}: {'; '.join(describe_needs(denied))}"
         raise JobFailed(Problem(cause, _PERMISSIONS_REMEDY, code=DENIED))
@@ -88,7 +88,7 @@ async def start_job(access: ConnectedCluster, job: Object) -> AsyncIterator[Star
     manifest = Workload(job)
     ref = manifest.ref
     with _explain_api_errors(access, str(ref.namespace)):
-        await access.client.create(await let_job_finish(access.client, job))
+        await access.client.create(await adapt_job_to_mesh(access.client, job))
     try:
         yield StartedJob(access, ref, manifest.pod_spec.containers[0].name)
     finally:
@@ -188,7 +188,7 @@ class _PodWait:
             self._reset_timeout(self._seconds)
         elif scheduled.reason == "Unschedulable":
             if not self._unschedulable:  # repeated scheduler messages must not extend the timeout
-                self._reset_timeout(autoscaling.ANSWERING)
+                self._reset_timeout(autoscaling.AUTOSCALER_RESPONSE_SECONDS)
             self._unschedulable = scheduled.message or scheduled.reason
             if not self._unschedulable_pod.done():
                 self._unschedulable_pod.set_result(pod.name)
@@ -203,7 +203,7 @@ class _PodWait:
 
     async def _watch_autoscaler(self) -> None:
         async for event in self._watch_events("Pod", await self._unschedulable_pod):
-            decision = autoscaling.find_newest_answer([event]).kind if self._unschedulable else ""
+            decision = autoscaling.find_latest_autoscaler_response([event]).kind if self._unschedulable else ""
             if decision == "adds":
                 self._reset_timeout(autoscaling.PROVISIONING)
             elif decision == "refuses":
@@ -271,7 +271,7 @@ async def delete_leftover_jobs(
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(_DELETION_TIMEOUT):
                 for pod in map(Pod, await client.list("v1", "Pod", namespace, labels=labels)):
-                    await until_gone(client, ObjectRef("v1", "Pod", pod.name, namespace))
+                    await wait_until_deleted(client, ObjectRef("v1", "Pod", pod.name, namespace))
 
 
 def _is_expired(job: KubeObject) -> bool:
@@ -289,13 +289,13 @@ async def replace_job(client: ClusterClient, ref: ObjectRef, job: Object) -> Non
         await client.create(copy_job(job))
         return
     async with asyncio.timeout(_DELETION_TIMEOUT):
-        await until_gone(client, ref)
+        await wait_until_deleted(client, ref)
     await create_missing(client, copy_job(job))
 
 
 async def recreate_job(client: ClusterClient, ref: ObjectRef, state: State) -> None:
     """Delete and recreate a Job if it is still in the given state. May raise ApiError."""
     job = await client.get(ref)
-    if job is None or judge_readiness("Job", job).state != state:
+    if job is None or evaluate_readiness("Job", job).state != state:
         return
     await replace_job(client, ref, job)

@@ -35,7 +35,7 @@ async def measure_pods(client: ClusterClient, path_pods: Sequence[PathPod]) -> M
     pods = [one.pod for one in path_pods if one.pod.pod_spec.node_name][:_MAX_PODS]
     if not pods:
         return Measurements()
-    responding = {one.pod.pod_spec.node_name for one in path_pods if one.state and one.state.has_any_answer}
+    responding = {one.pod.pod_spec.node_name for one in path_pods if one.state and one.state.has_any_response}
     reader = _MeasurementReader(client, path_pods[0].cluster, pods, responding)
     machines = list(reader.machines)
     await _run_optional([*map(reader.read_lease, machines), *map(reader.read_summary, machines)])

@@ -51,14 +51,14 @@ _NAMESPACE_MARKS = (
 )
 
 
-async def let_job_finish(client: ClusterClient, job: Object) -> Object:
+async def adapt_job_to_mesh(client: ClusterClient, job: Object) -> Object:
     """Return the Job with any labels and annotations it needs to complete in a service mesh. May raise ApiError."""
     manifest = Workload(job)
     metadata = _add_marks(manifest.template.meta, await choose_marks(client, manifest))
     return {**job, "spec": {**manifest.spec, "template": {**manifest.template, "metadata": metadata}}}
 
 
-async def let_release_finish(client: ClusterClient, step: ReleaseStep) -> ReleaseStep:
+async def adapt_release_to_mesh(client: ClusterClient, step: ReleaseStep) -> ReleaseStep:
     """Return the release with a pod policy that lets its Jobs complete in a service mesh. May raise ApiError."""
     if all(item.ref.kind != "Job" for item in step.expects) or find_behaviour(step.chart) is None:
         return step

@@ -19,17 +19,17 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.caching_client import is_caching
 from bevel_tui.clusters.read_answers import (
     Readers,
-    begin_observation,
     list_first_questions,
     list_namespace_questions,
     read_answers,
+    start_observation,
 )
 from bevel_tui.clusters.state.lease import lease_ref
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.final_plan import plan_recorded
 from bevel_tui.plan.decide.proposal import Command, Proposal
-from bevel_tui.plan.running.running import NotObserved, ObjectList, OneObject, Question, Running
+from bevel_tui.plan.observed.observed_state import NotObserved, ObjectList, ObservedState, OneObject, Question
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
@@ -50,15 +50,15 @@ _LIKELY_KINDS = {
 
 async def observe(
     network: Network, clusters: Mapping[str, ConnectedCluster], command: Command, readers: Readers | None = None
-) -> Running:
+) -> ObservedState:
     """Return the observed state that `decide` needs for a command.
 
     `readers` handle queries that are not for Kubernetes.
     """
-    running = begin_observation(network, clusters)
+    running = start_observation(network, clusters)
     first_round = read_answers(list_first_questions(network, clusters, command), running, clusters, {})
     _, running = await gather_or_stop(_prefetch(network, running, clusters, command), first_round)
-    rules: Callable[[Running], object] = partial(decide, network, command=command)
+    rules: Callable[[ObservedState], object] = partial(decide, network, command=command)
     while True:
         try:
             rules(running)
@@ -73,7 +73,7 @@ async def observe(
 
 
 async def _prefetch(
-    network: Network, running: Running, clusters: Mapping[str, ConnectedCluster], command: Command
+    network: Network, running: ObservedState, clusters: Mapping[str, ConnectedCluster], command: Command
 ) -> None:
     """Prefetch the data that a deployment would otherwise read over several rounds.
 
@@ -110,8 +110,8 @@ def _list_release_questions(step: ReleaseStep) -> Iterator[Question[Any]]:
 
 
 async def evaluate(
-    rule: Callable[[Running], T],
-    running: Running,
+    rule: Callable[[ObservedState], T],
+    running: ObservedState,
     clusters: Mapping[str, ConnectedCluster],
     readers: Readers | None = None,
 ) -> T:

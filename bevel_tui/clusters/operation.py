@@ -25,7 +25,7 @@ from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.decide import decide_operation
 from bevel_tui.plan.decide.proposal import Command, Proposal
-from bevel_tui.plan.running.running import ObservedCluster, Running
+from bevel_tui.plan.observed.observed_state import ObservedCluster, ObservedState
 from bevel_tui.records.errors import BevelError, Code
 
 T = TypeVar("T")
@@ -40,7 +40,7 @@ class StopSignal:
         self._cancel = cancel or Cancellation()
         self._lost = ""
 
-    def note_lost_lease(self, reason: str) -> None:
+    def record_lost_lease(self, reason: str) -> None:
         """Record that the Lease has been lost."""
         self._lost = reason
 
@@ -85,12 +85,14 @@ class NetworkOperation:
         """
         (await self.propose()).enforce()
         clients = {name: access.client for name, access in self._clusters.items()}
-        async with hold_network_leases(clients, self._network.name, lost=(stop_signal or StopSignal()).note_lost_lease):
+        async with hold_network_leases(
+            clients, self._network.name, lost=(stop_signal or StopSignal()).record_lost_lease
+        ):
             yield await self.decide(rule)
 
 
 async def evaluate_in(
-    access: ConnectedCluster, rule: Callable[[Running], T], network: str = "", readers: Readers | None = None
+    access: ConnectedCluster, rule: Callable[[ObservedState], T], network: str = "", readers: Readers | None = None
 ) -> T:
     """Evaluate a pure rule against a fresh observation of one cluster, and return its result. May raise BevelError.
 
@@ -98,7 +100,7 @@ async def evaluate_in(
     """
     cluster = ObservedCluster(access.context, str(access.kubeconfig) if access.kubeconfig else None)
     return await evaluate(
-        rule, Running(network, {access.name: cluster}, time=time.time()), {access.name: access}, readers
+        rule, ObservedState(network, {access.name: cluster}, time=time.time()), {access.name: access}, readers
     )
 
 
@@ -117,6 +119,6 @@ async def connect_cluster(name: str, context: str, kubeconfig: str | None) -> As
         await client.close()
 
 
-async def evaluate_in_context(client: ClusterClient, rule: Callable[[Running], T]) -> T:
+async def evaluate_in_context(client: ClusterClient, rule: Callable[[ObservedState], T]) -> T:
     """Evaluate a rule like `evaluate_in` for a cluster that is not part of a network, using its context as its name."""
     return await evaluate_in(ConnectedCluster(client.context, client.context, None, client), rule)

@@ -6,10 +6,10 @@ import asyncio
 from collections.abc import Mapping, Sequence
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.jobs import LATE, JobFailed, StartedJob, name_job, require_job_rights, start_job
+from bevel_tui.clusters.jobs import LATE, JobFailed, StartedJob, name_job, require_job_permissions, start_job
 from bevel_tui.network.model import Network
 from bevel_tui.plan.pod_settings import apply_to_job
-from bevel_tui.platforms.common.pod_commands import UNFINISHED, PodAnswer, PodCommand
+from bevel_tui.platforms.common.pod_commands import UNFINISHED, PodCommand, PodOutput
 from bevel_tui.reachability.probe_pod.job import ROLE, START
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import MutableObject
@@ -33,17 +33,17 @@ class ClusterPods:
         """The names of the clusters being checked."""
         return sorted(self._clusters)
 
-    async def run(self, command: PodCommand) -> PodAnswer:
+    async def run(self, command: PodCommand) -> PodOutput:
         """Run the command as a Job and return its log. The Job is deleted afterwards."""
         if self._unwanted:
-            return PodAnswer(problem=Problem(self._unwanted))
+            return PodOutput(problem=Problem(self._unwanted))
         access = self._clusters[command.cluster]
         try:
-            await require_job_rights(access, command.namespace)
+            await require_job_permissions(access, command.namespace)
             async with start_job(access, self._build_job(command)) as job:
                 return await _read_output(job, START + command.seconds)
         except JobFailed as failure:
-            return PodAnswer(problem=failure.problem)
+            return PodOutput(problem=failure.problem)
 
     def _build_job(self, command: PodCommand) -> MutableObject:
         job = restricted_job(
@@ -62,7 +62,7 @@ class ClusterPods:
         return apply_to_job(self._network, command.cluster, job)
 
 
-async def _read_output(job: StartedJob, seconds: float) -> PodAnswer:
+async def _read_output(job: StartedJob, seconds: float) -> PodOutput:
     """Wait for the Job and return its log.
 
     If the script starts but times out, return that as a problem. Raise JobFailed for any other failure.
@@ -73,9 +73,9 @@ async def _read_output(job: StartedJob, seconds: float) -> PodAnswer:
     # A pod that had to wait for a new machine still gets the full time for its script.
     left = max(deadline - loop.time(), seconds - START)
     try:
-        return PodAnswer(await job.read_result(left, tail=1000))
+        return PodOutput(await job.read_result(left, tail=1000))
     except JobFailed as failure:
         if failure.problem.code != LATE:
             raise
         remedy = "To find the cause, run bevel-tui diagnose."
-        return PodAnswer(problem=Problem(f"the sender got no response within {left:.0f} s", remedy, code=UNFINISHED))
+        return PodOutput(problem=Problem(f"the sender got no response within {left:.0f} s", remedy, code=UNFINISHED))

@@ -9,11 +9,11 @@ from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.network.model import Network
+from bevel_tui.plan.observed.rbac import find_probe_namespace
 from bevel_tui.plan.pod_settings import apply_to_job
-from bevel_tui.plan.running.rights import find_probe_namespace
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.job import ROLE_PROBE, START, job, longest_duration
-from bevel_tui.reachability.probe_pod.script import HostQuestion, read
+from bevel_tui.reachability.probe_pod.script import HostProbe, read
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject
@@ -46,9 +46,9 @@ def place_in(network: Network, cluster: str) -> Place | None:
 
 
 async def run_probe(
-    access: ConnectedCluster, network: Network, place: Place, questions: Sequence[HostQuestion], *, patience: float
+    access: ConnectedCluster, network: Network, place: Place, questions: Sequence[HostProbe], *, wait_timeout: float
 ) -> PodReport:
-    """Run the probe in a pod. `patience` is the connection timeout in seconds.
+    """Run the probe in a pod. `wait_timeout` is the connection timeout in seconds.
 
     Cluster errors are reported in the result's `problem` field instead of being raised.
     """
@@ -62,10 +62,10 @@ async def run_probe(
         return time.perf_counter() - started
 
     labels = network_labels(network.name)
-    seconds = START + longest_duration(questions, patience)
-    body = job(jobs.name_job("probe"), place.namespace, labels, network.probe_image, questions, timeout=patience)
+    seconds = START + longest_duration(questions, wait_timeout)
+    body = job(jobs.name_job("probe"), place.namespace, labels, network.probe_image, questions, timeout=wait_timeout)
     try:
-        await jobs.require_job_rights(access, place.namespace)
+        await jobs.require_job_permissions(access, place.namespace)
         await jobs.delete_leftover_jobs(access, network.name, place.namespace, ROLE_PROBE)
         lines = await jobs.run_job(access, apply_to_job(network, access.name, body), seconds, tail=_LINES)
     except jobs.JobFailed as failure:

@@ -13,24 +13,24 @@ from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.read_revisions import release_records
-from bevel_tui.clusters.survey.permissions import find_missing_rights
+from bevel_tui.clusters.survey.permissions import find_missing_permissions
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.proposal import Command
-from bevel_tui.plan.running import cluster_identities, stored_records
-from bevel_tui.plan.running.questions import BundleReports, ImportedBundles, ReleaseValues
-from bevel_tui.plan.running.release_records import unpacked
-from bevel_tui.plan.running.rights import MissingRights
-from bevel_tui.plan.running.running import (
+from bevel_tui.plan.observed import cluster_identities, stored_records
+from bevel_tui.plan.observed.observed_state import (
     Forbidden,
     NoAnswer,
     ObjectList,
     ObservedCluster,
+    ObservedState,
     OneObject,
     Question,
     Releases,
-    Running,
     UnknownKind,
 )
+from bevel_tui.plan.observed.questions import BundleReports, ImportedBundles, ReleaseValues
+from bevel_tui.plan.observed.rbac import MissingPermissions
+from bevel_tui.plan.observed.release_records import unpacked
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import HOME, STOPPED
@@ -45,11 +45,11 @@ _MAX_CONCURRENT_REQUESTS = 32
 _ERRORS: Mapping[int, type[BevelError]] = {403: Forbidden, 404: UnknownKind}
 
 
-def begin_observation(network: Network, clusters: Mapping[str, ConnectedCluster]) -> Running:
+def start_observation(network: Network, clusters: Mapping[str, ConnectedCluster]) -> ObservedState:
     """Return an empty observed state for the clusters."""
     listed = {cluster.name for cluster in network.clusters}
     observed = {name: _describe_cluster(access, is_former=name not in listed) for name, access in clusters.items()}
-    return Running(network.name, observed, time=time.time())
+    return ObservedState(network.name, observed, time=time.time())
 
 
 def list_first_questions(network: Network, clusters: Iterable[str], command: Command) -> Iterator[Question[Any]]:
@@ -87,8 +87,11 @@ def _describe_cluster(access: ConnectedCluster, *, is_former: bool) -> ObservedC
 
 
 async def read_answers(
-    questions: Iterable[Question[Any]], running: Running, clusters: Mapping[str, ConnectedCluster], readers: Readers
-) -> Running:
+    questions: Iterable[Question[Any]],
+    running: ObservedState,
+    clusters: Mapping[str, ConnectedCluster],
+    readers: Readers,
+) -> ObservedState:
     """Run the queries and return `running` with their results added, along with any clusters that a reader connected
     to.
     """
@@ -130,8 +133,8 @@ async def _query_kubernetes(question: Question[Any], clusters: Mapping[str, Conn
             with contextlib.suppress(ValueError):
                 return dict(JsonView(unpacked(record)).part("config"))
             return {}
-        case MissingRights(cluster, needs):
-            return await find_missing_rights(clusters[cluster].client, needs)
+        case MissingPermissions(cluster, needs):
+            return await find_missing_permissions(clusters[cluster].client, needs)
         case ImportedBundles(network):
             # Imported lazily because few networks have other operators.
             from bevel_tui.clusters.state import received_bundles

@@ -6,8 +6,8 @@ import asyncio
 from typing import Any
 
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.plan.running.release_records import decode
-from bevel_tui.plan.running.step_questions import UnpackedRecord
+from bevel_tui.plan.observed.release_records import decode
+from bevel_tui.plan.observed.step_questions import UnpackedRecord
 from bevel_tui.records.objects import Object
 from bevel_tui.records.release_revision import HELM_RECORDS, Record, group_revisions
 from bevel_tui.records.steps import ObjectRef

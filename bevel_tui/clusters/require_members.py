@@ -11,11 +11,11 @@ from collections.abc import Mapping
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.operation import evaluate_in
-from bevel_tui.clusters.read_answers import begin_observation
+from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.placement_rules import list_outsider_uses
-from bevel_tui.plan.running.running import Forbidden, NoAnswer, Running
+from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer, ObservedState
 
 
 async def require_members(network: Network, clusters: Mapping[str, ConnectedCluster]) -> None:
@@ -24,7 +24,7 @@ async def require_members(network: Network, clusters: Mapping[str, ConnectedClus
     Unreadable records are ignored, because these commands do not require permission to read them.
     """
     with contextlib.suppress(Forbidden, NoAnswer):
-        await evaluate(_refuse_outsiders, begin_observation(network, clusters), clusters)
+        await evaluate(_refuse_outsiders, start_observation(network, clusters), clusters)
 
 
 async def require_member(network: str, access: ConnectedCluster) -> None:
@@ -33,5 +33,5 @@ async def require_member(network: str, access: ConnectedCluster) -> None:
         await evaluate_in(access, _refuse_outsiders, network)
 
 
-def _refuse_outsiders(running: Running) -> None:
-    loss_gate.enforce(loss_gate.judge(list_outsider_uses(running)))
+def _refuse_outsiders(running: ObservedState) -> None:
+    loss_gate.enforce(loss_gate.evaluate(list_outsider_uses(running)))

@@ -13,7 +13,7 @@ from functools import lru_cache
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.api_errors import suppress_status
-from bevel_tui.clusters.wait_until_gone import until_gone
+from bevel_tui.clusters.wait_until_gone import wait_until_deleted
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.common.volumes import get_size, list_claims
 from bevel_tui.platforms.registry import PLATFORMS
@@ -104,12 +104,12 @@ async def find_class_to_change(client: ClusterClient, planned: PlannedClaim) -> 
     name = KubeObject(planned.claim).spec.text("storageClassName")
     ref = ObjectRef("storage.k8s.io/v1", "StorageClass", name)
     with suppress_status(403):
-        if name and is_fixed_chart_class(KubeObject(await client.get(ref))):
+        if name and is_unexpandable_chart_class(KubeObject(await client.get(ref))):
             return ref
     return None
 
 
-def is_fixed_chart_class(storage_class: Object) -> bool:
+def is_unexpandable_chart_class(storage_class: Object) -> bool:
     """Return whether a StorageClass was created by a Bevel chart and does not allow volume expansion."""
     storage_class = KubeObject(storage_class)
     release = storage_class.annotations.get("meta.helm.sh/release-name")
@@ -125,7 +125,7 @@ async def expand_claims(client: ClusterClient, claims: Iterable[PlannedClaim]) -
             await _expand_claim(client, planned)
     for ref in dict.fromkeys(planned.stateful_set for planned in claims if planned.is_resized):
         await client.delete(ref, propagation="Orphan")
-        await until_gone(client, ref)
+        await wait_until_deleted(client, ref)
 
 
 async def _expand_claim(client: ClusterClient, planned: PlannedClaim) -> None:

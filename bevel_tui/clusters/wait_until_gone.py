@@ -11,7 +11,7 @@ from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ObjectRef
 
 
-async def until_gone(
+async def wait_until_deleted(
     client: ClusterClient, ref: ObjectRef, unless: Callable[[Object], bool] = lambda _: False
 ) -> Literal[True]:
     """Wait until a terminating object is gone, or until `unless` returns True for it. May raise ApiError."""

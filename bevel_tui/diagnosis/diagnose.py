@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from bevel_tui.diagnosis.causes.circumstances import add_circumstances
 from bevel_tui.diagnosis.causes.more_evidence import add_evidence
-from bevel_tui.diagnosis.causes.past_complaints import find_past_lines
+from bevel_tui.diagnosis.causes.outdated_log_lines import find_outdated_lines
 from bevel_tui.diagnosis.causes.path_explanations import explain_paths
 from bevel_tui.diagnosis.causes.root_causes import link_causes, order_findings
 from bevel_tui.diagnosis.causes.server_errors import add_server_errors
@@ -17,13 +17,13 @@ from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.finding import Pending, mask_finding
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
-from bevel_tui.diagnosis.relations.rollouts import calm_findings, is_passing
-from bevel_tui.diagnosis.rules.all_rules import ACROSS, apply_rules, collect_findings
-from bevel_tui.diagnosis.rules.api_access import is_answering
+from bevel_tui.diagnosis.relations.rollouts import downgrade_rollout_crashes, is_transient
+from bevel_tui.diagnosis.rules.all_rules import MULTI_CLUSTER_RULES, apply_rules, collect_findings
+from bevel_tui.diagnosis.rules.api_access import is_cluster_responding
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
-from bevel_tui.diagnosis.rules.fallback_rules import report_unnamed_problems
+from bevel_tui.diagnosis.rules.fallback_rules import report_unrecognized_problems
 from bevel_tui.diagnosis.rules.not_yet_created import find_pending_objects
-from bevel_tui.diagnosis.rules.running_logs import report_complaints
+from bevel_tui.diagnosis.rules.running_logs import report_unrecognized_log_errors
 from bevel_tui.diagnosis.rules.shortages import report_shortages
 from bevel_tui.records.findings import Diagnosis, Finding, insert_context
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
@@ -50,13 +50,15 @@ def find_problems(snapshot: Snapshot, kubeconfig: str | None = None) -> tuple[Fi
     findings: list[Finding] = []
     for cluster in snapshot.clusters:
         pending = find_pending_objects(snapshot, cluster)
-        past_lines = find_past_lines(snapshot, cluster)
+        past_lines = find_outdated_lines(snapshot, cluster)
         findings += _diagnose_cluster(cluster, pending, past_lines)
     findings += (
-        _insert_cluster_context(snapshot, finding) for rule in (*ACROSS, report_shortages) for finding in rule(snapshot)
+        _insert_cluster_context(snapshot, finding)
+        for rule in (*MULTI_CLUSTER_RULES, report_shortages)
+        for finding in rule(snapshot)
     )
-    findings = [f.model_copy(update={"severity": "info"}) if is_passing(snapshot, f) else f for f in findings]
-    findings = list(calm_findings(findings))
+    findings = [f.model_copy(update={"severity": "info"}) if is_transient(snapshot, f) else f for f in findings]
+    findings = list(downgrade_rollout_crashes(findings))
     explained = explain_paths(snapshot, _add_shared_causes(snapshot, link_causes(snapshot, findings)), findings)
     return tuple(_insert_kubeconfig(snapshot, finding, kubeconfig) for finding in explained)
 
@@ -80,8 +82,8 @@ def _diagnose_cluster(
     cluster: ClusterSnapshot, pending: Pending, past_lines: frozenset[tuple[str, str]]
 ) -> list[Finding]:
     findings = collect_findings(cluster, pending)
-    if is_answering(cluster):
-        findings += (*report_complaints(cluster, past_lines), *report_unnamed_problems(cluster))
+    if is_cluster_responding(cluster):
+        findings += (*report_unrecognized_log_errors(cluster, past_lines), *report_unrecognized_problems(cluster))
     if not findings:
         return []
     from bevel_tui.diagnosis.remedies.remedies_from_objects import (

@@ -10,7 +10,7 @@ from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.knowledge.advice import Advice, is_unexplained, list_names
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.records.findings import Facts, Finding, Severity
-from bevel_tui.records.masking.redaction import has_hint_of_secret, mask_text
+from bevel_tui.records.masking.redaction import mask_text, may_contain_secret
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.steps import ObjectRef
@@ -26,7 +26,7 @@ WideRule = Callable[[Snapshot], Iterable[Finding]]
 _NO_FACTS = Facts()
 
 
-def may_come(pending: Pending, kind: str, name: str, namespace: str | None) -> bool:
+def may_be_created(pending: Pending, kind: str, name: str, namespace: str | None) -> bool:
     """Return whether a step of this run may still create a missing object."""
     return any(ref.kind == kind and ref.name == name and ref.namespace == namespace for ref in pending)
 
@@ -103,7 +103,7 @@ def get_advice(finding: Finding) -> Advice:
     return Advice(finding.remedy, finding.facts.advice)
 
 
-def lacks_remedy(finding: Finding) -> bool:
+def has_no_remedy(finding: Finding) -> bool:
     """Return whether a finding has no known remedy."""
     return is_unexplained(get_advice(finding))
 
@@ -144,7 +144,7 @@ def name_node(finding: Finding, node: str) -> Finding:
 def mask_finding(finding: Finding) -> Finding:
     """Return the finding with any secrets masked, so that it is safe to output."""
     facts = finding.facts
-    if not has_hint_of_secret(" ".join((finding.cause, finding.remedy, facts.quotation, *finding.evidence))):
+    if not may_contain_secret(" ".join((finding.cause, finding.remedy, facts.quotation, *finding.evidence))):
         return finding
     evidence = tuple(map(mask_text, finding.evidence))
     details = tuple(map(mask_text, facts.details))

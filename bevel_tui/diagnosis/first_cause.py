@@ -9,7 +9,7 @@ from typing import Literal
 from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.causes.ledger_causes import belongs_to
 from bevel_tui.diagnosis.health.broken_path import list_path_nodes
-from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Direction, Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.diagnosis.rules.outages import OUTAGE, PARTITION, ROUNDS
@@ -53,7 +53,7 @@ def locate_first_cause(snapshot: Snapshot, diagnosis: Diagnosis, network: Networ
 
 def locate_cause(snapshot: Snapshot, diagnosis: Diagnosis, network: NetworkFacts, root: Finding) -> CauseLocation:
     """Return the location of one of a network's root causes."""
-    health = judge_health(snapshot, network)
+    health = evaluate_health(snapshot, network)
     links = _list_links(health) if root.code == PARTITION else frozenset()
     states = [] if links else _list_own_nodes(snapshot, diagnosis, health, root)
     nodes = tuple(state.node for state in states)
@@ -127,7 +127,7 @@ def _list_own_nodes(snapshot: Snapshot, diagnosis: Diagnosis, health: Health, ro
     If the cause is a supporting object, the nodes are taken from its closest consequences.
     """
     if root.code in {OUTAGE, ROUNDS, PARTITION}:
-        return list(health.culprits) or list_path_nodes(health)
+        return list(health.failed_nodes) or list_path_nodes(health)
     if root.kind == "Cluster":
         return []
     findings = [root]

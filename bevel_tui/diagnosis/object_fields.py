@@ -25,7 +25,7 @@ from bevel_tui.records.snapshot import ClusterSnapshot, object_key
 _MAX_QUOTE_LENGTH = 600
 #: maximum age in seconds of an event that is still current; controllers and the kubelet retry at least every five
 #: minutes
-FRESH = 600.0
+MAX_EVENT_AGE_SECONDS = 600.0
 POD_CREATORS: tuple[WorkloadKind, ...] = ("Job", "StatefulSet", "ReplicaSet", "DaemonSet")
 
 
@@ -208,7 +208,7 @@ def list_recent_events(snapshot: ClusterSnapshot, obj: KubeObject, kind: str) ->
 
 def is_fresh(snapshot: ClusterSnapshot, event: KubeEvent) -> bool:
     """Return whether an event is recent enough to still apply."""
-    return snapshot.now - (event.last_seen_at or 0.0) < FRESH
+    return snapshot.now - (event.last_seen_at or 0.0) < MAX_EVENT_AGE_SECONDS
 
 
 @cache_in_snapshot

@@ -22,11 +22,11 @@ from bevel_tui.gateways.common import (
     GatewayDescription,
     build_port,
     build_source_ranges,
-    closing_steps,
     finish_step,
+    list_endpoint_ports,
     namespace_step,
+    plan_address_and_dns,
     plan_gateway,
-    ports_of,
     release_step,
     service_annotations,
 )
@@ -132,7 +132,7 @@ def _plan_installation(network: Network, cluster: Cluster, exposed: Sequence[End
     defaults = replace(release_step(namespace, defaults_id, DEFAULTS.name, DEFAULTS, {}, crds_id), origin="own")
     releases = tuple(finish_step(step, manifests(step), behaviours[step.chart]) for step in (crds, gateway, defaults))
     service = ObjectRef("v1", "Service", gateway.release, NAMESPACE)
-    return (*namespaces, *releases, *closing_steps(network, cluster, exposed, service, gateway.id, defaults.id))
+    return (*namespaces, *releases, *plan_address_and_dns(network, cluster, exposed, service, gateway.id, defaults.id))
 
 
 def prepare_for_drain(step: ReleaseStep, settings: RoleSettings, *, with_budget: bool) -> ReleaseStep:
@@ -154,7 +154,7 @@ def has_budget(step: ReleaseStep) -> bool:
     return step.chart == EMISSARY.name and step.values.get(_BUDGET_KEY) == _BUDGET
 
 
-def lift_budgets(step: ReleaseStep) -> ReleaseStep:
+def relax_budgets(step: ReleaseStep) -> ReleaseStep:
     """Return the release without its disruption budget."""
     return _replace_values(step, {key: value for key, value in step.values.items() if key != _BUDGET_KEY})
 
@@ -171,7 +171,7 @@ def _build_service(network: Network, cluster: Cluster, endpoints: Sequence[Endpo
     """Return the Service values, with a port for each endpoint. Ports 80 and 443 map to the chart's listeners."""
     known_ports = {80: ("http", 8080), 443: ("https", 8443)}
     ports = []
-    for port in ports_of(endpoints):
+    for port in list_endpoint_ports(endpoints):
         name, target = known_ports.get(port, (f"tcp-{port}", port))
         ports.append({"name": name, **build_port(cluster, port, target)})
     return {

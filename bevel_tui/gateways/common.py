@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 from bevel_tui.gateways.chart_versions import GatewayChart
 from bevel_tui.network.model import Cluster, Network
-from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME, has_aws_scheme, lacks_aws_internal
+from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME, has_aws_scheme, is_missing_aws_internal
 from bevel_tui.platforms.common.release_steps import expected_objects, secret_reference
 from bevel_tui.platforms.common.step_ids import (
     address_step_id,
@@ -64,12 +64,12 @@ def exposed_endpoints(endpoints: Iterable[Endpoint]) -> tuple[Endpoint, ...]:
     return tuple(endpoint for endpoint in endpoints if endpoint.exposed)
 
 
-def ports_of(endpoints: Iterable[Endpoint]) -> tuple[int, ...]:
+def list_endpoint_ports(endpoints: Iterable[Endpoint]) -> tuple[int, ...]:
     """Return the sorted, distinct ports that the endpoints use, which are the only ones to open."""
     return tuple(sorted({endpoint.port for endpoint in endpoints}))
 
 
-def hosts_of(endpoints: Iterable[Endpoint]) -> tuple[str, ...]:
+def list_endpoint_hosts(endpoints: Iterable[Endpoint]) -> tuple[str, ...]:
     """Return the endpoints' sorted DNS names, skipping IP addresses (Indy), which need no DNS record."""
     return tuple(sorted({e.host for e in endpoints if e.address is None and not is_ip(e.host)}))
 
@@ -101,9 +101,9 @@ def service_annotations(network: Network, cluster: Cluster, endpoints: Sequence[
         annotations |= dict.fromkeys(TARGETS, cluster.gateway_address)
     if cluster.provider == "aws" and not cluster.uses_node_ports and not has_aws_scheme(annotations):
         annotations |= _PUBLIC
-    if lacks_aws_internal(annotations):
+    if is_missing_aws_internal(annotations):
         annotations[AWS_INTERNAL] = "true"
-    hosts = hosts_of(endpoints)
+    hosts = list_endpoint_hosts(endpoints)
     if network.dns_mode(cluster) != "external-dns" or not hosts:
         return annotations
     if cluster.domain is not None:
@@ -111,14 +111,14 @@ def service_annotations(network: Network, cluster: Cluster, endpoints: Sequence[
     return annotations | dict.fromkeys(ANNOTATIONS, ",".join(f"{host}." for host in hosts))
 
 
-def keep_installed_balancer(network: Network, step: Step) -> Step:
+def keep_installed_load_balancer(network: Network, step: Step) -> Step:
     """Make a gateway release count as unchanged if it is only missing the internal load balancer annotation.
 
     A load balancer cannot change its scheme, and a replacement would have a different address.
     """
     if not isinstance(step, ReleaseStep) or step.origin != "gateways":
         return step
-    if not lacks_aws_internal(network.cluster(step.cluster).gateway_annotations):
+    if not is_missing_aws_internal(network.cluster(step.cluster).gateway_annotations):
         return step
     forms = (EarlierForm(step.values, step.patches), *step.earlier)
     return replace(step, earlier=tuple(replace(form, values=_without_key(form.values, AWS_INTERNAL)) for form in forms))
@@ -188,7 +188,7 @@ def finish_step(step: ReleaseStep, manifests: Sequence[Object], behaviour: Chart
     return replace(step, expects=expected_objects(manifests), estimate=round(0.5 + seconds, 2))
 
 
-def closing_steps(
+def plan_address_and_dns(
     network: Network,
     cluster: Cluster,
     endpoints: Sequence[Endpoint],
@@ -209,13 +209,13 @@ def closing_steps(
         needs=ready,
         estimate=ADDRESS_SECONDS,
         service=service,
-        ports=ports_of(endpoints),
+        ports=list_endpoint_ports(endpoints),
         address=None if cluster.existing_gateway is None else cluster.existing_gateway.address,
         public_address=cluster.gateway_address,
-        node_ports=map_node_ports(cluster, ports_of(endpoints)),
+        node_ports=map_node_ports(cluster, list_endpoint_ports(endpoints)),
         is_traffic_local=is_traffic_local,
     )
-    hosts = hosts_of(endpoints)
+    hosts = list_endpoint_hosts(endpoints)
     if not hosts:
         return (address,)
     mode = network.dns_mode(cluster)
@@ -255,4 +255,4 @@ def plan_gateway(
     if existing is None:
         return install(network, cluster, exposed)
     service = ObjectRef("v1", "Service", str(existing.service), existing.namespace)
-    return closing_steps(network, cluster, exposed, service)
+    return plan_address_and_dns(network, cluster, exposed, service)

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from bevel_tui.gateways.common import GatewayDescription, closing_steps, exposed_endpoints
+from bevel_tui.gateways.common import GatewayDescription, exposed_endpoints, plan_address_and_dns
 from bevel_tui.network.model import Cluster, Network
 from bevel_tui.platforms.common.manifest_builders import meta
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -38,7 +38,7 @@ def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> 
         return ()
     namespace, _, name = name_gateway(cluster).partition("/")
     ref = ObjectRef(GATEWAY_API, "Gateway", name, namespace)
-    planned = closing_steps(network, cluster, exposed, ref)
+    planned = plan_address_and_dns(network, cluster, exposed, ref)
     owners = [each for each in network.organizations if each.cluster == cluster.name and each.managed]
     if network.dns_mode(cluster) != "external-dns" or not owners:
         return planned

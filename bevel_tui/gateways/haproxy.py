@@ -16,11 +16,11 @@ from bevel_tui.gateways.common import (
     GatewayDescription,
     build_port,
     build_source_ranges,
-    closing_steps,
     finish_step,
+    list_endpoint_ports,
     namespace_step,
+    plan_address_and_dns,
     plan_gateway,
-    ports_of,
     release_step,
     service_annotations,
 )
@@ -104,7 +104,11 @@ def _plan_installation(network: Network, cluster: Cluster, exposed: Sequence[End
         _LONGER_STREAMS, release, replace(release, values={**release.values, "controller": controller})
     )
     release = finish_step(release, manifests(release), behaviours[HAPROXY.name])
-    return (namespace, release, *closing_steps(network, cluster, exposed, SERVICE, release.id, is_traffic_local=True))
+    return (
+        namespace,
+        release,
+        *plan_address_and_dns(network, cluster, exposed, SERVICE, release.id, is_traffic_local=True),
+    )
 
 
 def _describe_earlier_form(release: ReleaseStep, new_keys: Container[str], correction: str = "") -> EarlierForm:
@@ -137,7 +141,7 @@ _WITHOUT_ROOT = {
 
 
 def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, object]:
-    ports = ports_of(endpoints)
+    ports = list_endpoint_ports(endpoints)
     # These ports appear only in the Service, so adding a node does not restart the gateway.
     tcp_ports = [build_port(cluster, port, port) for port in ports if port not in (80, 443)]
     return {

@@ -68,24 +68,24 @@ TABLE: tuple[GenesisField, ...] = (
 )
 
 
-def list_effects(past: PermanentFacts, wanted: Network) -> tuple[Effect, ...]:
-    """Return the effects of changing the recorded network in `past` to `wanted`, except those on individual nodes."""
-    wanted = resolve_defaults(wanted, past.deployed, past.founding)
-    fixed = tuple(_find_genesis_changes(past.founding, wanted))
+def list_effects(recorded_state: PermanentFacts, wanted: Network) -> tuple[Effect, ...]:
+    """Return the effects of changing the recorded network in `recorded_state` to `wanted`, except those on individual nodes."""
+    wanted = resolve_defaults(wanted, recorded_state.deployed, recorded_state.founding)
+    fixed = tuple(_find_genesis_changes(recorded_state.founding, wanted))
     if any(effect.path == "platform.type" for effect in fixed):
         return fixed
     rules = platform(wanted.platform.type).change_rules()
     effects = (
         *fixed,
-        *_find_moves(past, wanted),
-        *(rules.list_effects(past, wanted) if rules else ()),
-        *list_rpc_effects(past, wanted),
-        *list_gateway_effects(past, wanted),
+        *_find_moves(recorded_state, wanted),
+        *(rules.list_effects(recorded_state, wanted) if rules else ()),
+        *list_rpc_effects(recorded_state, wanted),
+        *list_gateway_effects(recorded_state, wanted),
     )
     if any(effect.kind in {"found", "never"} for effect in effects):  # the ledger is replaced or the change is refused
         return effects
     moved = {effect.name for effect in effects if effect.kind == "move"}
-    return (*effects, *list_membership_effects(past, wanted, moved))
+    return (*effects, *list_membership_effects(recorded_state, wanted, moved))
 
 
 def _find_genesis_changes(founding: Network, wanted: Network) -> Iterator[Effect]:
@@ -97,38 +97,38 @@ def _find_genesis_changes(founding: Network, wanted: Network) -> Iterator[Effect
         yield Effect(field.path, format_value(old_value), format_value(new_value), field.kind, GENESIS, field.reason)
 
 
-def _find_moves(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+def _find_moves(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Yield an effect for each organization that would move, since certificates and peer lists refer to its location.
 
-    After `destroy`, `past.applied` no longer includes the organizations that joined later, but their keys are still in
+    After `destroy`, `recorded_state.applied` no longer includes the organizations that joined later, but their keys are still in
     the location where they joined.
     """
-    old_organizations = {**past.joined, **{org.name: org for org in past.applied.organizations}}
+    old_organizations = {**recorded_state.joined, **{org.name: org for org in recorded_state.applied.organizations}}
     for index, organization in enumerate(wanted.organizations):
         if organization.name not in old_organizations:
             continue
         for path, old_value, new_value in _compare_locations(
-            past.applied, old_organizations[organization.name], wanted, index
+            recorded_state.applied, old_organizations[organization.name], wanted, index
         ):
             if old_value != new_value:
-                yield _evaluate_move(past, organization.name, (path, old_value, new_value))
+                yield _evaluate_move(recorded_state, organization.name, (path, old_value, new_value))
 
 
-def is_in_genesis(past: PermanentFacts, organization: str) -> bool:
+def is_in_genesis(recorded_state: PermanentFacts, organization: str) -> bool:
     """Return whether an organization is in the genesis, in which case its keys and location cannot change."""
-    founding = past.founding
+    founding = recorded_state.founding
     return organization == founder(founding).name or (
         platform(founding.platform.type).members_in_genesis
         and any(member.name == organization for member in founding.organizations)
     )
 
 
-def _evaluate_move(past: PermanentFacts, name: str, change: tuple[str, str, str]) -> Effect:
-    if is_in_genesis(past, name):
+def _evaluate_move(recorded_state: PermanentFacts, name: str, change: tuple[str, str, str]) -> Effect:
+    if is_in_genesis(recorded_state, name):
         reason = f"the genesis and all other organizations use this value to refer to {name}"
         return Effect(*change, "found", GENESIS, reason)
-    rules = platform(past.founding.platform.type).change_rules()
-    if rules and (binding := rules.bound(past, name)):
+    rules = platform(recorded_state.founding.platform.type).change_rules()
+    if rules and (binding := rules.bound(recorded_state, name)):
         return Effect(*change, "never", "", binding)
     reason = f"the nodes of {name} are recreated in the new location, with new keys and an empty ledger"
     return Effect(*change, "move", name, reason)

@@ -48,7 +48,7 @@ def _split_option(option: str, network: str, names: list[str]) -> tuple[str, str
     return cluster, context
 
 
-def use_access_of(preset: Network, deployed: Network) -> Network:
+def use_operator_settings(preset: Network, deployed: Network) -> Network:
     """Return the deployed Network with the operator-specific settings copied from a preset.
 
     These are the clusters' contexts and kubeconfigs, the managed organizations, the probe settings and the reference to
@@ -71,17 +71,17 @@ def use_access_of(preset: Network, deployed: Network) -> Network:
     )
 
 
-def has_edits(preset: Network, deployed: Network, *, suspects_folders: bool = False) -> bool:
+def has_edits(preset: Network, deployed: Network, *, assume_folders_changed: bool = False) -> bool:
     """Return whether a preset has changes that are not deployed yet. Omitted settings do not count as changes.
 
-    Source code folders are not read. If `suspects_folders` is true, they are assumed to have changed.
+    Source code folders are not read. If `assume_folders_changed` is true, they are assumed to have changed.
     """
     deployed = resolve_defaults(deployed)
     wanted = resolve_defaults(use_recorded_domains(preset, (deployed,)), deployed)
-    if not suspects_folders and (sources := platform(wanted.platform.type).sources()):
+    if not assume_folders_changed and (sources := platform(wanted.platform.type).sources()):
         wanted = sources.forget_versions(wanted)
         deployed = sources.forget_versions(deployed)
-    return wanted.model_dump() != use_access_of(preset, deployed).model_dump()
+    return wanted.model_dump() != use_operator_settings(preset, deployed).model_dump()
 
 
 def _usage_error(message: str, names: list[str]) -> BevelError:

@@ -22,10 +22,10 @@ def is_gateway_move(former: Network, wanted: Network) -> bool:
     return len({former.gateway.type, wanted.gateway.type} - {"none"}) == 2
 
 
-def list_gateway_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+def list_gateway_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Yield a warning or a refusal for each gateway change since the last complete deployment."""
-    yield from _list_address_effects(past, wanted)
-    former = past.deployed
+    yield from _list_address_effects(recorded_state, wanted)
+    former = recorded_state.deployed
     if not is_gateway_move(former, wanted):
         return
     change = ("gateway.type", former.gateway.type, wanted.gateway.type)
@@ -40,8 +40,8 @@ def list_gateway_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effe
     yield Effect(*change, "warning", "", reason, "gateway-moves", wanted.name)
 
 
-def _list_address_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    previous_clusters = {cluster.name: cluster for cluster in past.deployed.clusters}
+def _list_address_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+    previous_clusters = {cluster.name: cluster for cluster in recorded_state.deployed.clusters}
     for index, cluster in enumerate(wanted.clusters):
         former = previous_clusters.get(cluster.name, cluster)
         changes = [
@@ -51,7 +51,7 @@ def _list_address_effects(past: PermanentFacts, wanted: Network) -> Iterator[Eff
         ]
         if not changes:
             continue
-        reason = _find_address_in_ledger(past, former, cluster)
+        reason = _find_address_in_ledger(recorded_state, former, cluster)
         if reason:
             yield Effect(*changes[0], "never", "", reason, "gateway-address-stays", cluster.name)
         elif former.gateway_address != cluster.gateway_address:
@@ -62,11 +62,11 @@ def _list_address_effects(past: PermanentFacts, wanted: Network) -> Iterator[Eff
             yield Effect(*changes[0], "warning", "", reason, "gateway-address-changes", cluster.name)
 
 
-def _find_address_in_ledger(past: PermanentFacts, former: Cluster, wanted: Cluster) -> str | None:
+def _find_address_in_ledger(recorded_state: PermanentFacts, former: Cluster, wanted: Cluster) -> str | None:
     """Return why the gateway's address cannot change, or None if it is not stored in the ledger or stays the same."""
-    network = past.deployed
+    network = recorded_state.deployed
     if platform(network.platform.type).nodes_by_address:
-        has_genesis = past.is_complete or past.completed is not None or bool(past.created)
+        has_genesis = recorded_state.is_complete or recorded_state.completed is not None or bool(recorded_state.created)
         address = former.public_ip or former.gateway_address
         is_unchanged = address is not None and wanted.gateway_address == address
         if has_genesis and not is_unchanged and names_and_ports.p2p_needed(network).get(former.name):

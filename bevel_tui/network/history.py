@@ -1,4 +1,4 @@
-"""The founding record (`Past`), which is the stored form of a network's permanent facts.
+"""The founding record (`RecordedState`), which is the stored form of a network's permanent facts.
 
 A run stores what it plans to do before its first step, because it could be killed partway through that step. Such a
 record is provisional until `settle` reconciles it with the state of the clusters. Only the modules that read or write
@@ -27,7 +27,7 @@ Stage = Literal["begun", "settled", "complete"]
 
 
 @dataclass(frozen=True, slots=True)
-class Past(PermanentFacts):
+class RecordedState(PermanentFacts):
     """The permanent facts as recorded, which may be only planned or may have been written by an earlier version."""
 
     is_begun: bool = False
@@ -44,16 +44,16 @@ class Past(PermanentFacts):
         return "complete" if self.is_complete else "settled"
 
     @classmethod
-    def of(cls, network: Network, taken: TakenPorts | None = None) -> Past:
-        """Return the recorded state of a newly deployed network. See `grown_ports` for `taken`."""
+    def of(cls, network: Network, taken: TakenPorts | None = None) -> RecordedState:
+        """Return the recorded state of a newly deployed network. See `assign_permanent_ports` for `taken`."""
         network = resolve_defaults(network)
         return cls(network, network).after(network, taken)
 
-    def after(self, network: Network, taken: TakenPorts | None = None) -> Past:
-        """Return the recorded state after a complete deployment of `network`. See `grown_ports` for `taken`."""
+    def after(self, network: Network, taken: TakenPorts | None = None) -> RecordedState:
+        """Return the recorded state after a complete deployment of `network`. See `assign_permanent_ports` for `taken`."""
         return replace(predict_facts(self, network, taken), is_begun=False)
 
-    def as_begun(self, former: Past | None, *, was_deployed: bool = True) -> Past:
+    def as_begun(self, former: RecordedState | None, *, was_deployed: bool = True) -> RecordedState:
         """Return the provisional record that a run stores before its first step.
 
         `former` is the settled record that the run found. `was_deployed` indicates whether the releases in `former`
@@ -66,15 +66,17 @@ class Past(PermanentFacts):
             self, is_begun=True, is_complete=False, completed=former.deployed if has_run else former.completed
         )
 
-    def settle(self, releases: Mapping[str, Installed], stage: Stage = "settled") -> Past:
+    def settle(self, releases: Mapping[str, Installed], stage: Stage = "settled") -> RecordedState:
         """Reconcile the record with what actually happened.
 
         `releases` are the releases in its plan, keyed by step ID.
         """
         is_complete = stage == "complete"
-        past = replace(self, is_begun=False, is_complete=is_complete, completed=None if is_complete else self.completed)
+        recorded_state = replace(
+            self, is_begun=False, is_complete=is_complete, completed=None if is_complete else self.completed
+        )
         history = platform(self.founding.platform.type).history()
-        return replace(past, ledger=history.settle(past, releases)) if history else past
+        return replace(recorded_state, ledger=history.settle(recorded_state, releases)) if history else recorded_state
 
     def observe(
         self,
@@ -82,20 +84,20 @@ class Past(PermanentFacts):
         now: float,
         read: Callable[[str, ObjectRef], Object | None],
         read_height: Callable[[], int | None],
-    ) -> Past:
+    ) -> RecordedState:
         """Add the cluster state that the platform needs in order to deploy `wanted`. `now` is a Unix timestamp."""
         observe_ledger = getattr(platform(self.founding.platform.type).history(), "observe", None)
         if observe_ledger is None or wanted.platform.type != self.founding.platform.type:
             return self
         return replace(self, ledger=observe_ledger(self, wanted, now, read, read_height))
 
-    def recover(self, read_objects: Callable[[], Mapping[str, Sequence[Object]]]) -> Past:
+    def recover(self, read_objects: Callable[[], Mapping[str, Sequence[Object]]]) -> RecordedState:
         """Recover facts that are missing from the record from each organization's objects.
 
         Return `self` if there are none.
         """
         recover_facts = getattr(platform(self.founding.platform.type).history(), "recover", None)
-        recovered: Past = self if recover_facts is None else recover_facts(self, read_objects())
+        recovered: RecordedState = self if recover_facts is None else recover_facts(self, read_objects())
         return self if recovered is self else replace(recovered, is_recovered=True)
 
     def describe_own_rules(self) -> str:
@@ -112,7 +114,7 @@ class Past(PermanentFacts):
         describe = getattr(platform(self.founding.platform.type).history(), hook_name, None)
         return "" if describe is None else str(describe(self))
 
-    def with_exposure(self, names: Container[str], exposure: Literal["closed"] | None) -> Past:
+    def with_exposure(self, names: Container[str], exposure: Literal["closed"] | None) -> RecordedState:
         """Record the named organizations as closed, or as open if `exposure` is None.
 
         Adopted organizations are unchanged.
@@ -129,14 +131,14 @@ class Past(PermanentFacts):
 
 #: ConfigMap key that lists the organizations whose keys exist
 CREATED_KEY = "created.json"
-#: ConfigMap keys for `Past.stage` and `Past.completed`; earlier versions stored only what they had planned
+#: ConfigMap keys for `RecordedState.stage` and `RecordedState.completed`; earlier versions stored only what they had planned
 STAGE_KEY = "stage"
 COMPLETED_KEY = "completed.yaml"
 #: entries that are present for every platform in format version 1
 _EMPTY = {"channels.json": "{}", "consenters.json": "{}", "updates.json": "[]", "validators": "0"}
 
 
-def to_data(past: Past) -> dict[str, str]:
+def to_data(recorded_state: RecordedState) -> dict[str, str]:
     """Serialize the record, except for `applied`, as ConfigMap data.
 
     The result contains no secrets, because a Network only holds references to them.
@@ -145,23 +147,23 @@ def to_data(past: Past) -> dict[str, str]:
 
     organizations = {
         name: organization.model_dump(mode="json", by_alias=True, exclude_defaults=True)
-        for name, organization in sorted(past.joined.items())
+        for name, organization in sorted(recorded_state.joined.items())
     }
-    history = platform(past.founding.platform.type).history()
-    ports = {"/".join(node): port for node, port in sorted(past.ports.items())}
+    history = platform(recorded_state.founding.platform.type).history()
+    ports = {"/".join(node): port for node, port in sorted(recorded_state.ports.items())}
     return {
-        "founding.yaml": dump_record(past.founding),
+        "founding.yaml": dump_record(recorded_state.founding),
         "organizations.json": _to_json(organizations),
         "ports.json": _to_json(ports),
-        **({CREATED_KEY: _to_json(sorted(past.created))} if past.has_created else {}),
-        STAGE_KEY: past.stage,
-        **({} if past.completed is None else {COMPLETED_KEY: dump_record(past.completed)}),
+        **({CREATED_KEY: _to_json(sorted(recorded_state.created))} if recorded_state.has_created else {}),
+        STAGE_KEY: recorded_state.stage,
+        **({} if recorded_state.completed is None else {COMPLETED_KEY: dump_record(recorded_state.completed)}),
         **_EMPTY,
-        **(history.to_data(past.ledger) if history and past.ledger is not None else {}),
+        **(history.to_data(recorded_state.ledger) if history and recorded_state.ledger is not None else {}),
     }
 
 
-def of_data(data: Mapping[str, str], applied: Network | None = None) -> Past:
+def of_data(data: Mapping[str, str], applied: Network | None = None) -> RecordedState:
     """Deserialize a record from ConfigMap data. `applied` defaults to the founding Network.
 
     Raises ValueError, KeyError or BevelError if the data is invalid.
@@ -172,7 +174,7 @@ def of_data(data: Mapping[str, str], applied: Network | None = None) -> Past:
     organizations = json.loads(data.get("organizations.json") or "{}")
     history = platform(founding.platform.type).history()
     completed = parse_stored(data[COMPLETED_KEY], source=COMPLETED_KEY) if COMPLETED_KEY in data else None
-    return Past(
+    return RecordedState(
         resolve_defaults(applied or founding, founding, founding),
         founding,
         {name: Organization.model_validate(organization) for name, organization in organizations.items()},

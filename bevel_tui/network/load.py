@@ -236,7 +236,7 @@ def _validate_tree(tree: Tree, folder: Path | None = None) -> tuple[Network | No
         # the rules must not report on the substituted values
         replaced_paths = [p.path for p in refused]
         problems += [p for p in rules.problems(network) if not any(_paths_overlap(p.path, t) for t in replaced_paths)]
-    return None, validation_messages.without_echoes(problems)
+    return None, validation_messages.drop_typo_side_effects(problems)
 
 
 def _build_network(data: object, folder: Path | None = None) -> tuple[Network | None, Sequence[ErrorDetails]]:

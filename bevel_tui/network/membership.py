@@ -19,33 +19,35 @@ from bevel_tui.records.text.enumerations import join_names
 KEYS = "keys/"
 
 
-def list_memberships(past: PermanentFacts, wanted: Network | None = None) -> list[Membership]:
+def list_memberships(recorded_state: PermanentFacts, wanted: Network | None = None) -> list[Membership]:
     """Return the ledger's member lists during the change to `wanted`, or its current lists if `wanted` is None.
 
-    What the ledger itself reports (`past.listed`) takes precedence over the records.
+    What the ledger itself reports (`recorded_state.listed`) takes precedence over the records.
     """
-    wanted = wanted or past.applied
-    return [_reconcile_with_ledger(recorded, past, wanted) for recorded in _list_recorded(past, wanted)]
+    wanted = wanted or recorded_state.applied
+    return [
+        _reconcile_with_ledger(recorded, recorded_state, wanted) for recorded in _list_recorded(recorded_state, wanted)
+    ]
 
 
-def _list_recorded(past: PermanentFacts, wanted: Network) -> list[Membership]:
-    module = platform(past.founding.platform.type).members()
-    return [] if module is None else list(module.list_memberships(past, wanted))
+def _list_recorded(recorded_state: PermanentFacts, wanted: Network) -> list[Membership]:
+    module = platform(recorded_state.founding.platform.type).members()
+    return [] if module is None else list(module.list_memberships(recorded_state, wanted))
 
 
-def needs_ledger_lists(past: PermanentFacts, wanted: Network, replaced: Collection[str] = ()) -> bool:
+def needs_ledger_lists(recorded_state: PermanentFacts, wanted: Network, replaced: Collection[str] = ()) -> bool:
     """Return whether the ledger must be queried for its member lists before a change.
 
     This includes any change in which a node loses its key, because that node may have been voted in manually.
     """
-    kind = platform(past.founding.platform.type)
+    kind = platform(recorded_state.founding.platform.type)
     module = kind.members()
     if module is None or "member_reader" not in kind.modules:
         return False
     staying = {node for node in list_nodes(wanted) if node[0] not in replaced}
-    if any(node not in staying for role in module.ROLES for node in list_nodes_with_keys(past, role)):
+    if any(node not in staying for role in module.ROLES for node in list_nodes_with_keys(recorded_state, role)):
         return True
-    return any(membership.has_updates for membership in module.list_memberships(past, wanted))
+    return any(membership.has_updates for membership in module.list_memberships(recorded_state, wanted))
 
 
 def list_absent_members(membership: Membership, network: Network, replaced: Collection[str] = ()) -> list[Member]:
@@ -61,16 +63,18 @@ def list_absent_members(membership: Membership, network: Network, replaced: Coll
     ]
 
 
-def list_membership_effects(past: PermanentFacts, wanted: Network, replaced: Collection[str] = ()) -> list[Effect]:
+def list_membership_effects(
+    recorded_state: PermanentFacts, wanted: Network, replaced: Collection[str] = ()
+) -> list[Effect]:
     """Return the effects of a preset change on the ledger's member lists.
 
     The organizations in `replaced` get new keys.
     """
-    present = set(list_nodes_with_keys(past))
+    present = set(list_nodes_with_keys(recorded_state))
     planned = set(list_nodes(wanted))
     effects: dict[tuple[str, str], Effect] = {}
-    for recorded in _list_recorded(past, wanted):
-        membership = _reconcile_with_ledger(recorded, past, wanted)
+    for recorded in _list_recorded(recorded_state, wanted):
+        membership = _reconcile_with_ledger(recorded, recorded_state, wanted)
         absent = list_absent_members(membership, wanted, replaced)
         leaving = [member for member in absent if member.node in present]
         # a ledger remembers the keys of its former members
@@ -80,17 +84,17 @@ def list_membership_effects(past: PermanentFacts, wanted: Network, replaced: Col
     return list(effects.values())
 
 
-def _reconcile_with_ledger(recorded: Membership, past: PermanentFacts, wanted: Network) -> Membership:
+def _reconcile_with_ledger(recorded: Membership, recorded_state: PermanentFacts, wanted: Network) -> Membership:
     """Rebuild a recorded list from the members that the ledger reports, plus the changes that the deployment makes."""
-    listed = past.listed.members.get(recorded.list_name)
+    listed = recorded_state.listed.members.get(recorded.list_name)
     if listed is None:
         return recorded
     planned = set(list_nodes(wanted))
-    present = set(list_nodes_with_keys(past))
+    present = set(list_nodes_with_keys(recorded_state))
     joining = [member for member in recorded.members if member.node in planned - present]
     # Members that can only be matched by count are ambiguous, so assume that the ledger still lists the departing ones.
     candidates = sorted((*recorded.members, *recorded.removed), key=lambda member: member.node in planned)
-    members = _identify_members(listed, past.listed.node_keys, candidates, joining)
+    members = _identify_members(listed, recorded_state.listed.node_keys, candidates, joining)
     members += [member for member in joining if member not in members]
     staying = tuple(member for member in members if member not in recorded.removed)
     removed = tuple(member for member in members if member in recorded.removed)
@@ -151,7 +155,7 @@ def _evaluate_departure(membership: Membership, absent: list[Member], leaving: l
 
 
 def _stays_listed(membership: Membership, member: Member) -> bool:
-    return membership.keeps_leavers or not (member.is_recorded or membership.is_interim)
+    return membership.keeps_departed_members or not (member.is_recorded or membership.is_interim)
 
 
 def _describe_remaining(membership: Membership, absent: Sequence[Member]) -> str:
@@ -178,9 +182,9 @@ def _evaluate_return(membership: Membership, returning: list[Member]) -> Iterato
         )
 
 
-def keeps_quorum(past: PermanentFacts, wanted: Network) -> bool:
+def keeps_quorum(recorded_state: PermanentFacts, wanted: Network) -> bool:
     """Return whether all of the ledger's member lists keep their quorum during the change to `wanted`."""
-    memberships = list_memberships(past, wanted)
+    memberships = list_memberships(recorded_state, wanted)
     return all(
         len(membership.members) - len(list_absent_members(membership, wanted)) >= membership.needed
         for membership in memberships

@@ -51,7 +51,7 @@ def organizations_in(network: Network, namespaces: Iterable[str], *, strict: boo
     return tuple(name for name, namespace in namespace_by_name.items() if namespace in chosen_namespaces)
 
 
-def seen_by_all(network: Network) -> Network:
+def with_all_managed(network: Network) -> Network:
     """Return the Network with every organization marked as managed, so that it is identical for all operators."""
     return _manage_only(network, frozenset(organization.name for organization in network.organizations))
 

@@ -24,17 +24,17 @@ TakenPorts = Mapping[str, Iterable[int]]
 Facts = TypeVar("Facts", bound=PermanentFacts)
 
 
-def predict_facts(past: Facts, network: Network, taken: TakenPorts | None = None) -> Facts:
-    """Return the permanent facts as they will be after `network` is fully deployed. See `grown_ports` for `taken`."""
-    network = resolve_defaults(network, past.deployed, past.founding)
+def predict_facts(recorded_state: Facts, network: Network, taken: TakenPorts | None = None) -> Facts:
+    """Return the permanent facts as they will be after `network` is fully deployed. See `assign_permanent_ports` for `taken`."""
+    network = resolve_defaults(network, recorded_state.deployed, recorded_state.founding)
     history = platform(network.platform.type).history()
     return replace(
-        past,
+        recorded_state,
         applied=network,
-        joined={organization.name: _as_joined(past, organization) for organization in network.organizations},
-        ports=grown_ports(network, past.ports, taken),
-        ledger=history.after(past, network) if history else None,
-        created=past.created & {organization.name for organization in network.organizations},
+        joined={organization.name: _as_joined(recorded_state, organization) for organization in network.organizations},
+        ports=assign_permanent_ports(network, recorded_state.ports, taken),
+        ledger=history.after(recorded_state, network) if history else None,
+        created=recorded_state.created & {organization.name for organization in network.organizations},
         is_complete=True,
         completed=None,
         leaving=(),
@@ -42,34 +42,34 @@ def predict_facts(past: Facts, network: Network, taken: TakenPorts | None = None
     )
 
 
-def _as_joined(past: PermanentFacts, organization: Organization) -> Organization:
+def _as_joined(recorded_state: PermanentFacts, organization: Organization) -> Organization:
     """Return the organization as it was when it joined. Moving to a new location counts as joining again."""
-    joined = past.joined.get(organization.name, organization)
+    joined = recorded_state.joined.get(organization.name, organization)
     is_moved = (joined.cluster, joined.namespace) != (organization.cluster, organization.namespace)
     as_joined = organization if is_moved else joined
-    is_closed = organization.is_closed if is_moved else past.is_closed(organization)
+    is_closed = organization.is_closed if is_moved else recorded_state.is_closed(organization)
     return as_joined.model_copy(update={"exposure": "closed" if is_closed else None})
 
 
-def resolve_network(network: Network, past: PermanentFacts | None) -> Network:
+def resolve_network(network: Network, recorded_state: PermanentFacts | None) -> Network:
     """Prepare a network for the planners by resolving its defaults and exposure from its recorded state, if any."""
-    if past is None:
+    if recorded_state is None:
         return resolve_defaults(network)
-    return resolve_exposure(resolve_defaults(network, past.deployed, past.founding), past)
+    return resolve_exposure(resolve_defaults(network, recorded_state.deployed, recorded_state.founding), recorded_state)
 
 
-def resolve_exposure(network: Network, past: PermanentFacts) -> Network:
+def resolve_exposure(network: Network, recorded_state: PermanentFacts) -> Network:
     """Make each `Organization.is_closed` match the recorded state. Return `network` itself if they already match."""
-    if all(organization.is_closed == past.is_closed(organization) for organization in network.organizations):
+    if all(organization.is_closed == recorded_state.is_closed(organization) for organization in network.organizations):
         return network
     organizations = tuple(
-        organization.model_copy(update={"exposure": "closed" if past.is_closed(organization) else "open"})
+        organization.model_copy(update={"exposure": "closed" if recorded_state.is_closed(organization) else "open"})
         for organization in network.organizations
     )
     return network.model_copy(update={"organizations": organizations})
 
 
-def grown_ports(network: Network, known: PortMap, taken: TakenPorts | None = None) -> PortMap:
+def assign_permanent_ports(network: Network, known: PortMap, taken: TakenPorts | None = None) -> PortMap:
     """Return the p2p port of every node whose peers store it: its current port, or else the lowest free one on its
     gateway.
 

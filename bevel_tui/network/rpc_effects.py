@@ -22,11 +22,13 @@ _CLIENTS = {
 }
 
 
-def list_rpc_effects(past: PermanentFacts | None, wanted: Network) -> Iterator[Effect]:
-    """Yield the change in JSON-RPC access or, for a new network (`past` is None), who can send transactions."""
-    if wanted.gateway.type == "none" or not platform(wanted.platform.type).narrows_rpc:
+def list_rpc_effects(recorded_state: PermanentFacts | None, wanted: Network) -> Iterator[Effect]:
+    """Yield the change in JSON-RPC access or, for a new network (`recorded_state` is None), who can send transactions."""
+    if wanted.gateway.type == "none" or not platform(wanted.platform.type).can_restrict_rpc:
         return
-    previous = [] if past is None else [past.deployed.exposure.rpc, past.applied.exposure.rpc]
+    previous = (
+        [] if recorded_state is None else [recorded_state.deployed.exposure.rpc, recorded_state.applied.exposure.rpc]
+    )
     rpc = wanted.exposure.rpc
     order = list(_CLIENTS)
     sentence = f"{_CLIENTS[rpc]} can read the ledger and send transactions"

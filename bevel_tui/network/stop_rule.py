@@ -27,7 +27,7 @@ PAUSES = "ledger-pauses"
 
 
 @dataclass(frozen=True, slots=True)
-class Objection:
+class QuorumShortfall:
     """A reason not to stop a node: the service that would lose its quorum, and its nodes that are down or in an unknown
     state.
     """
@@ -47,9 +47,9 @@ class Objection:
         return f"{self.service.name} would stop, because {states}"
 
 
-def find_objection(
+def find_quorum_shortfall(
     services: Iterable[Service], node: LedgerNode, states: Mapping[LedgerNode, State]
-) -> Objection | None:
+) -> QuorumShortfall | None:
     """Return why the node cannot be stopped now, or None if it can. Nodes missing from `states` count as unknown."""
     if states.get(node) == "down":
         return None
@@ -61,13 +61,13 @@ def find_objection(
         # the last working voters may hold the only copies of the data
         is_among_last_voters = service.kind == "consensus" and "down" in missing.values()
         if _can_spare(service, node) or is_among_last_voters:
-            return Objection(service, missing)
+            return QuorumShortfall(service, missing)
     return None
 
 
-def find_objection_to_removal(
+def find_shortfall_after_removal(
     services: Iterable[Service], node: LedgerNode, states: Mapping[LedgerNode, State]
-) -> Objection | None:
+) -> QuorumShortfall | None:
     """Return why the node cannot be removed permanently now, or None if it can.
 
     `services` are the services that the node was part of, as they will be without it.
@@ -77,7 +77,7 @@ def find_objection_to_removal(
     working = {other for other, state in states.items() if state == "working"}
     for service in services:
         if not service.quorum.is_met(working):
-            return Objection(service, _collect_missing_states(service, working, states))
+            return QuorumShortfall(service, _collect_missing_states(service, working, states))
     return None
 
 
@@ -87,7 +87,7 @@ def _collect_missing_states(
     return {node: states.get(node, "unknown") for node in service.quorum.list_nodes() if node not in present}
 
 
-def sees_everybody(peer_counts: Sequence[int | None], node: LedgerNode, nodes: Collection[LedgerNode]) -> bool:
+def counts_all_peers(peer_counts: Sequence[int | None], node: LedgerNode, nodes: Collection[LedgerNode]) -> bool:
     """Return whether another node's per-channel peer counts prove that it is connected to `node`.
 
     The counts must come from a node with the same role. Orderers count other orderers and peers count other peers,

@@ -167,7 +167,7 @@ def _suggest_spelling(value: object, intended: object) -> str:
     return f"; write {format_value(intended)}"
 
 
-def without_echoes(found: list[PresetProblem]) -> list[PresetProblem]:
+def drop_typo_side_effects(found: list[PresetProblem]) -> list[PresetProblem]:
     """Drop the problems caused by a misspelled key, such as the intended field being reported as missing."""
     mistyped = {(*p.path[:-1], p.field) for p in found if p.code == "unknown-key" and p.field}
     return [p for p in found if ((*p.path, p.field) if p.code == "missing" else p.path) not in mistyped]

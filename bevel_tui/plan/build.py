@@ -13,18 +13,18 @@ from pydantic import BaseModel
 
 from bevel_tui.garbage_collection import pause_garbage_collection
 from bevel_tui.gateways import external_dns
-from bevel_tui.gateways.common import keep_installed_balancer
+from bevel_tui.gateways.common import keep_installed_load_balancer
 from bevel_tui.gateways.registry import MODULES, gateway
 from bevel_tui.network import rules
 from bevel_tui.network.model import Network
-from bevel_tui.network.permanent_facts import grown_ports, resolve_exposure, resolve_network
+from bevel_tui.network.permanent_facts import assign_permanent_ports, resolve_exposure, resolve_network
 from bevel_tui.plan.early_start_conditions import add_waits
 from bevel_tui.plan.graph import Plan, sort_steps
 from bevel_tui.plan.ownership import assign_operators, describe_bundles
 from bevel_tui.plan.pod_settings import apply_pod_settings, without_placement
 from bevel_tui.plan.policy_chart import plan_policies
+from bevel_tui.plan.preset_env import add_preset_env
 from bevel_tui.plan.route_chart import replace_chart_routes
-from bevel_tui.plan.stated_variables import add_stated_variables
 from bevel_tui.plan.step_queries import list_founder_ids, select_releases
 from bevel_tui.plan.storage import assign_storage
 from bevel_tui.platforms.common.monitoring import monitoring_chart
@@ -49,26 +49,26 @@ CHECK_SECONDS = 1.0
 
 
 @pause_garbage_collection()
-def build(network: Network, past: PermanentFacts | None = None) -> Plan:
+def build(network: Network, recorded_state: PermanentFacts | None = None) -> Plan:
     """Return the plan for a network. The same arguments always produce the same plan.
 
-    `past` is the recorded state of a network that is already running. Raise BevelError(PRESET_INVALID), listing all
+    `recorded_state` is the recorded state of a network that is already running. Raise BevelError(PRESET_INVALID), listing all
     problems, if the network fails validation. A PlanError indicates a bug in bevel-tui.
     """
-    network = resolve_network(network, past)
-    if past is not None:
-        applied = resolve_exposure(past.applied, past)
-        founding = resolve_exposure(past.founding, past)
-        past = replace(past, applied=applied, founding=founding)
+    network = resolve_network(network, recorded_state)
+    if recorded_state is not None:
+        applied = resolve_exposure(recorded_state.applied, recorded_state)
+        founding = resolve_exposure(recorded_state.founding, recorded_state)
+        recorded_state = replace(recorded_state, applied=applied, founding=founding)
     notes = _check_rules(network)
     record = platform(network.platform.type)
     placed_network = network
     network = without_placement(network)
-    with_leaving = placed_network if past is None else past.add_leaving(placed_network)
-    if past is None:
+    with_leaving = placed_network if recorded_state is None else recorded_state.add_leaving(placed_network)
+    if recorded_state is None:
         declared = list(record.planner().steps(network))
     else:
-        declared = record.steps(network, past, grown_ports(network, past.ports))
+        declared = record.steps(network, recorded_state, assign_permanent_ports(network, recorded_state.ports))
     declared = mark_existing_releases(network, mark_founding_genesis(network, declared))
     declared = omit_vault_bindings(network, assign_storage(network, declared))
     endpoints = tuple(endpoint for step in select_releases(declared) for endpoint in step.endpoints)
@@ -80,10 +80,10 @@ def build(network: Network, past: PermanentFacts | None = None) -> Plan:
         declared += module.steps(network, cluster, by_cluster[cluster.name])
         declared += external_dns.steps(network, cluster, by_cluster[cluster.name])
     declared = apply_pod_settings(with_leaving, [*declared, *plan_policies(network, declared)])
-    declared = [keep_installed_balancer(network, step) for step in declared]
-    is_moved = past is not None and past.founding.gateway.type != network.gateway.type
+    declared = [keep_installed_load_balancer(network, step) for step in declared]
+    is_moved = recorded_state is not None and recorded_state.founding.gateway.type != network.gateway.type
     declared = replace_chart_routes(network, declared, is_moved=is_moved)
-    declared = without_empty_barriers(network, add_stated_variables(with_leaving, declared))
+    declared = without_empty_barriers(network, add_preset_env(with_leaving, declared))
     declared = order_lanes(declared)
     declared = add_waits(declared, record.find_early_rule)
     declared += plan_checks(network, declared, by_cluster)

@@ -81,7 +81,7 @@ def group_corrections(missing_by_step: Mapping[str, Iterable[Correction]]) -> tu
     return tuple(sorted(available, key=lambda one: (not one.is_security, one.name)))
 
 
-def take_back_corrections(step: ReleaseStep, stored: Revisions) -> ReleaseStep:
+def revert_missing_corrections(step: ReleaseStep, stored: Revisions) -> ReleaseStep:
     """Return the step with all corrections reverted that the installed release does not have yet."""
     missing = [change for change in step.corrections if change.correction.name not in stored]
     if not missing:

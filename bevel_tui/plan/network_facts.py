@@ -17,7 +17,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.corrections import list_missing_corrections
 from bevel_tui.plan.decide.proposal import Planner
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.running.stored_records import read_facts
+from bevel_tui.plan.observed.stored_records import read_facts
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.errors import BevelError
@@ -46,15 +46,15 @@ def build_network_facts(
     only contains the network's name, clusters and organizations.
     """
     try:
-        past = read_past(network, founding)
+        recorded_state = read_recorded_state(network, founding)
         if (
             network.defaults is None
         ):  # resolve a preset's defaults, because readers treat the document as a stored record
-            document = dump(resolve_network(network, past))
-        plan = planner(network, past)
+            document = dump(resolve_network(network, recorded_state))
+        plan = planner(network, recorded_state)
     except BevelError:
         return _describe_preset(network, document)
-    return describe_network(network, document, plan, past)
+    return describe_network(network, document, plan, recorded_state)
 
 
 def _describe_preset(network: Network, document: str) -> NetworkFacts:
@@ -68,7 +68,9 @@ def _describe_preset(network: Network, document: str) -> NetworkFacts:
     )
 
 
-def describe_network(network: Network, document: str, plan: Plan, past: PermanentFacts | None) -> NetworkFacts:
+def describe_network(
+    network: Network, document: str, plan: Plan, recorded_state: PermanentFacts | None
+) -> NetworkFacts:
     """Return the same facts as `build_network_facts`, from a plan that is already built."""
     gateways = {step.cluster: step.service for step in plan.steps if isinstance(step, AddressStep)}
     passwords = {
@@ -81,7 +83,7 @@ def describe_network(network: Network, document: str, plan: Plan, past: Permanen
         namespaces=_list_namespaces(plan, gateways),
         steps=tuple(summary for step in plan.steps if (summary := _summarize_step(step, passwords)) is not None),
         endpoints=_list_endpoints(plan, gateways),
-        voters=list_voters(network, past) if past else (),
+        voters=list_voters(network, recorded_state) if recorded_state else (),
     )
 
 
@@ -106,14 +108,14 @@ def _list_endpoints(plan: Plan, gateways: Mapping[str, ObjectRef]) -> tuple[Plan
     )
 
 
-def list_voters(network: Network, past: PermanentFacts) -> tuple[ListedVoters, ...]:
-    """Return the voter lists reported by the ledger (`past.listed`), and recorded lists with departed voters."""
+def list_voters(network: Network, recorded_state: PermanentFacts) -> tuple[ListedVoters, ...]:
+    """Return the voter lists reported by the ledger (`recorded_state.listed`), and recorded lists with departed voters."""
     lists = []
-    for membership in list_memberships(past):
+    for membership in list_memberships(recorded_state):
         if membership.is_interim or not membership.list_name:
             continue
         absent = list_absent_members(membership, network)
-        if membership.list_name in past.listed.members or (membership.keeps_leavers and absent):
+        if membership.list_name in recorded_state.listed.members or (membership.keeps_departed_members and absent):
             members = (*membership.members, *membership.removed)
             lists.append(
                 ListedVoters(
@@ -151,7 +153,7 @@ def rename_clusters(facts: NetworkFacts, names: Mapping[str, str], contexts: Map
     )
 
 
-def read_past(network: Network, founding: Mapping[str, str] | None) -> PermanentFacts | None:
+def read_recorded_state(network: Network, founding: Mapping[str, str] | None) -> PermanentFacts | None:
     """Parse the recorded state in a founding record. Return None if it is missing or was written by a newer version."""
     try:
         return predict_facts(read_facts(founding, network), network) if founding else None

@@ -18,7 +18,7 @@ from bevel_tui.records.steps import ObjectRef, ObjectValue, find_placeholders
 from bevel_tui.records.trees import map_leaves
 
 
-def put_object_values(tree: object, get: Callable[[ObjectRef], Object | None]) -> Any:
+def resolve_object_values(tree: object, get: Callable[[ObjectRef], Object | None]) -> Any:
     """Return a copy of a value tree with every `ObjectValue` resolved.
 
     Raise BevelError(STEP_FAILED) if an object is missing or does not contain a matching value.

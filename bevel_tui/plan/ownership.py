@@ -73,7 +73,7 @@ def list_own_clusters(network: Network) -> set[str]:
     return {organization.cluster for organization in network.organizations if organization.managed}
 
 
-def acting_in(step: Step) -> tuple[str, ...]:
+def list_required_clusters(step: Step) -> tuple[str, ...]:
     """Return the clusters that this operator must reach to perform a managed step."""
     if not isinstance(step, HandoffStep) or step.crossing == "export":
         return (step.cluster,)
@@ -84,7 +84,7 @@ def acting_in(step: Step) -> tuple[str, ...]:
 
 def select_reachable(steps: Iterable[Step], clusters: Collection[str]) -> list[Step]:
     """Return the steps that can be performed with access to only the given clusters."""
-    return [step for step in steps if all(name in clusters for name in acting_in(step))]
+    return [step for step in steps if all(name in clusters for name in list_required_clusters(step))]
 
 
 def _is_import(step: Step) -> bool:

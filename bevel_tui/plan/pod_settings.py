@@ -16,7 +16,7 @@ from bevel_tui.network.fatal_losses import has_second_server
 from bevel_tui.plan.node_failure import add_second_server, spread_pods
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common import pod_policy
-from bevel_tui.platforms.common.numbers import as_digits
+from bevel_tui.platforms.common.numbers import stringify_large_numbers
 from bevel_tui.platforms.common.pod_policy import LONG_RUNNING, NODE_ROLE, POD_POLICY, WORKLOADS
 from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX, find_roles
 from bevel_tui.platforms.common.release_steps import build_registry_login
@@ -341,7 +341,7 @@ def _add_preset_values(step: ReleaseStep, role: str, values: Mapping[str, object
             details=tuple(f"pods.roles.{role}.values.{path}: bevel-tui sets it for {step.chart}" for path in conflicts),
             remedy="Remove these values from the preset. `bevel-tui plan -o json` shows the planned values.",
         )
-    return replace(step, values=merge_trees(step.values, as_digits(values)), earlier=())
+    return replace(step, values=merge_trees(step.values, stringify_large_numbers(values)), earlier=())
 
 
 def _find_conflicts(planned: Mapping[str, object], stated: Mapping[str, object]) -> Iterator[str]:

@@ -100,7 +100,7 @@ def has_budget(step: ReleaseStep) -> bool:
     return step.chart == NAME and ("budget" in step.values or "budgets" in step.values)
 
 
-def lift_budgets(step: ReleaseStep) -> ReleaseStep:
+def relax_budgets(step: ReleaseStep) -> ReleaseStep:
     """Remove all of the release's budgets except the voters', and relax that one to permit every eviction.
 
     The release keeps its corrections, because `status` compares the stored ones with a plan that is built without

@@ -11,7 +11,7 @@ from dataclasses import replace
 from typing import Any, cast
 
 from bevel_tui.network.model import Network
-from bevel_tui.plan.running.running_values import nest_value
+from bevel_tui.plan.observed.installed_values import nest_value
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.chart_values import value
 from bevel_tui.platforms.common.organizations import namespace_of

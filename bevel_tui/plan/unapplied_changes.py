@@ -20,7 +20,7 @@ from bevel_tui.network import rules
 from bevel_tui.network.changed_fields import NODES, ChangedField, list_changed_fields, undo_change
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
-from bevel_tui.network.permanent_facts import grown_ports, predict_facts
+from bevel_tui.network.permanent_facts import assign_permanent_ports, predict_facts
 from bevel_tui.plan.build import build
 from bevel_tui.plan.graph import Plan
 from bevel_tui.platforms.common.chart_values import value
@@ -58,19 +58,19 @@ _Planner = Callable[[Network, PermanentFacts | None], Plan]
 
 
 def list_unapplied_changes(
-    past: PermanentFacts, wanted: Network, effects: Sequence[Effect] = (), planner: _Planner = build
+    recorded_state: PermanentFacts, wanted: Network, effects: Sequence[Effect] = (), planner: _Planner = build
 ) -> Iterator[Effect]:
     """Yield an effect for each change that would not be applied. `effects` holds what other rules already found."""
     if any(effect.kind in ("found", "never") for effect in effects):
         return
-    wanted = resolve_defaults(wanted, past.deployed, past.founding)
-    changes = list_changed_fields(past.deployed, wanted)
+    wanted = resolve_defaults(wanted, recorded_state.deployed, recorded_state.founding)
+    changes = list_changed_fields(recorded_state.deployed, wanted)
     for change in changes:
-        if change.key in _OVERRIDDEN and (reason := _OVERRIDDEN[change.key](past, wanted, change)):
+        if change.key in _OVERRIDDEN and (reason := _OVERRIDDEN[change.key](recorded_state, wanted, change)):
             yield _make_effect(change, reason, "risk")
     moved = {effect.name for effect in effects if effect.kind == "move"}
     guarded_paths = {effect.path for effect in effects if effect.is_guarded}
-    for effect in _compare_plans(planner, past, wanted, _select_losable(changes, wanted), moved):
+    for effect in _compare_plans(planner, recorded_state, wanted, _select_losable(changes, wanted), moved):
         if effect.path not in guarded_paths:
             yield effect
 
@@ -83,20 +83,20 @@ def _select_losable(changes: Sequence[ChangedField], wanted: Network) -> Sequenc
 
 
 def _compare_plans(
-    planner: _Planner, past: PermanentFacts, wanted: Network, changes: Sequence[ChangedField], moved: set[str]
+    planner: _Planner, recorded_state: PermanentFacts, wanted: Network, changes: Sequence[ChangedField], moved: set[str]
 ) -> Iterator[Effect]:
     if not changes:
         return
-    former_steps = _plan_steps(planner, past, past.deployed)
-    steps = _plan_steps(planner, past, wanted)
+    former_steps = _plan_steps(planner, recorded_state, recorded_state.deployed)
+    steps = _plan_steps(planner, recorded_state, wanted)
     if former_steps is None or steps is None:
         return
     running = _select_running(steps, former_steps, moved)
     may_lose = any(_ignores(former_steps[step.id], step) for step in _select_affected(running, former_steps))
     for change in changes:
-        if not (may_lose or _is_read_once(change)) or _is_initial_value(past, wanted, change):
+        if not (may_lose or _is_read_once(change)) or _is_initial_value(recorded_state, wanted, change):
             continue
-        undone = _plan_steps(planner, past, undo_change(wanted, change))
+        undone = _plan_steps(planner, recorded_state, undo_change(wanted, change))
         if undone is None:
             continue
         if _is_read_once(change):
@@ -134,12 +134,12 @@ def _report_ignored(change: ChangedField, affected: Sequence[Step], undone: Step
         yield _make_effect(change, reason, "risk" if change.path[0] in _LEDGER_SECTIONS else "warning")
 
 
-def _plan_steps(planner: _Planner, past: PermanentFacts, network: Network | None) -> Steps | None:
+def _plan_steps(planner: _Planner, recorded_state: PermanentFacts, network: Network | None) -> Steps | None:
     """Return the planned steps by ID, or None if the network cannot be planned."""
     if network is None or any(map(rules.is_refusal, rules.problems(network))):
         return None
     try:
-        return {step.id: step for step in planner(network, predict_facts(past, network)).steps}
+        return {step.id: step for step in planner(network, predict_facts(recorded_state, network)).steps}
     except BevelError:
         return None
 
@@ -173,13 +173,13 @@ def _reads_once(step: Step, change: ChangedField) -> bool:
     return isinstance(step, ReleaseStep) and not (change.key == _CA_ADMIN and step.is_closed)
 
 
-def _is_initial_value(past: PermanentFacts, wanted: Network, change: ChangedField) -> bool:
+def _is_initial_value(recorded_state: PermanentFacts, wanted: Network, change: ChangedField) -> bool:
     """Return whether a change restores the value that the nodes were created with, and therefore still have."""
     if change.is_entry or change.path[0] not in _LEDGER_SECTIONS:
         return False
-    first = past.founding.model_copy(update={"organizations": tuple(past.joined.values())})
+    first = recorded_state.founding.model_copy(update={"organizations": tuple(recorded_state.joined.values())})
     # a field that was initially absent shows up in neither comparison
-    changed_before = {each.name for each in list_changed_fields(first, past.deployed)}
+    changed_before = {each.name for each in list_changed_fields(first, recorded_state.deployed)}
     changed_now = {each.name for each in list_changed_fields(first, wanted)}
     return change.name in changed_before - changed_now
 
@@ -187,29 +187,33 @@ def _is_initial_value(past: PermanentFacts, wanted: Network, change: ChangedFiel
 # ---------------------------------------------------------------- fields that the recorded state overrides
 
 
-def _keep_closed(past: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
+def _keep_closed(recorded_state: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
     organization = wanted.organizations[int(change.path[1])]
-    if change.after == "open" and past.is_closed(organization):
+    if change.after == "open" and recorded_state.is_closed(organization):
         return f"{organization.name} is closed and cannot be reopened"
     return None
 
 
-def _keep_ports(past: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
+def _keep_ports(recorded_state: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
     if wanted.gateway.type == "none":
         return None
-    ports = {node: port for node, port in grown_ports(wanted, past.ports).items() if node in past.ports}
+    ports = {
+        node: port
+        for node, port in assign_permanent_ports(wanted, recorded_state.ports).items()
+        if node in recorded_state.ports
+    }
     if change.path[0] == "gateway":
-        dropped = set(p2p_range(past.deployed)) - set(p2p_range(wanted))
+        dropped = set(p2p_range(recorded_state.deployed)) - set(p2p_range(wanted))
         kept = [port for port in ports.values() if port in dropped]
     else:
         given = given_ports(wanted)
-        given_before = given_ports(past.deployed)
+        given_before = given_ports(recorded_state.deployed)
         kept = [port for node, port in ports.items() if given.get(node) not in (None, port, given_before.get(node))]
     listed = ", ".join(map(str, sorted(set(kept))))
     return f"running nodes keep the ports that their peers have stored: {listed}" if kept else None
 
 
-def _keep_token(past: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
+def _keep_token(recorded_state: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
     if change.after is None and wanted.exposure.rpc == "token":
         return "the previous token remains valid until you delete its Secret and deploy again (docs/besu.md)"
     return None

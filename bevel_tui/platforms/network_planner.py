@@ -25,11 +25,11 @@ from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep, Step
 
 @dataclass(frozen=True)
 class NetworkPlanner(ABC):
-    """Plans one network. `past` is None for a new network."""
+    """Plans one network. `recorded_state` is None for a new network."""
 
     network: Network
     ports: Ports
-    past: PermanentFacts | None
+    recorded_state: PermanentFacts | None
 
     #: `platform.type`, which also selects Vault's policy
     name: ClassVar[str]
@@ -39,11 +39,13 @@ class NetworkPlanner(ABC):
     account: ClassVar[str] = ""
 
     @classmethod
-    def plan(cls, network: Network, ports: Ports | None = None, past: PermanentFacts | None = None) -> tuple[Step, ...]:
+    def plan(
+        cls, network: Network, ports: Ports | None = None, recorded_state: PermanentFacts | None = None
+    ) -> tuple[Step, ...]:
         """Return all steps for a network except the gateways'. Raises TypeError if the network is for another platform."""
         if network.platform.type != cls.name:
             raise TypeError(f"expected a {cls.name} network, not {network.platform.type}")
-        planner = cls(network, p2p_ports(network) if ports is None else ports, past)
+        planner = cls(network, p2p_ports(network) if ports is None else ports, recorded_state)
         steps: list[Step] = []
         for organization in network.organizations:
             steps.append(release_steps.namespace_step(network, organization))
@@ -58,7 +60,7 @@ class NetworkPlanner(ABC):
     @property
     def founding(self) -> Network:
         """The network that created the ledger."""
-        return self.network if self.past is None else self.past.founding
+        return self.network if self.recorded_state is None else self.recorded_state.founding
 
     @property
     def exposed(self) -> bool:

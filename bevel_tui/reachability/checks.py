@@ -22,13 +22,13 @@ from bevel_tui.reachability.check_kind import EXPOSURE_ROUTE, CheckOutcome, cate
 from bevel_tui.reachability.dns.checks import NameChecks
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns_records import is_ip, normalize_address, normalize_addresses
-from bevel_tui.reachability.ledger_questions import NO_QUESTIONS, Ask, NodeQuestions, ProtocolProbe
+from bevel_tui.reachability.ledger_probes import NO_NODE_QUERIES, Ask, NodeQueries, ProtocolProbe
 from bevel_tui.reachability.protocols import tls
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.reachability.remedies import Remedies
-from bevel_tui.reachability.routes.broken_routes import ObjectChecks, ReadEdge, report_as_consequence
+from bevel_tui.reachability.routes.broken_routes import ObjectChecks, ReadRoutes, report_as_consequence
 from bevel_tui.records.checks import FORWARDED_FACT, SERVICE_TYPE_FACT, CheckResult, CheckStatus
 from bevel_tui.records.steps import AddressStep, Endpoint
 from bevel_tui.records.text.shell import kubectl
@@ -72,10 +72,10 @@ async def check_cluster(
     ttl: int = 300,
     sockets: asyncio.Semaphore | None = None,
     foreign: bool = False,
-    nodes: NodeQuestions = NO_QUESTIONS,
+    nodes: NodeQueries = NO_NODE_QUERIES,
     exposure_probes: Mapping[str, Ask] | None = None,
     others: Mapping[str, str] | None = None,
-    edge: ReadEdge | None = None,
+    edge: ReadRoutes | None = None,
     ready: Ready | None = None,
     report_retry: ReportRetry | None = None,
 ) -> AsyncIterator[CheckResult]:
@@ -141,7 +141,7 @@ class _ClusterChecks:
     remedies: Remedies
     names: NameChecks
     foreign: bool
-    nodes: NodeQuestions
+    nodes: NodeQueries
     exposure_probes: Mapping[str, Ask]
     retry: float
     ready: Ready | None

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 
-from bevel_tui.reachability.ledger_questions import ProtocolProbe
+from bevel_tui.reachability.ledger_probes import ProtocolProbe
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target, connected
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.steps import Endpoint

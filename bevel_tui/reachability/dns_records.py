@@ -79,7 +79,9 @@ def zone_lines(wanted: Sequence[DnsRecord]) -> tuple[str, ...]:
     return tuple(map(zone_line, wanted))
 
 
-def leads_there(addresses: Sequence[str], chain: Sequence[str], expected: Sequence[str], behind: Sequence[str]) -> bool:
+def resolves_to_gateway(
+    addresses: Sequence[str], chain: Sequence[str], expected: Sequence[str], behind: Sequence[str]
+) -> bool:
     """Return whether a DNS answer points to the gateway.
 
     The answer consists of `addresses` and the aliases in `chain`. `expected` holds the gateway's addresses or hostname,

@@ -24,7 +24,7 @@ def compare_ledgers(results: Iterable[CheckResult], cluster: str) -> list[CheckR
 
     Return an empty list if there is nothing to compare.
     """
-    answers = [result for result in list_node_answers(results) if "chain-id" in result.facts]
+    answers = [result for result in list_protocol_results(results) if "chain-id" in result.facts]
     own_answers = [answer for answer in answers if answer.cluster == cluster]
     if not own_answers or len(answers) < 2:
         return []
@@ -46,7 +46,7 @@ def compare_ledgers(results: Iterable[CheckResult], cluster: str) -> list[CheckR
     return [result(status="ok", summary=summary, evidence=evidence)]
 
 
-def list_node_answers(results: Iterable[CheckResult]) -> list[CheckResult]:
+def list_protocol_results(results: Iterable[CheckResult]) -> list[CheckResult]:
     """Return the results of the protocol checks that ran from this machine, sorted by cluster and target."""
     answers = (result for result in results if (result.id, result.vantage) == ("protocol", "here"))
     return sorted(answers, key=lambda answer: (answer.cluster, answer.target))

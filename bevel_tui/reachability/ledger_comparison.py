@@ -1,4 +1,4 @@
-"""Turn the evaluation from `ledger_judge` into results for the ``ledger-channels`` and ``ledger-blocks`` checks.
+"""Turn the evaluation from `channel_health` into results for the ``ledger-channels`` and ``ledger-blocks`` checks.
 
 This module only formats results and makes no decisions. The readings come from the ``protocol`` check, so their `node`
 field holds that check's target.
@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 
-from bevel_tui.reachability.ledger_agreement import list_node_answers
+from bevel_tui.reachability.channel_health import ChannelHealth, evaluate_channels, select_majority_ledger
+from bevel_tui.reachability.ledger_agreement import list_protocol_results
 from bevel_tui.reachability.ledger_facts import read_facts
-from bevel_tui.reachability.ledger_judge import ChannelHealth, judge_channels, select_usual_ledger
-from bevel_tui.reachability.ledger_questions import TRANSACTION
+from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.snapshot import LedgerFigures
+from bevel_tui.records.snapshot import LedgerMetrics
 
 _CHANNELS = "ledger-channels"
 _BLOCKS = "ledger-blocks"
@@ -42,12 +42,12 @@ _CONSENTERS = (
 )
 
 
-def _list_readings(results: Iterable[CheckResult]) -> list[LedgerFigures]:
+def _list_readings(results: Iterable[CheckResult]) -> list[LedgerMetrics]:
     readings = []
-    for answer in list_node_answers(results):
+    for answer in list_protocol_results(results):
         # Peers of the same organization share everything after the first label of their hostname.
         readings += read_facts(
-            answer.facts, LedgerFigures(answer.cluster, answer.target.partition(".")[2], answer.target)
+            answer.facts, LedgerMetrics(answer.cluster, answer.target.partition(".")[2], answer.target)
         )
     return readings
 
@@ -55,7 +55,7 @@ def _list_readings(results: Iterable[CheckResult]) -> list[LedgerFigures]:
 def _evaluate_channels(results: Iterable[CheckResult]) -> list[ChannelHealth]:
     """Evaluate each channel, ignoring nodes with a different genesis block, which ``ledger-agrees`` reports."""
     readings = [reading for reading in _list_readings(results) if reading.channel or reading.hashes]
-    return list(judge_channels(select_usual_ledger(readings)).values())
+    return list(evaluate_channels(select_majority_ledger(readings)).values())
 
 
 def compare_nodes(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
@@ -96,7 +96,7 @@ def _report_problems(channel: ChannelHealth) -> Iterator[CheckResult]:
         yield _report_voters(channel, code)
 
 
-def _report_lag(node: LedgerFigures, front: LedgerFigures) -> CheckResult:
+def _report_lag(node: LedgerMetrics, front: LedgerMetrics) -> CheckResult:
     if node.channel:
         own = _count_blocks(node)
         most = _count_blocks(front)
@@ -126,7 +126,7 @@ def _report_voters(channel: ChannelHealth, code: str) -> CheckResult:
     return _report_at(channel.voters[0], code, f"channel {channel.name} {state}", evidence, _CONSENTERS)
 
 
-def _report_at(node: LedgerFigures, code: str, summary: str, evidence: Iterable[str], remedy: str) -> CheckResult:
+def _report_at(node: LedgerMetrics, code: str, summary: str, evidence: Iterable[str], remedy: str) -> CheckResult:
     return CheckResult(
         id=_CHANNELS if node.channel else _BLOCKS,
         cluster=node.cluster,
@@ -146,7 +146,7 @@ def _confirm_channels(channels: Sequence[ChannelHealth], cluster: str) -> CheckR
     return CheckResult(id=_CHANNELS, cluster=cluster, target=target, status="ok", summary=summary, evidence=evidence)
 
 
-def _confirm_blocks(nodes: Sequence[LedgerFigures], cluster: str) -> list[CheckResult]:
+def _confirm_blocks(nodes: Sequence[LedgerMetrics], cluster: str) -> list[CheckResult]:
     if len(nodes) < 2:
         return []
     number = min(node.height or 0 for node in nodes)
@@ -191,7 +191,7 @@ def describe_blocks(results: Sequence[CheckResult]) -> Iterator[str]:
         yield f"block {heights[0]}"
 
 
-def _count_blocks(figures: LedgerFigures) -> int:
+def _count_blocks(figures: LedgerMetrics) -> int:
     return (figures.height or 0) + 1
 
 

@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from bevel_tui.records.snapshot import LedgerFigures
+from bevel_tui.records.snapshot import LedgerMetrics
 
 #: a blank node identity, for callers that already know which node a reading belongs to
-UNNAMED = LedgerFigures("", "", "")
+UNNAMED = LedgerMetrics("", "", "")
 #: facts with two readings of a peer's "channel:length", and the time of each reading on this machine's clock
 _FIRST = "first-heights"
 _LAST = "last-heights"
@@ -30,8 +30,8 @@ _UNLISTED = "unlisted"
 
 
 def make_figures(
-    node: LedgerFigures, channel: str, length: int | None, peers: int | None, raft: Sequence[int]
-) -> LedgerFigures:
+    node: LedgerMetrics, channel: str, length: int | None, peers: int | None, raft: Sequence[int]
+) -> LedgerMetrics:
     """Return a node's figures for one channel.
 
     `length` includes the genesis block. For a voter, `raft` holds whether it is the leader, the number of active
@@ -46,7 +46,7 @@ def make_figures(
     return replace(figures, is_leader=bool(leads), active_voters=active, voters=size)
 
 
-def write_channel_facts(first: Sequence[LedgerFigures], last: Sequence[LedgerFigures]) -> dict[str, str]:
+def write_channel_facts(first: Sequence[LedgerMetrics], last: Sequence[LedgerMetrics]) -> dict[str, str]:
     """Encode two readings of a node as facts. A voter's facts do not include heights."""
     voting = [one for one in last if one.voters is not None]
     if voting:
@@ -61,18 +61,18 @@ def write_channel_facts(first: Sequence[LedgerFigures], last: Sequence[LedgerFig
     return facts
 
 
-def _write_lengths(reading: Sequence[LedgerFigures]) -> str:
+def _write_lengths(reading: Sequence[LedgerMetrics]) -> str:
     return " ".join(f"{figures.channel}:{figures.height + 1}" for figures in reading if figures.height is not None)
 
 
-def write_chain_facts(reading: LedgerFigures) -> dict[str, str]:
+def write_chain_facts(reading: LedgerMetrics) -> dict[str, str]:
     """Encode the recent blocks of a node as facts, for a chain without channels."""
     hashes = " ".join(f"{number}:{block}" for number, block in sorted(reading.hashes.items(), reverse=True))
     facts = {_RECENT: hashes, _AGE: f"{reading.block_age:.0f}", _INTERVAL: f"{reading.longest_interval:.0f}"}
     return facts | {_UNLISTED: "yes"} if reading.is_unlisted else facts
 
 
-def read_facts(facts: Mapping[str, str], node: LedgerFigures = UNNAMED) -> list[LedgerFigures]:
+def read_facts(facts: Mapping[str, str], node: LedgerMetrics = UNNAMED) -> list[LedgerMetrics]:
     """Decode the facts of a node's checks into copies of `node`.
 
     Return one copy per channel, a single copy for a chain without channels, or an empty list if there are no figures.
@@ -93,7 +93,7 @@ def read_facts(facts: Mapping[str, str], node: LedgerFigures = UNNAMED) -> list[
     return [reading]
 
 
-def _read_channels(facts: Mapping[str, str], node: LedgerFigures) -> list[LedgerFigures]:
+def _read_channels(facts: Mapping[str, str], node: LedgerMetrics) -> list[LedgerMetrics]:
     first, last, peers, consenters = (_split_fact(facts, name) for name in (_FIRST, _LAST, _KNOWN_PEERS, _CONSENTERS))
     node = replace(node, asked=float(facts.get(_LAST_AT, node.asked)))
     all_figures = [make_figures(node, channel, None, None, raft) for channel, raft in consenters.items()]

@@ -12,7 +12,7 @@ MANAGER = "Argo CD"
 TRACKING = "argocd.argoproj.io/tracking-id"
 
 
-def application_of(obj: Object | None) -> str:
+def get_argocd_application(obj: Object | None) -> str:
     """Return the name of the object's Application, in the form that the argocd CLI uses.
 
     The result is empty if Argo CD does not track the object by annotation.

@@ -148,7 +148,7 @@ def pack(tree: Mapping[str, bytes], name: str) -> bytes:
     return out.getvalue()
 
 
-class UnexpectedError(Exception):
+class PatchMismatchError(Exception):
     """Raised when a patch does not match the text of the chart."""
 
 
@@ -177,7 +177,7 @@ def replace_all(tree: Tree, *replacements: tuple[str, str, str, int]) -> Tree:
 def replace_in_templates(tree: Tree, pattern: str, new: str, *, what: str, times: int = 1) -> Tree:
     """Return a copy of the chart with the multi-line regex `pattern` replaced in all templates.
 
-    Raise UnexpectedError unless the pattern matches exactly `times` times.
+    Raise PatchMismatchError unless the pattern matches exactly `times` times.
     """
     expression = re.compile(pattern, re.MULTILINE)
     patched = dict(tree)
@@ -188,5 +188,5 @@ def replace_in_templates(tree: Tree, pattern: str, new: str, *, what: str, times
             patched[path] = changed_text.encode()
             matches += count
     if matches != times:
-        raise UnexpectedError(f"{what} {matches} times in its templates, not {times}")
+        raise PatchMismatchError(f"{what} {matches} times in its templates, not {times}")
     return patched

@@ -18,7 +18,7 @@ Row = tuple[str, ...]
 
 @dataclass(frozen=True, slots=True)
 class Patch:
-    """A change to a chart's files. `apply` raises UnexpectedError if the chart does not contain the expected text.
+    """A change to a chart's files. `apply` raises PatchMismatchError if the chart does not contain the expected text.
 
     - `charts`: the charts that the patch can apply to. If empty, it can apply to any chart.
     - `after`: patches that must be applied first if the release uses them.

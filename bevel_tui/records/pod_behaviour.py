@@ -79,9 +79,9 @@ class Behaviour:
     seconds: float = 1.0
     serves: tuple[ServedPort, ...] = ()
     #: Secrets that the container polls for before it continues, with the groups from `workload` substituted. The
-    #: container exits with code 1 after `patience` seconds at speed 1.
+    #: container exits with code 1 after `wait_timeout` seconds at speed 1.
     waits_for: tuple[str, ...] = ()
-    patience: float = 0.0
+    wait_timeout: float = 0.0
     #: whether this is an init container, which finishes before the other containers start
     init: bool = False
     #: set for nodes that form a quorum, so that the ledger stops if too many of them are down
@@ -119,11 +119,18 @@ def init_container(
     *,
     kind: WorkloadKind = "StatefulSet",
     waits_for: tuple[str, ...] = (),
-    patience: float = 0.0,
+    wait_timeout: float = 0.0,
 ) -> Behaviour:
     """Describe an init container, which finishes before the other containers start."""
     return Behaviour(
-        kind, _expand_release(workload), container, program, seconds, waits_for=waits_for, patience=patience, init=True
+        kind,
+        _expand_release(workload),
+        container,
+        program,
+        seconds,
+        waits_for=waits_for,
+        wait_timeout=wait_timeout,
+        init=True,
     )
 
 

@@ -18,7 +18,7 @@ from bevel_tui.records.objects import MutableObject
 #: seconds after which the cluster deletes a finished Job
 KEPT = 60
 #: seconds that the pod may wait to be scheduled
-NODE_WAIT = 960
+SCHEDULING_TIMEOUT = 960
 #: an arbitrary non-root user
 _USER = 10001
 
@@ -116,7 +116,7 @@ def restricted_job(
         "metadata": {"name": name, "namespace": namespace, "labels": dict(labels)},
         "spec": {
             "backoffLimit": 0,
-            "activeDeadlineSeconds": deadline + NODE_WAIT,
+            "activeDeadlineSeconds": deadline + SCHEDULING_TIMEOUT,
             "ttlSecondsAfterFinished": KEPT,
             "template": {"metadata": {"labels": dict(labels)}, "spec": spec},
         },

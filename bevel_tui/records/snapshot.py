@@ -327,7 +327,7 @@ class NetworkFacts:
 
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
-class LedgerFigures:
+class LedgerMetrics:
     """The metrics that a ledger node reports.
 
     - `asked`: the time of the request, in seconds since the epoch.
@@ -421,12 +421,12 @@ class RequestCounts:
 
 
 #: ``silent``: the port accepted the request but did not respond; ``unasked``: the request did not reach the process
-ProgramState = Literal["answers", "silent", "unasked"]
+ProcessState = Literal["answers", "silent", "unasked"]
 
 
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
-class ProgramAnswer:
+class ProcessQueryResult:
     """The result of querying a process in a ledger node's pod.
 
     - `detail`: why there was no response, for example which permission is missing.
@@ -442,7 +442,7 @@ class ProgramAnswer:
     organization: str
     node: str
     program: str
-    state: ProgramState
+    state: ProcessState
     detail: str = ""
     start: str = ""
     partner: str = ""
@@ -462,8 +462,8 @@ class Snapshot:
     clusters: tuple[ClusterSnapshot, ...] = ()
     networks: tuple[NetworkFacts, ...] = ()
     checks: tuple[CheckResult, ...] = ()
-    ledgers: tuple[LedgerFigures, ...] = ()
-    answers: tuple[ProgramAnswer, ...] = ()
+    ledgers: tuple[LedgerMetrics, ...] = ()
+    answers: tuple[ProcessQueryResult, ...] = ()
     memo: dict[Any, Any] = field(default_factory=dict, init=False, compare=False, repr=False)
 
     def cluster(self, name: str) -> ClusterSnapshot | None:

@@ -410,7 +410,7 @@ class ReleaseStep(Step):
     earlier: tuple[EarlierForm, ...] = ()
     #: the changes to `values` and `patches` that a running release might not have yet, oldest first
     corrections: tuple[MarkedChange, ...] = ()
-    #: the preset's environment variables for this release only; `plan.stated_variables` adds them to `values`, together
+    #: the preset's environment variables for this release only; `plan.preset_env` adds them to `values`, together
     #: with the role's variables
     env: Mapping[str, str | SecretRef] = field(default_factory=dict)
     #: the Secret that holds the variables with secret values

@@ -75,7 +75,7 @@ class Descriptions:
             dns=self.world.names.address,
             dial=dict(self.world.dial),
             external_dns=not self.world.active_faults.unannounced(site.name),
-            load_balancer=not self.world.active_faults.has_no_balancer(site.name),
+            load_balancer=not self.world.active_faults.is_load_balancer_disabled(site.name),
         )
         data = {CONFIGMAP_KEY: simulation.model_dump_json(indent=1)}
         config_map = site.view.get("ConfigMap", CONFIGMAP_NAMESPACE, CONFIGMAP_NAME)

@@ -28,7 +28,7 @@ INVENTORY_NAMESPACE = "bevel-tui"
 INVENTORY_PREFIX = "bevel-tui-"
 INVENTORY_KEY = "network.yaml"
 #: seconds from when a gateway gets an address until its records are created
-TYPING_SECONDS = 3.0
+RECORD_DELAY_SECONDS = 3.0
 
 
 @lru_cache(maxsize=32)
@@ -122,10 +122,10 @@ class DnsAdministrator:
         )
 
     async def _create_records(self, domain: str, gateway_addresses: tuple[str, ...], ttl: int) -> None:
-        await self.world.clock.sleep(TYPING_SECONDS)
+        await self.world.clock.sleep(RECORD_DELAY_SECONDS)
         while (fault_effect := self.world.active_faults.typing(domain)) is not None:
             for name in (domain, f"*.{domain}") if fault_effect.address else ():
                 self.world.names.set(name, "A", (fault_effect.address,), ttl=ttl)
-            await self.world.clock.sleep(TYPING_SECONDS)
+            await self.world.clock.sleep(RECORD_DELAY_SECONDS)
         for name in (domain, f"*.{domain}"):
             self.world.names.set(name, "A", gateway_addresses, ttl=ttl)

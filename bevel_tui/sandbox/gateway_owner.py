@@ -8,7 +8,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.route_chart import list_needs
 from bevel_tui.records.gateways.facts import GATEWAY_GROUP
 from bevel_tui.records.gateways.listeners import list_missing_listeners
-from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.workloads.watch_cache import build_object
@@ -47,7 +47,7 @@ async def create_gateways(network: Network, kubeconfig: str) -> None:
 async def _install_crds(client: KubeClient) -> None:
     pending_names = {KubeObject(await client.apply(_build_definition(*entry))).name for entry in _VERSIONS.items()}
     async for change, definition in client.watch(*_DEFINITION):
-        if change != "SYNCED" and judge_readiness(_DEFINITION[1], definition).state == "ready":
+        if change != "SYNCED" and evaluate_readiness(_DEFINITION[1], definition).state == "ready":
             pending_names.discard(KubeObject(definition).name)
         if not pending_names:
             return

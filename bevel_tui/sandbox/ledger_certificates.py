@@ -99,7 +99,7 @@ def issue_certificate(
     return pem, key_pem(key)
 
 
-def issue_again(
+def reissue_certificate(
     old: bytes,
     hosts: Iterable[str],
     ca_cert: bytes,

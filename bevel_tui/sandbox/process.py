@@ -57,7 +57,7 @@ def state_folder(state_dir: Path | None = None) -> Path:
     return folder
 
 
-def save_memory() -> None:
+def reduce_tls_buffer_size() -> None:
     """Shrink asyncio's TLS buffers. Call this only in a process that runs nothing but a sandbox.
 
     asyncio allocates 256 KiB for each end of every TLS connection. This process holds both ends of about a hundred
@@ -144,7 +144,7 @@ async def run_foreground(
 
     Once the sandbox is up, `ready` is called with the kubeconfig path. Raise BevelError(SANDBOX) if it cannot start.
     """
-    save_memory()
+    reduce_tls_buffer_size()
     loop = asyncio.get_running_loop()
     end = asyncio.Event()
     for name in ("SIGINT", "SIGTERM", "SIGHUP"):

@@ -24,7 +24,7 @@ def load_catalogue() -> Catalogue:
 
 def load_programs() -> Mapping[str, Callable[[PodContext], Awaitable[None]]]:
     """Load the functions that simulate containers, keyed by the names that the catalogue uses."""
-    from bevel_tui.sandbox.gateway.programs import CONTAINERS
+    from bevel_tui.sandbox.gateway.startup_checks import CONTAINERS
     from bevel_tui.sandbox.ledgers.common import jobs
 
     programs = {**jobs.CONTAINERS, **CONTAINERS}

@@ -28,7 +28,7 @@ from textual.widgets import Input, OptionList
 
 from bevel_tui.key_bindings import DEFAULTS, complete_keymap
 from bevel_tui.records.errors import ExitCode
-from bevel_tui.ui import login_room, signals
+from bevel_tui.ui import login_suspend, signals
 from bevel_tui.ui.base import close_screens_above
 from bevel_tui.ui.chosen_theme import read_theme, save_theme
 from bevel_tui.ui.key_order import OrderedKeys
@@ -187,7 +187,7 @@ class BevelApp(OrderedKeys):
         if self.console.color_system == "standard" and not self.is_headless:
             self.use_few_colours()
         self._listeners.callback(signals.listen(self._exit_interrupted))
-        self._listeners.enter_context(login_room.offer_room(self))
+        self._listeners.enter_context(login_suspend.suspend_for_logins(self))
         if self._theme_warning:
             self.notify(self._theme_warning, severity="warning")
 
@@ -198,8 +198,8 @@ class BevelApp(OrderedKeys):
     def get_system_commands(self, screen: Screen[None]) -> Iterable[SystemCommand]:
         """Yield the palette commands that are available on every screen."""
         yield SystemCommand("Theme", "Choose and save a colour theme", self.action_change_theme)
-        yield SystemCommand("Screenshot", "Save a screenshot (SVG) in the current folder", self.save_picture)
-        yield SystemCommand("Log in again", "Retry unfinished logins", partial(login_room.log_in_again, self))
+        yield SystemCommand("Screenshot", "Save a screenshot (SVG) in the current folder", self.save_screenshot_here)
+        yield SystemCommand("Log in again", "Retry unfinished logins", partial(login_suspend.log_in_again, self))
         yield SystemCommand("Quit", "Exit bevel-tui", self.action_quit)
         for session in self.sessions:
             show = partial(self.show_run, session)
@@ -234,7 +234,7 @@ class BevelApp(OrderedKeys):
             self.screen.set_focus(fields[-1])
         self.call_later(self.simulate_key, key)  # a key sent by the dialog itself would not bubble up any further
 
-    def save_picture(self) -> None:
+    def save_screenshot_here(self) -> None:
         """Save a screenshot in the current folder, because servers often have no Downloads folder."""
         path = Path(f"bevel-tui-{time.strftime('%Y%m%d-%H%M%S')}.svg")
         try:
@@ -254,7 +254,7 @@ class BevelApp(OrderedKeys):
                 return
         self.push_screen(DeployScreen(session))
 
-    def offer_transaction(self, session: Session) -> None:
+    def prompt_for_transaction(self, session: Session) -> None:
         """Open the ledger screen for the network that a run deployed, and prompt for a transaction to send."""
         from bevel_tui.records.text.shell import quoted
         from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen
@@ -360,18 +360,18 @@ class BevelApp(OrderedKeys):
         self.exit(last.exit_code if last is not None else 0)
 
     def _confirm_losing_work(self, lost: list[str]) -> None:
-        from bevel_tui.ui.widgets.dialog import DialogButton, offer_answers
+        from bevel_tui.ui.widgets.dialog import DialogButton, show_choice_dialog
 
         leave = DialogButton("q", "Quit", self._exit_with_run_code, danger=True)
-        self._quit_dialog = offer_answers(self, "Quit?", "\n".join(lost), DialogButton("b", "Back"), leave)
+        self._quit_dialog = show_choice_dialog(self, "Quit?", "\n".join(lost), DialogButton("b", "Back"), leave)
 
     def _confirm_stopping_runs(self, running: list[Session], lost: list[str]) -> None:
-        from bevel_tui.ui.widgets.dialog import DialogButton, offer_answers
+        from bevel_tui.ui.widgets.dialog import DialogButton, show_choice_dialog
 
         consequence = "Nothing is removed from the clusters. The next run resumes from here."
         if all(session.deployment is not None and session.deployment.rehearsal for session in running):
             consequence = "The simulated clusters will stop, and their data will be lost."
-        self._quit_dialog = offer_answers(
+        self._quit_dialog = show_choice_dialog(
             self,
             "Quit?",
             "\n\n".join((f"Quitting stops the {_join_run_titles(running)}.", consequence, *lost)),

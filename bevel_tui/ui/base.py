@@ -31,9 +31,9 @@ from textual.widget import Widget
 from textual.widgets import Input
 
 from bevel_tui.key_bindings import NO_KEY
-from bevel_tui.ui.help import Hint, help_of
+from bevel_tui.ui.help import Hint, get_help_text
 from bevel_tui.ui.palette import PaletteCommand, PlaceProvider
-from bevel_tui.ui.textual_internals import SteadyScreen
+from bevel_tui.ui.textual_internals import SingleLayoutScreen
 from bevel_tui.ui.widgets.footer import KeyFooter
 from bevel_tui.ui.widgets.header import Header
 
@@ -49,7 +49,7 @@ def close_screens_above(app: App[int], screen: Screen[None]) -> None:
         app.pop_screen()
 
 
-class BaseScreen(SteadyScreen):
+class BaseScreen(SingleLayoutScreen):
     """A screen with a header, a hint line and a key footer. Subclasses define `heading` and `body`."""
 
     heading: str = ""
@@ -90,7 +90,7 @@ class BaseScreen(SteadyScreen):
         """Return the palette commands that this screen provides in addition to its key bindings."""
         return ()
 
-    def name_key(self, action: str) -> str:
+    def get_key_label(self, action: str) -> str:
         """Return the key bound to an action under the user's keymap, or an empty string if there is no active binding."""
         bindings = [active.binding for active in self.active_bindings.values() if active.binding.action == action]
         return self.app.get_key_display(bindings[-1]) if bindings and bindings[-1].key != NO_KEY else ""
@@ -121,7 +121,7 @@ class BaseScreen(SteadyScreen):
         self.watch(self, "focused", self._show_hint)
 
     def _show_hint(self, focused: Widget | None) -> None:
-        self.query_one(Hint).show(help_of(focused))
+        self.query_one(Hint).show(get_help_text(focused))
 
     # ------------------------------------------------------------ actions
 
@@ -178,7 +178,7 @@ class BaseScreen(SteadyScreen):
     def action_help(self) -> None:
         from bevel_tui.ui.help_screen import HelpScreen, group_keys
 
-        self.app.push_screen(HelpScreen(self.heading, help_of(self.focused), group_keys(self)))
+        self.app.push_screen(HelpScreen(self.heading, get_help_text(self.focused), group_keys(self)))
 
     def action_jump(self) -> None:
         """Enter jump mode, which labels every focusable widget with a letter."""

@@ -21,7 +21,7 @@ from textual.widgets import Input
 from bevel_tui.ui.textual_internals import GuardedApp
 
 #: Seconds to wait before checking that the widget still exists, because a removed widget never reports back
-PATIENCE = 0.5
+TIMEOUT_SECONDS = 0.5
 #: How many times to extend the timeout on a busy machine before handling the next key anyway
 _EXTENSIONS = 4
 #: How many message round trips to wait for. A key can trigger a chain of messages: for example, Enter submits a field,
@@ -88,7 +88,7 @@ class OrderedKeys(GuardedApp):
             self.call_later(self._release, number)
 
     def _start_timer(self, number: int, extensions: int) -> None:
-        self._timer = asyncio.get_running_loop().call_later(PATIENCE, self._handle_timeout, number, extensions)
+        self._timer = asyncio.get_running_loop().call_later(TIMEOUT_SECONDS, self._handle_timeout, number, extensions)
 
     def _handle_timeout(self, number: int, extensions: int) -> None:
         if number != self._handling:

@@ -34,7 +34,7 @@ def listen(leave: Callable[[], None]) -> Callable[[], None]:
         if len(received_signals) > 1:  # both the kernel and the shell may send the signal
             return
         if number == signal.SIGHUP:
-            forget_terminal()
+            detach_from_terminal()
         leave()
 
     for number in numbers:
@@ -47,7 +47,7 @@ def listen(leave: Callable[[], None]) -> Callable[[], None]:
     return remove_handlers
 
 
-def forget_terminal() -> None:
+def detach_from_terminal() -> None:
     """Redirect standard streams from the terminal to /dev/null, so that later reads and writes do not fail."""
     null = os.open(os.devnull, os.O_RDWR)
     for stream in (sys.__stdin__, sys.__stdout__, sys.__stderr__):

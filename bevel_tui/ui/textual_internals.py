@@ -27,7 +27,7 @@ from textual.worker import WorkerFailed
 
 from bevel_tui.bug_reports import BugReport, report_bug
 from bevel_tui.debug_log import redirect_debug_log
-from bevel_tui.ui.signals import TerminalClosed, forget_terminal
+from bevel_tui.ui.signals import TerminalClosed, detach_from_terminal
 
 #: An X10 mouse report, which terminals send after a reattach. Its last three bytes could be mistaken for keys.
 _OLD_MOUSE_REPORT = re.compile(rb"\x1b\[M...", re.DOTALL)
@@ -61,7 +61,7 @@ class GuardedApp(App[int]):
         self.panic()
 
 
-class SteadyScreen(Screen[None]):
+class SingleLayoutScreen(Screen[None]):
     """A screen that avoids a redundant layout pass before its first frame."""
 
     def _screen_resized(self, size: Size) -> None:
@@ -128,7 +128,7 @@ class TerminalDriver(LinuxDriver):
         while not self.exit_event.is_set():
             data = self._read_bytes()
             if data is None:
-                forget_terminal()
+                detach_from_terminal()
                 self.send_message(TerminalClosed())
                 return
             for event in reader.read(data):

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 _SIGNS = ("✗", "-", "!", "•")
 
 
-def list_signed_effects(preview: Preview) -> list[tuple[str, str]]:
+def list_effect_rows(preview: Preview) -> list[tuple[str, str]]:
     """Return a (symbol, sentence) pair for each effect. If there are no effects, a row explains that instead."""
     rows = [(_choose_sign(effect), str(effect)) for effect in preview.effects]
     rows.sort(key=lambda row: _SIGNS.index(row[0]))
@@ -38,8 +38,8 @@ def describe_unready_nodes(preview: Preview) -> list[str]:
 
 
 def list_effect_lines(preview: Preview) -> list[str]:
-    """Return the rows of `list_signed_effects` as lines of text."""
-    return [f"{sign} {sentence}" for sign, sentence in list_signed_effects(preview)]
+    """Return the rows of `list_effect_rows` as lines of text."""
+    return [f"{sign} {sentence}" for sign, sentence in list_effect_rows(preview)]
 
 
 def format_effect(effect: Effect) -> str:

@@ -13,7 +13,7 @@ from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.drawing import AFFECTED
 from bevel_tui.views.finding_groups import list_consequences
-from bevel_tui.views.network_state import judge_networks, list_unfinished
+from bevel_tui.views.network_state import evaluate_networks, list_unfinished
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,7 +60,7 @@ def locate_faults(snapshot: Snapshot, diagnosis: Diagnosis) -> FaultMarks:
 def _locate_causes(snapshot: Snapshot, diagnosis: Diagnosis) -> Iterator[CauseLocation]:
     roots = [root for root in diagnosis.roots if root.severity != "info"]
     has_missing_releases = any(root.code == "HELM-MISSING" for root in roots)
-    unfinished = list_unfinished(judge_networks(snapshot, diagnosis)) if has_missing_releases else []
+    unfinished = list_unfinished(evaluate_networks(snapshot, diagnosis)) if has_missing_releases else []
     for network in snapshot.networks:
         for root in roots:
             is_expected = root.code == "HELM-MISSING" and network.name in unfinished

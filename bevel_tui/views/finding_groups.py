@@ -11,7 +11,7 @@ from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.views.finding_likeness import blank_names
+from bevel_tui.views.finding_normalization import normalize_sentence
 from bevel_tui.views.finding_subject import is_lost_organization
 from bevel_tui.views.problems import from_finding, merge_equal
 from bevel_tui.views.state_labels import clean, few, plural
@@ -37,7 +37,7 @@ def _make_group_key(finding: Finding) -> tuple[str, ...]:
     sentence = finding.facts.problem or finding.cause
     facts = finding.facts
     if facts.node:
-        sentence = blank_names(sentence, (finding.name, finding.namespace or "", facts.node, facts.organization))
+        sentence = normalize_sentence(sentence, (finding.name, finding.namespace or "", facts.node, facts.organization))
     return sentence, finding.remedy
 
 
@@ -72,7 +72,7 @@ def _describe_nodes(group: Sequence[Finding]) -> Problem:
     A single node keeps its Kubernetes object's name.
     """
     first = group[0]
-    problem = from_finding(first, name_places(group) if len(group) > 1 or first.kind == "Ledger" else None)
+    problem = from_finding(first, describe_locations(group) if len(group) > 1 or first.kind == "Ledger" else None)
     if first.code == "WL-ZERO":
         nodes = _name_nodes(group, with_organization=False)
         problem = replace(problem, cause=f"{nodes} {'was' if len(group) == 1 else 'were'} scaled to 0.")
@@ -102,7 +102,7 @@ def describe_harmless_changes(snapshot: Snapshot, diagnosis: Diagnosis) -> str:
     return "" if any(root.code == "CHANGED" for root in diagnosis.roots) else summarize_changes(snapshot)
 
 
-def name_places(group: Sequence[Finding]) -> str:
+def describe_locations(group: Sequence[Finding]) -> str:
     """Return the location of a group of findings, short enough for a list row."""
     first = group[0]
     clusters = few(list(dict.fromkeys(each.cluster for each in group)))

@@ -13,7 +13,7 @@ from itertools import takewhile
 
 from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.records.checks import HOST_FACT, CheckResult, split_target
-from bevel_tui.records.snapshot import LedgerFigures
+from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.views.checks import CELL, about, place
 
 HERE = "here"
@@ -256,7 +256,7 @@ def _shorten_answer(answer: CheckResult, checks: Sequence[CheckResult]) -> str:
     return f"port {port} is open" if scheme == "tcp" else _PASSED_ANSWERS.get(scheme, "responds over TLS")
 
 
-def _describe_channels(channels: Sequence[LedgerFigures]) -> str:
+def _describe_channels(channels: Sequence[LedgerMetrics]) -> str:
     if channels[0].voters is not None:
         return "leader" if any(figures.is_leader for figures in channels) else "follower"
     return f"block {max(0, *(figures.height or 0 for figures in channels))}"

@@ -54,7 +54,7 @@ def name_origin(origin: str) -> str:
     return "this machine" if origin == HERE else origin
 
 
-def judge_origin(rows: Iterable[HostRow]) -> str:
+def evaluate_origin(rows: Iterable[HostRow]) -> str:
     """Return the overall reachability state for one origin's rows, ignoring exposure and ledger warnings."""
     warned = ("exposure", "ledger")
     return host_rows.find_worst_state(
@@ -63,7 +63,7 @@ def judge_origin(rows: Iterable[HostRow]) -> str:
     )
 
 
-def state_answer(rows_by_origin: RowsByOrigin, *, is_running: bool = False) -> tuple[str, str]:
+def summarize_reachability(rows_by_origin: RowsByOrigin, *, is_running: bool = False) -> tuple[str, str]:
     """Return a state and a sentence that summarize whether the hostnames are reachable."""
     rows = [row for own_rows in rows_by_origin.values() for row in own_rows]
     names = _list_names(rows)
@@ -119,9 +119,9 @@ def _name_origins(origins: Sequence[str]) -> str:
     return join_names([name_origin(HERE), *named] if HERE in origins else named)
 
 
-def draw_answer(rows_by_origin: RowsByOrigin, canvas: Canvas) -> list[Line]:
-    """Draw the summary from `state_answer` with its symbol."""
-    return draw_headline(canvas, *state_answer(rows_by_origin))
+def draw_reachability_summary(rows_by_origin: RowsByOrigin, canvas: Canvas) -> list[Line]:
+    """Draw the summary from `summarize_reachability` with its symbol."""
+    return draw_headline(canvas, *summarize_reachability(rows_by_origin))
 
 
 def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas, *, is_brief: bool = False) -> Span:
@@ -129,7 +129,7 @@ def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas, *, is_brie
 
     Unless `is_brief` is true, add a note if its pods only tested gateways.
     """
-    state = judge_origin(rows)
+    state = evaluate_origin(rows)
     state = _SHOWN_AS.get(state, state)
     is_partial = state == "ok" and any(row.answer == GATEWAY_ONLY for row in rows)
     scope = " (gateways only)" if is_partial and not is_brief else ""

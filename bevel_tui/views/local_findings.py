@@ -14,7 +14,7 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.fault_marks import locate_faults
 from bevel_tui.views.one_network import find_network_name
 from bevel_tui.views.own_preset import use_own_preset
-from bevel_tui.views.report.kept_logs import complete_findings
+from bevel_tui.views.report.recorded_logs import complete_findings
 
 #: the kinds of objects that represent a ledger node; others, such as machines and Secrets, keep their own names
 _NODE_KINDS = frozenset({"Pod", "StatefulSet", "Deployment", "Ledger"})

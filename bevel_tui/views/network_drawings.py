@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bevel_tui.diagnosis.health.judge import judge_health, judge_links
+from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links, evaluate_health
 from bevel_tui.diagnosis.relations.network_presence import is_installed
 from bevel_tui.diagnosis.rules.helm import has_claims
 from bevel_tui.network.wizard import choices, fields, questions, tables
@@ -69,7 +69,7 @@ def _evaluate_answers(draft: Draft, *path: str | int) -> str:
 
     Questions that have not been answered yet do not count.
     """
-    errors = [problem for problem in draft.judge().at(path) if problem.severity == "error" and len(problem.path) > 2]
+    errors = [problem for problem in draft.evaluate().at(path) if problem.severity == "error" and len(problem.path) > 2]
     return "failed" if any(draft.find_answer(error.path) is not None for error in errors) else "planned"
 
 
@@ -101,9 +101,9 @@ def _evaluate_links(snapshot: Snapshot, marks: FaultMarks) -> dict[tuple[str, st
 
     The nodes' reports are not enough, because existing connections survive when a gateway or DNS name breaks.
     """
-    healths = [judge_health(snapshot, network) for network in snapshot.networks]
+    healths = [evaluate_health(snapshot, network) for network in snapshot.networks]
     unreachable = {one.state.cluster for health in healths for one in health.broken_links if one.link in _INGRESS_LINKS}
-    reported = judge_links(snapshot)
+    reported = evaluate_cluster_links(snapshot)
     cuts = {link: state for link, state in reported.items() if state == "failed"}
     links = reported | find_links(snapshot.checks) | cuts
     for (start, end), state in links.items():
@@ -163,7 +163,7 @@ def list_running_nodes(
     cluster = snapshot.cluster(row.place.cluster)
     organization = row.place.organization or ""
     network = find_network(snapshot, place)
-    states = judge_health(snapshot, network).nodes
+    states = evaluate_health(snapshot, network).nodes
     ledger_nodes = {one.node.release: one.node for one in states if one.node.organization == organization}
     nodes = []
     for step in network.steps:

@@ -10,13 +10,13 @@ from collections.abc import Container, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
-from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.diagnosis.relations.network_presence import at_work, is_installed, is_stopped, may_be_deployed
 from bevel_tui.diagnosis.rules.helm import has_claims, list_refusals
-from bevel_tui.plan.running.stored_records import OWED
+from bevel_tui.plan.observed.stored_records import OWED
 from bevel_tui.records.network_record import HOME, inventory_name
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.checks import ledger
@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.checks import CheckResult
     from bevel_tui.records.findings import Diagnosis
     from bevel_tui.records.snapshot import NetworkFacts, Snapshot
-    from bevel_tui.views.state import RunView
+    from bevel_tui.views.run_state import RunView
 
 #: ``absent`` means that nothing is installed, and there is no sign that the network ever was
 StateName = Literal[
@@ -137,7 +137,7 @@ _STOPPED = NetworkState("stopped", "Nothing is deployed, but the ledger data is 
 _REMOVED = NetworkState("removed", "The network and its data were deleted")
 
 
-def judge_networks(
+def evaluate_networks(
     snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool = False, seen: Container[str] = ()
 ) -> dict[str, NetworkState]:
     """Return the state of each network in a snapshot, by name.
@@ -166,7 +166,7 @@ def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bo
         return _STOPPED
     if not may_be_deployed(snapshot, network):
         return _REMOVED if was_seen else NetworkState("absent", f"No part of network {network.name} is installed")
-    health = judge_health(snapshot, network)
+    health = evaluate_health(snapshot, network)
     has_pending_releases = _has_pending_releases(snapshot, diagnosis, health)
     was_cut_short = _was_cut_short(snapshot, network)
     if (has_pending_releases or was_cut_short) and (domains := _list_missing_domains(network, diagnosis)):
@@ -203,7 +203,7 @@ def _evaluate_deployed(snapshot: Snapshot, diagnosis: Diagnosis, health: Health,
     return _evaluate_ledger(line, reason, has_errors=has_errors)
 
 
-def judge_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
+def evaluate_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
     """Return the state of a run's network during or after the run. `purges` means that a removal also deletes the data.
 
     Return None if the run does not determine the state, because it changed nothing, was rolled back, or was a removal
@@ -212,7 +212,7 @@ def judge_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
     from bevel_tui.views.run_parts import refused  # `status` does not need the events, which are slow to import
 
     finished = view.finished
-    domains = [event.domain for event in view.list_missing_domains() if view.is_left_to_user(event)]
+    domains = [event.domain for event in view.list_missing_domains() if view.needs_manual_records(event)]
     if finished is None:
         return _await_records(domains) if domains else _DEPLOYING
     if refused(finished) or view.rolling_back:
@@ -280,7 +280,9 @@ def _has_lost_nodes(snapshot: Snapshot, health: Health) -> bool:
     """Return whether a ledger that has produced blocks has installed nodes that are down, which always counts as an
     outage.
     """
-    return any(figures.height for figures in snapshot.ledgers) and any(one.state == "down" for one in health.culprits)
+    return any(figures.height for figures in snapshot.ledgers) and any(
+        one.state == "down" for one in health.failed_nodes
+    )
 
 
 def _find_needed(network: NetworkFacts, step_ids: set[str]) -> set[str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
-from bevel_tui.diagnosis.health.judge import NETWORK_FACT
+from bevel_tui.diagnosis.health.evaluate import NETWORK_FACT
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot

@@ -10,13 +10,13 @@ from collections.abc import Collection, Container, Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
 
-from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.relations.argocd_releases import argocd_releases
 from bevel_tui.diagnosis.relations.network_presence import is_stopped
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.gateways.external_dns_annotations import TARGETS, announced
 from bevel_tui.records.objects import KubeService
-from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, NetworkFacts, Snapshot, SnapshotStep
+from bevel_tui.records.snapshot import ClusterSnapshot, LedgerMetrics, NetworkFacts, Snapshot, SnapshotStep
 from bevel_tui.views import object_health
 from bevel_tui.views.one_network import find_network_name
 from bevel_tui.views.state_labels import plural
@@ -231,7 +231,7 @@ def _build_organization_row(
         state = "failed"
     pods += _count_scaled_to_zero(cluster, place)
     counts = Counter(finding.severity for finding in own_findings)
-    height, peers = sum_up_figures(list_figures(snapshot, place))
+    height, peers = summarize_metrics(list_node_metrics(snapshot, place))
     return OrganizationRow(place, state, (ready, pods), releases, height, peers, counts["error"], counts["warning"])
 
 
@@ -246,7 +246,7 @@ def _is_blocked(snapshot: Snapshot, cluster: ClusterSnapshot, place: OverviewPla
 
     A partition affects both sides, but its finding has only one location.
     """
-    blocked = judge_health(snapshot, find_network(snapshot, place)).blocked
+    blocked = evaluate_health(snapshot, find_network(snapshot, place)).blocked
     return cluster.access.state == "ok" and place.organization in blocked
 
 
@@ -272,13 +272,13 @@ def _count_releases(snapshot: Snapshot, cluster: ClusterSnapshot, place: Overvie
     return (sum(statuses.get(key) == "deployed" for key in counted), len(counted)), bool(statuses)
 
 
-def list_figures(snapshot: Snapshot, place: OverviewPlace) -> list[LedgerFigures]:
+def list_node_metrics(snapshot: Snapshot, place: OverviewPlace) -> list[LedgerMetrics]:
     """Return the metrics that an organization's nodes report."""
     in_network = (node for node in snapshot.ledgers if node.network in {"", place.network})
     return [node for node in in_network if (node.cluster, node.organization) == (place.cluster, place.organization)]
 
 
-def sum_up_figures(figures: Sequence[LedgerFigures]) -> tuple[int | None, int | None]:
+def summarize_metrics(figures: Sequence[LedgerMetrics]) -> tuple[int | None, int | None]:
     """Return the highest block height and the lowest peer count."""
     height = max((one.height for one in figures if one.height is not None), default=None)
     return height, min((one.peers for one in figures if one.peers is not None), default=None)

@@ -18,7 +18,7 @@ from bevel_tui.network.wizard.proposals import role_field
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.records.steps import ReleaseStep, Step
-from bevel_tui.views.effects import list_signed_effects
+from bevel_tui.views.effects import list_effect_rows
 from bevel_tui.views.state_labels import Line, few
 from bevel_tui.views.text_width import Canvas, wrap, wrap_fact
 
@@ -77,7 +77,7 @@ def draw_comparison(comparison: PresetComparison, canvas: Canvas, *, brief: bool
     if not preset_rows and not preview.changes:
         state = "was changed manually" if manual_lines else "is running as described"
         return wrap(canvas, ("✓ ", "green"), f"Network {network.name} {state}. Nothing would change.") + manual_lines
-    effects = _draw_list(list_signed_effects(preview), canvas, _STYLES) + manual_lines
+    effects = _draw_list(list_effect_rows(preview), canvas, _STYLES) + manual_lines
     end = (("Everything else is unchanged.", "dim"),)
     cluster_rows = list_cluster_changes(comparison)
     if brief:
@@ -114,7 +114,7 @@ def _expand_preset(network: Network) -> Mapping[str, object]:
     """Return the preset as a document, with its implicit entries and each organization's node section filled in."""
     draft = Draft.of(network)
     for table in tables.list_tables(draft):
-        tables.fix_names(draft, table)
+        tables.pin_names(draft, table)
     document = draft.document()
     for entry in document["organizations"]:
         entry.setdefault(role_field(draft.platform), {})

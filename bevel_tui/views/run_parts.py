@@ -11,7 +11,7 @@ from bevel_tui.records import events
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import ExitCode
 from bevel_tui.records.findings import Finding
-from bevel_tui.views.state_labels import OF_OBJECTS, word
+from bevel_tui.views.state_labels import OBJECT_DISPLAY_STATES, word
 
 StepState = Literal["planned", "running", "ok", "unchanged", "failed", "timed-out", "skipped", "cancelled"]
 
@@ -59,14 +59,14 @@ class ResourceView:
     message: str = ""
     since: float = 0.0
 
-    def judge(self, *, has_failed: bool) -> tuple[str, str]:
+    def evaluate(self, *, has_failed: bool) -> tuple[str, str]:
         """Return the state for the object's symbol, and its label.
 
         `has_failed` means that its step has stopped waiting for it.
         """
         if has_failed and self.state in ("pending", "progressing"):
             return "failed", "not ready"
-        return OF_OBJECTS.get(self.state, "planned"), self.state.replace("progressing", "starting")
+        return OBJECT_DISPLAY_STATES.get(self.state, "planned"), self.state.replace("progressing", "starting")
 
 
 @dataclass(slots=True)

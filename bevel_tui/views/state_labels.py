@@ -52,7 +52,13 @@ _STATES: dict[str, tuple[str, str, str, str]] = {
 
 
 #: Kubernetes object state -> the display state that represents it
-OF_OBJECTS = {"pending": "planned", "progressing": "running", "ready": "ok", "failed": "failed", "gone": "skipped"}
+OBJECT_DISPLAY_STATES = {
+    "pending": "planned",
+    "progressing": "running",
+    "ready": "ok",
+    "failed": "failed",
+    "gone": "skipped",
+}
 
 
 def word(state: str) -> str:

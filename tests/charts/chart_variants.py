@@ -12,7 +12,7 @@ from pathlib import Path
 
 import yaml
 
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
@@ -29,9 +29,13 @@ from tests.platforms.networks import CLUSTERS, NO_CA, besu, fabric, quorum
 _PLAN_CASES = sorted((Path(__file__).parents[1] / "plan" / "cases").glob("*.yaml"))
 
 
-def list_releases(network: Network, past: Past | None = None) -> list[ReleaseStep]:
+def list_releases(network: Network, recorded_state: RecordedState | None = None) -> list[ReleaseStep]:
     """The releases of a network's plan that install one of Bevel's ledger charts."""
-    return [step for step in build(network, past).steps if isinstance(step, ReleaseStep) and step.origin == "ledger"]
+    return [
+        step
+        for step in build(network, recorded_state).steps
+        if isinstance(step, ReleaseStep) and step.origin == "ledger"
+    ]
 
 
 @cache
@@ -61,9 +65,13 @@ def _plan_networks() -> Iterator[tuple[str, list[ReleaseStep]]]:
     for path in _PLAN_CASES:
         yield f"case {path.stem}", list_releases(load(str(path)))
     for topology in (*TOPOLOGIES, *MORE, *GROWN):
-        past = Past.of(Network.model_validate(topology.founded)).after(topology.network) if topology.founded else None
+        recorded_state = (
+            RecordedState.of(Network.model_validate(topology.founded)).after(topology.network)
+            if topology.founded
+            else None
+        )
         try:
-            releases = list_releases(topology.network, past)
+            releases = list_releases(topology.network, recorded_state)
         except BevelError:  # Bevel's READMEs have networks that the rules refuse
             continue
         yield f"topology {topology.name}", releases
@@ -80,20 +88,26 @@ def _plan_further_networks() -> Iterator[tuple[str, list[ReleaseStep]]]:
             list_releases(make_pair(ledger, "gateway-api", *changes)),
         )
     upgraded = besu(platform={"version": "26.8.0"})
-    yield "upgraded besu", list_releases(upgraded, Past.of(besu(platform={"version": "23.10.2"})).after(upgraded))
+    yield (
+        "upgraded besu",
+        list_releases(upgraded, RecordedState.of(besu(platform={"version": "23.10.2"})).after(upgraded)),
+    )
     yield "besu with a balance check", list_releases(besu(platform={"version": "26.6.0"}))
     inside = {"gateway": "none", "clusters": [{"name": "east", "context": "east"}]}
     alone = [{"name": "north", "cluster": "east", "besu": {"validators": 1}}]
     yield "besu with full names", list_releases(besu(platform={"service_names": "full"}, organizations=alone, **inside))
     consortium = load("besu-consortium")
-    yield "founded with all validators", list_releases(consortium, Past.of(consortium))
+    yield "founded with all validators", list_releases(consortium, RecordedState.of(consortium))
     forked = besu(platform={"evm_version": "osaka", "block_period": 2, "gas_limit": 100_000_000})
-    yield "changed rules", list_releases(forked, Past.of(besu(platform={"evm_version": "london"})).after(forked))
+    yield (
+        "changed rules",
+        list_releases(forked, RecordedState.of(besu(platform={"evm_version": "london"})).after(forked)),
+    )
     founded, grown = (
         besu(defaults=2024, organizations=[{"name": "north", "cluster": "east", "besu": {"validators": count}}])
         for count in (4, 5)
     )
-    yield "votes by Bevel's chart", list_releases(grown, Past.of(founded).after(grown))
+    yield "votes by Bevel's chart", list_releases(grown, RecordedState.of(founded).after(grown))
     yield "existing binding", list_releases(besu(vault={**NO_CA, "auth_delegator": "existing"}))
     organization = {
         "name": "north",

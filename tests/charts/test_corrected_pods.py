@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from bevel_tui.plan.build import build
-from bevel_tui.plan.corrections import take_back_corrections, takes_corrections
+from bevel_tui.plan.corrections import revert_missing_corrections, takes_corrections
 from bevel_tui.platforms.common.pod_policy import list_containers
 from bevel_tui.records.steps import ReleaseStep
 from tests.charts.rendering import from_bevels_charts
@@ -128,7 +128,7 @@ def list_upgraded_jobs(objects):
 
 def test_corrections_repeat_no_job_of_a_node(steps, tmp_path_factory):
     corrected = [step for step in steps if takes_corrections(step)]
-    before = render([take_back_corrections(step, {}) for step in corrected], tmp_path_factory.mktemp("before"))
+    before = render([revert_missing_corrections(step, {}) for step in corrected], tmp_path_factory.mktemp("before"))
     jobs = list_upgraded_jobs(render(corrected, tmp_path_factory.mktemp("after")))
     assert jobs
     assert jobs == list_upgraded_jobs(before)

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.network.bevel_yaml.write import write_network_yaml
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.rules import problems
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
@@ -48,7 +48,7 @@ def make_longest(version, channels=CHANNELS):
 
 def list_releases(version):
     grown = make_longest(version)
-    plan = build(grown, Past.of(make_longest(version, CHANNELS[:2])).after(grown))
+    plan = build(grown, RecordedState.of(make_longest(version, CHANNELS[:2])).after(grown))
     steps = [step for step in plan.steps if isinstance(step, ReleaseStep)]
     return [step for step in steps if not re.search(r"peer[1-9]\b", step.release)]
 
@@ -115,6 +115,6 @@ def test_channel_may_begin_with_the_name_of_a_later_one():
     founded, grown = (
         fabric(platform={"channels": [{"name": n} for n in names]}) for names in (["sea-air"], ["sea-air", "sea"])
     )
-    steps = build(grown, Past.of(founded).after(grown)).steps
+    steps = build(grown, RecordedState.of(founded).after(grown)).steps
     made = {s.release: [p.ref.name for p in s.produces] for s in steps if getattr(s, "chart", "") == "fabric-genesis"}
     assert made == {"genesis": ["sea-air-genesis"], "genesis-sea": ["sea-genesis"]}

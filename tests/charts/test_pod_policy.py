@@ -17,7 +17,7 @@ from bevel_tui.platforms.common.pod_policy import (
     change_manifest,
     remove_tracing,
 )
-from bevel_tui.records.chart_files import Tree, UnexpectedError, pack
+from bevel_tui.records.chart_files import PatchMismatchError, Tree, pack
 from bevel_tui.records.objects import TOKEN_FOLDER
 from bevel_tui.records.steps import ReleaseStep
 from tests.charts.rendering import Objects, from_bevels_charts, render
@@ -154,7 +154,7 @@ def test_scripts_no_longer_print_their_commands() -> None:
     assert remove_tracing(traced) == {
         "templates/a.yaml": b'run.sh: |\n    set +x\n    login\ncommand:\n- "sh"\n- "-c"\n'
     }
-    with pytest.raises(UnexpectedError):
+    with pytest.raises(PatchMismatchError):
         remove_tracing(CHART)
 
 

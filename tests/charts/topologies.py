@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from typing import Any
 
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.steps import Step
@@ -35,9 +35,13 @@ class Topology:
         if self.founded is None:
             return list(platform(self.platform).planner().steps(self.network))
         before = Network.model_validate(self.founded)
-        past = Past.of(before).after(self.network)
+        recorded_state = RecordedState.of(before).after(self.network)
         there = {step.id for step in platform(self.platform).planner().steps(before)}
-        return [step for step in platform(self.platform).steps(self.network, past, past.ports) if step.id not in there]
+        return [
+            step
+            for step in platform(self.platform).steps(self.network, recorded_state, recorded_state.ports)
+            if step.id not in there
+        ]
 
 
 def _document(

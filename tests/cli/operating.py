@@ -13,7 +13,7 @@ from typing import Any
 import yaml
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
-from bevel_tui.plan.running import fingerprints, volume_marks
+from bevel_tui.plan.observed import fingerprints, volume_marks
 from bevel_tui.records.simulation import CONFIGMAP_KEY, CONFIGMAP_NAME, CONFIGMAP_NAMESPACE, Simulation
 from bevel_tui.records.steps import ObjectRef
 

@@ -18,8 +18,8 @@ from bevel_tui.clusters.state.find_networks import FoundNetwork, NetworkSearch
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.network.save import dump
-from bevel_tui.plan.running.placement import NetworkSite
-from bevel_tui.plan.running.stored_records import NETWORK_KEY, StoredHistory
+from bevel_tui.plan.observed.placement import NetworkSite
+from bevel_tui.plan.observed.stored_records import NETWORK_KEY, StoredHistory
 from bevel_tui.records.contracts import ContractResult
 
 

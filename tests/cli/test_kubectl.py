@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui import api
-from bevel_tui.cli import move_options_behind
+from bevel_tui.cli import move_options_after_command
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.records.errors import BevelError
 
@@ -32,7 +32,7 @@ Run = Callable[..., subprocess.CompletedProcess[str]]
     ],
 )
 def test_flags_before_a_command_go_behind_it(typed: str, meant: str) -> None:
-    assert move_options_behind(typed.split()) == meant.split()
+    assert move_options_after_command(typed.split()) == meant.split()
 
 
 def test_a_namespace_names_the_organizations_that_live_there() -> None:

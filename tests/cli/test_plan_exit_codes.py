@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.cli.common.effects_question import judge_changes
+from bevel_tui.cli.common.effects_prompt import decide_plan_exit_code
 from bevel_tui.operations.deploy.plan_diff import Change
 from bevel_tui.records.errors import BevelError
 
@@ -21,12 +21,12 @@ REMOVED = Change("east/store-bes", "remove", "no longer in the preset", "remove"
 
 
 def test_plain_diff_only_warns_about_a_presumed_loss(capsys):
-    assert judge_changes([LOST], exit_code=False) == 0
+    assert decide_plan_exit_code([LOST], exit_code=False) == 0
     assert "remedy: Restore the backup." in capsys.readouterr().err
 
 
 @pytest.mark.parametrize(("changes", "exit_code"), [([LOST], True), ([LOST, REMOVED], False), ([LOST, TAKEN], False)])
 def test_exit_code_option_and_deletions_make_it_an_error(changes, exit_code):
     with pytest.raises(BevelError) as refusal:
-        judge_changes(changes, exit_code=exit_code)
+        decide_plan_exit_code(changes, exit_code=exit_code)
     assert refusal.value.exit_code == 2

@@ -225,7 +225,7 @@ def test_a_shipped_preset_over_contexts_of_ones_own(bevel: Run) -> None:
 
 
 def test_a_program_off_the_path_says_how_to_find_it(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    from bevel_tui.cli.common.run_output import onto_path
+    from bevel_tui.cli.common.run_output import suggest_path_export
 
     program = tmp_path / "my programs" / "bevel-tui"
     program.parent.mkdir()
@@ -233,8 +233,8 @@ def test_a_program_off_the_path_says_how_to_find_it(monkeypatch: pytest.MonkeyPa
     program.chmod(0o755)
     monkeypatch.setattr(sys, "argv", [str(program)])
     monkeypatch.setenv("PATH", "/usr/bin:/bin")
-    (step,) = onto_path()
+    (step,) = suggest_path_export()
     said = subprocess.run(["sh", "-c", f"{step.command}; bevel-tui"], capture_output=True, text=True, check=True)
     assert said.stdout == "found\n"
     monkeypatch.setenv("PATH", str(program.parent))
-    assert onto_path() == ()
+    assert suggest_path_export() == ()

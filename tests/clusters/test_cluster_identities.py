@@ -6,7 +6,7 @@ import json
 
 import pytest
 
-from bevel_tui.plan.running.cluster_identities import KEY, Home, describe_other_cluster, format_homes, read_homes
+from bevel_tui.plan.observed.cluster_identities import KEY, Home, describe_other_cluster, format_homes, read_homes
 
 RECORDED = {"east": "uid-1", "west": "uid-2"}
 

@@ -9,7 +9,7 @@ from bevel_tui.records.errors import BevelError, Code
 def test_lost_lease_stops_the_operation():
     stop_signal = StopSignal()
     stop_signal.check()
-    stop_signal.note_lost_lease("Another run holds the Lease.")
+    stop_signal.record_lost_lease("Another run holds the Lease.")
     with pytest.raises(BevelError) as stopped:
         stop_signal.check()
     assert (stopped.value.code, stopped.value.message) == (Code.LEASE_HELD, "Another run holds the Lease.")

@@ -108,5 +108,5 @@ async def _offered_elsewhere(somebody: Customer, network: Network, namespaces: S
                     if all(namespace in str(button.label) for namespace in namespaces):
                         button.press()
                 await pilot.pause(0.1)
-    judged = setup.draft.judge()
+    judged = setup.draft.evaluate()
     assert (judged.errors, judged.network) == ((), network)

@@ -14,11 +14,11 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.probe_pod import Place, run_probe
 from bevel_tui.network.load import load
 from bevel_tui.reachability.probe_pod.job import job
-from bevel_tui.reachability.probe_pod.script import HostQuestion
+from bevel_tui.reachability.probe_pod.script import HostProbe
 from bevel_tui.records.steps import ObjectRef
 from tests.control_plane.planes import Plane, write_kubeconfig
 
-ASKED = (HostQuestion("192.0.2.1", (("tcp", 443),)), HostQuestion("nobody.east.test"))
+ASKED = (HostProbe("192.0.2.1", (("tcp", 443),)), HostProbe("nobody.east.test"))
 RESTRICTED = {"pod-security.kubernetes.io/enforce": "restricted"}
 
 
@@ -53,7 +53,7 @@ async def test_pods_look_where_pod_security_is_restricted_and_nothing_stays(
 
         # allowed: it runs to its end, and is taken away
         place = await prepared(client, "open")
-        seen = await run_probe(access, network, place, ASKED, patience=1.0)
+        seen = await run_probe(access, network, place, ASKED, wait_timeout=1.0)
         assert seen.probe_log is not None, seen.skipped
         assert dict(seen.probe_log.names) == {"192.0.2.1": ("192.0.2.1",), "nobody.east.test": ()}
         assert dict(seen.probe_log.tcp) == {("192.0.2.1", 443, "192.0.2.1"): "timeout"}
@@ -67,7 +67,7 @@ async def test_pods_look_where_pod_security_is_restricted_and_nothing_stays(
         ref = ObjectRef("v1", "ResourceQuota", "none", "full")
         while not ((await client.get(ref) or {}).get("status") or {}).get("hard"):
             await asyncio.sleep(0.1)
-        refused = await run_probe(access, network, place, ASKED, patience=1.0)
+        refused = await run_probe(access, network, place, ASKED, wait_timeout=1.0)
         assert refused.probe_log is None
         assert "exceeded quota: none" in refused.skipped
 

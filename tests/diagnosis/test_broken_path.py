@@ -11,14 +11,14 @@ from bevel_tui.cli.common.status_preview import describe_progress
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.first_cause import locate_first_cause
 from bevel_tui.diagnosis.health.broken_path import list_all_path_pods
-from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.object_fields import list_claim_names
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.records.measurements import ConnectionCounts, MachineState, Measurements, ResourceUsage, VolumeSpace
-from bevel_tui.records.snapshot import LedgerFigures
+from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.snapshot_file import from_tree, load, to_tree
-from bevel_tui.views.network_state import judge_networks
+from bevel_tui.views.network_state import evaluate_networks
 
 GIB = 1 << 30
 VALIDATOR = "supplychain-bes/besu-node-validator-2-0/validator-2-besu"
@@ -55,7 +55,7 @@ def test_dead_machine_is_the_cause_before_kubernetes_notices():
     assert location.finding.id == "NODE-NOTREADY/east//Node/east2"
     assert {"orderer2", "orderer3", "peer1"} <= {node.release for node in location.nodes}
     assert "carrier" in {node.organization for node in location.affected}
-    assert judge_health(snapshot, snapshot.networks[0]).lacks_consensus
+    assert evaluate_health(snapshot, snapshot.networks[0]).is_consensus_down
 
 
 def test_old_lease_of_a_responding_machine_is_only_a_slow_clock():
@@ -128,7 +128,7 @@ def test_timeouts_have_only_grown_after_a_loss_of_quorum(returned, has_grown):
             for condition in pod["status"]["conditions"]:
                 condition["lastTransitionTime"] = f"{datetime.fromtimestamp(east['now'] - 150, UTC):%FT%TZ}"
     snapshot = from_tree(tree)
-    assert judge_health(snapshot, snapshot.networks[0]).has_grown_rounds == has_grown
+    assert evaluate_health(snapshot, snapshot.networks[0]).has_grown_rounds == has_grown
 
 
 def test_cause_on_the_path_comes_before_an_error_beside_it():
@@ -176,7 +176,7 @@ def test_nonce_gap_is_a_note():
         "ethereum_blockchain_height 5\nbesu_blockchain_chain_head_timestamp 1\n"
         'besu_transaction_pool_number_of_transactions{layer="sparse"} 25.0\n'
     )
-    (figures,) = read_shape(healthy.networks[0].document).metrics.read_page(page, LedgerFigures("", "", ""))
+    (figures,) = read_shape(healthy.networks[0].document).metrics.read_page(page, LedgerMetrics("", "", ""))
     snapshot = replace(healthy, ledgers=tuple(replace(one, gapped=figures.gapped) for one in healthy.ledgers))
     (line,), (usual,) = list_ledger_lines(snapshot), list_ledger_lines(healthy)
     assert line.facts["note"].startswith("25 transactions at ")
@@ -185,7 +185,7 @@ def test_nonce_gap_is_a_note():
 
 @pytest.mark.parametrize("name", ["besu-large-packets-both", "hung-orderer"])
 def test_certain_fault_is_not_an_unknown_state(name):
-    assert [state.name for state in judge_networks(read(name), diagnose(read(name))).values()] == ["degraded"]
+    assert [state.name for state in evaluate_networks(read(name), diagnose(read(name))).values()] == ["degraded"]
 
 
 def test_preview_names_what_it_waits_for():
@@ -217,7 +217,7 @@ def test_packet_loss_outranks_a_busy_machine():
 @pytest.mark.parametrize("counts", [ConnectionCounts(5, 1), ConnectionCounts(50, 2)])
 def test_a_few_retransmissions_are_not_packet_loss(counts):
     snapshot = lose_packets(read("besu-packet-loss"), counts)
-    assert judge_health(snapshot, snapshot.networks[0]).packet_losses == ()
+    assert evaluate_health(snapshot, snapshot.networks[0]).packet_losses == ()
 
 
 def test_retransmissions_to_a_dead_load_balancer_do_not_blame_the_link():
@@ -230,7 +230,7 @@ def test_retransmissions_to_a_dead_load_balancer_do_not_blame_the_link():
 def test_a_hung_gateway_blocks_its_clients_before_any_check_has_finished():
     snapshot = read("fabric-hung-gateway")
     assert {check.status for check in snapshot.checks} == {"ok"}
-    assert set(judge_health(snapshot, snapshot.networks[0]).blocked) == {"supplychain", "carrier"}
+    assert set(evaluate_health(snapshot, snapshot.networks[0]).blocked) == {"supplychain", "carrier"}
 
 
 def test_the_mtu_is_not_suspected_while_other_nodes_in_the_cluster_get_blocks():
@@ -242,4 +242,4 @@ def test_the_mtu_is_not_suspected_while_other_nodes_in_the_cluster_get_blocks():
 def test_a_halted_node_is_blocked_before_its_last_block_is_overdue():
     snapshot = read("besu-unwritable-volume")
     fresh = replace(snapshot, ledgers=tuple(replace(one, block_age=1.0) for one in snapshot.ledgers))
-    assert judge_health(fresh, fresh.networks[0]).blocked == ("supplychain",)
+    assert evaluate_health(fresh, fresh.networks[0]).blocked == ("supplychain",)

@@ -4,13 +4,13 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.clusters.nodes.node_answers import add_recent_counts
+from bevel_tui.clusters.nodes.node_queries import add_recent_counts
 from bevel_tui.diagnosis.causes.root_causes import link_causes
 from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.snapshot import ChangedObject, ProgramAnswer
+from bevel_tui.records.snapshot import ChangedObject, ProcessQueryResult
 from tests.diagnosis.test_verdict import (
     BESU,
     CUT,
@@ -110,7 +110,7 @@ def test_an_unused_second_peer_helps_no_client(passed, blocked):
 def test_besu_counts_only_the_errors_of_the_node(error, blocked):
     snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(3, 3)))
     snapshot = count(snapshot, "member-fund-1 of fund", write_sends(20), write_sends(26, **{error: 6}))
-    assert judge_health(snapshot, snapshot.networks[0]).blocked == blocked
+    assert evaluate_health(snapshot, snapshot.networks[0]).blocked == blocked
 
 
 @pytest.mark.parametrize(("waiting", "in_block", "answer"), [(9, 0, "unknown"), (1, 0, "yes"), (9, 3, "yes")])
@@ -122,7 +122,7 @@ def test_besu_doubts_a_pool_that_empty_blocks_pass(waiting, in_block, answer):
     snapshot = count(
         take(describe(*BESU), besu_pages(each(5, 5), each(3, 3))), "member-fund-1 of fund", page, page, seconds=60
     )
-    assert judge_health(snapshot, snapshot.networks[0]).organizations["fund"].answer == answer
+    assert evaluate_health(snapshot, snapshot.networks[0]).organizations["fund"].answer == answer
 
 
 def test_a_broken_object_on_the_link_explains_its_failures():
@@ -148,7 +148,9 @@ def test_a_change_on_the_link_is_the_first_suspect(pages, release, roots):
 
 
 def add_answer(snapshot, detail, **place):
-    answer = ProgramAnswer(snapshot.networks[0].name, "carrier", "peer0", "peer", "silent", detail, "None/0", **place)
+    answer = ProcessQueryResult(
+        snapshot.networks[0].name, "carrier", "peer0", "peer", "silent", detail, "None/0", **place
+    )
     return replace(snapshot, answers=(*snapshot.answers, answer))
 
 
@@ -156,7 +158,7 @@ def test_a_silent_chaincode_stops_its_endorsement():
     snapshot = add_answer(
         take(describe(*TWO), HEALTHY), "late", partner="carrier", channel="allchannel", contract="assets"
     )
-    assert judge_health(snapshot, snapshot.networks[0]).stopped == ("chaincode assets on channel allchannel",)
+    assert evaluate_health(snapshot, snapshot.networks[0]).stopped == ("chaincode assets on channel allchannel",)
     assert [finding.code for finding in diagnose(snapshot).findings] == ["LEDGER-REQUESTS", "LEDGER-OUTAGE"]
 
 
@@ -189,14 +191,14 @@ def test_checks_of_another_network_change_no_verdict(place, check_id, status):
     check = CheckResult(id=check_id, target="x", status=status, summary="", code=code, **place)
     for pages in (CUT, lambda node: ""):
         snapshot = take(describe(*TWO), pages)
-        assert judge_health(replace(snapshot, checks=(check,)), describe(*TWO)) == judge_health(
+        assert evaluate_health(replace(snapshot, checks=(check,)), describe(*TWO)) == evaluate_health(
             snapshot, describe(*TWO)
         )
 
 
 def test_nodes_that_were_not_asked_raise_no_alarm():
     snapshot = take(describe(*TWO), HEALTHY)
-    assert judge_health(replace(snapshot, answers=(), ledgers=()), describe(*TWO)).is_asking
+    assert evaluate_health(replace(snapshot, answers=(), ledgers=()), describe(*TWO)).is_asking
     denied = tuple(replace(one, state="unasked") for one in snapshot.answers)
-    health = judge_health(replace(snapshot, answers=denied, ledgers=()), describe(*TWO))
+    health = evaluate_health(replace(snapshot, answers=denied, ledgers=()), describe(*TWO))
     assert (health.answer, health.is_asking) == ("unknown", False)

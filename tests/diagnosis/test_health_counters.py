@@ -2,7 +2,7 @@
 
 import pytest
 
-from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from tests.diagnosis.test_client_requests import (
     BLOCKED,
     DOUBTED,
@@ -53,7 +53,7 @@ def test_bad_requests_never_turn_the_ledger_red(carrier, maker, line):
 def test_a_channel_of_only_followers_has_no_leader():
     leads = 'is_leader{channel="allchannel"} 1'
     snapshot = take(describe(*TWO), lambda node: HEALTHY(node).replace(leads, leads[:-1] + "0"))
-    assert judge_health(snapshot, snapshot.networks[0]).lacks_consensus
+    assert evaluate_health(snapshot, snapshot.networks[0]).is_consensus_down
 
 
 @pytest.mark.parametrize(
@@ -67,7 +67,7 @@ def test_a_channel_of_only_followers_has_no_leader():
 def test_few_errors_count_beside_those_of_another_organization(calls, answer):
     snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of carrier", "", write_calls("CommitStatus", Canceled=2))
     snapshot = count(snapshot, "peer0 of maker", "", calls)
-    assert judge_health(snapshot, snapshot.networks[0]).answer == answer
+    assert evaluate_health(snapshot, snapshot.networks[0]).answer == answer
 
 
 def test_one_client_in_every_pool_is_only_a_doubt():
@@ -75,7 +75,10 @@ def test_one_client_in_every_pool_is_only_a_doubt():
     snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(3, 3)))
     for node in ("member-fund-1 of fund", "validator-1 of bank"):
         snapshot = count(snapshot, node, page, page, seconds=60)
-    assert [link.is_doubt for link in judge_health(snapshot, snapshot.networks[0]).broken_links] == [True, True]
+    assert [link.is_unconfirmed for link in evaluate_health(snapshot, snapshot.networks[0]).broken_links] == [
+        True,
+        True,
+    ]
 
 
 @pytest.mark.parametrize("passed", [20, 0])
@@ -84,7 +87,10 @@ def test_refusals_in_two_organizations_only_raise_doubts(passed):
     for node in ("member-fund-1 of fund", "validator-1 of bank"):
         snapshot = count(snapshot, node, "", write_sends(4, NONCE_TOO_LOW=4))
     snapshot = count(snapshot, "validator-2 of bank", "", write_sends(passed))
-    assert [link.is_doubt for link in judge_health(snapshot, snapshot.networks[0]).broken_links] == [True, True]
+    assert [link.is_unconfirmed for link in evaluate_health(snapshot, snapshot.networks[0]).broken_links] == [
+        True,
+        True,
+    ]
 
 
 def test_a_change_behind_the_second_failing_peer_is_suspected():

@@ -10,7 +10,7 @@ import pytest
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.rules.log_patterns import list_log_entries
-from tests.diagnosis.reported import REPORTED, judge
+from tests.diagnosis.reported import REPORTED, evaluate
 
 PAGE = Path(__file__).parents[2] / "docs" / "development" / "known-failures.md"
 ROW = re.compile(r"^\| ([GFBICES]\d\d) \| (.+) \| (.+) \|$", re.MULTILINE)
@@ -90,7 +90,7 @@ def test_what_containers_write_leads_to_a_code_of_the_failure(number: str, lines
 def test_each_log_code_has_an_example_line() -> None:
     """Those of the table above, those of public reports, or those that are no failure of Bevel's own."""
     tried = set(chain.from_iterable(answers()[number][1] for number, _ in SAID))
-    tried |= {first.code for fault in REPORTED if (first := judge(fault).first) is not None}
+    tried |= {first.code for fault in REPORTED if (first := evaluate(fault).first) is not None}
     others = {
         "FAB-MSP",
         "FAB-RAFT",

@@ -15,7 +15,7 @@ from bevel_tui.records.snapshot import (
     Access,
     ChangedObject,
     ClusterSnapshot,
-    LedgerFigures,
+    LedgerMetrics,
     NetworkFacts,
     PlannedEndpoint,
     ReleaseState,
@@ -217,7 +217,7 @@ def test_names_below_one_domain_are_one_problem() -> None:
     network = NetworkFacts(
         "net", clusters={"east": "e"}, domains={"east": "east.example.com"}, endpoints=(endpoint,), platform="besu"
     )
-    figures = LedgerFigures("east", "org", "node", height=0, peers=1, network="net", since=300.0)
+    figures = LedgerMetrics("east", "org", "node", height=0, peers=1, network="net", since=300.0)
     diagnosis = diagnose(Snapshot(NOW, (cluster("east"),), (network,), results, (figures,)))
     assert [(f.code, f.name) for f in diagnosis.roots] == [("DNS-WRONG", "east.example.com")]
     assert all(result.target in " ".join(diagnosis.roots[0].evidence) for result in results)

@@ -7,11 +7,11 @@ import copy
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.diagnosis.finding import lacks_remedy
+from bevel_tui.diagnosis.finding import has_no_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, find_meaning
 from bevel_tui.diagnosis.rules.stalled_containers import find_overdue_containers
 from bevel_tui.records.findings import Finding
-from tests.diagnosis.reported import KNOWN, Recorded, judge
+from tests.diagnosis.reported import KNOWN, Recorded, evaluate
 from tests.diagnosis.reported.builders import at, running, snapshot_of
 from tests.diagnosis.reported.collection import collect
 
@@ -121,11 +121,11 @@ def test_unknown_image_errors_are_quoted() -> None:
     inspection.objects["Pod"][0]["status"]["containerStatuses"][0]["state"]["waiting"]["message"] = "odd layer"
     for fault in (pull, inspection):
         (root,) = find_roots(fault)
-        assert "odd layer" in root.cause and lacks_remedy(root) and not root.terminal
+        assert "odd layer" in root.cause and has_no_remedy(root) and not root.terminal
 
 
 def test_the_remedy_for_a_default_certificate_includes_passthrough() -> None:
-    assert judge(collect([copy_fault("nginx-passthrough-off")])[0]).heals
+    assert evaluate(collect([copy_fault("nginx-passthrough-off")])[0]).heals
 
 
 @pytest.mark.parametrize(

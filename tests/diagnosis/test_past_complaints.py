@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.diagnosis.causes.past_complaints import find_past_lines
+from bevel_tui.diagnosis.causes.outdated_log_lines import find_outdated_lines
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.snapshot_file import load
@@ -95,4 +95,4 @@ def test_blocks_only_outdate_system_logs_of_their_clusters(is_in_cluster):
     objects = {"Pod": ({"metadata": {"namespace": "kube-system", "name": "dns"}},)}
     name = cluster.cluster if is_in_cluster else "other"
     system = ClusterSnapshot(name, cluster.now, objects, {"kube-system/dns/dns": (line,)})
-    assert find_past_lines(snapshot, system) == ({("kube-system/dns", line)} if is_in_cluster else set())
+    assert find_outdated_lines(snapshot, system) == ({("kube-system/dns", line)} if is_in_cluster else set())

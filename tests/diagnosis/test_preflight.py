@@ -137,21 +137,27 @@ STATIC = [storage_class("kubernetes.io/no-provisioner")]
 LOCAL_PATH = [storage_class("rancher.io/local-path")]
 LONGHORN = [storage_class("driver.longhorn.io")]
 WITH_DRIVER = node(annotations={"csi.volume.kubernetes.io/nodeid": '{"driver.longhorn.io":"a"}'})
-MISSING, DOUBTFUL = ("PVC-NOSC", "error"), ("PVC-PROV", "warning")
+MISSING, SUSPECT_ERROR_COUNT = ("PVC-NOSC", "error"), ("PVC-PROV", "warning")
 
 STORAGE = {
     "no class": ({}, MISSING),
     "no default": ({"StorageClass": [storage_class("example.com/disk", is_default=False)]}, MISSING),
     "classes are forbidden": ({"StorageClass": None}, None),
     "unknown provisioner": ({"StorageClass": [storage_class("example.com/disk")], "Node": [node()]}, None),
-    "too few volumes": ({"StorageClass": STATIC, "PersistentVolume": [volume("Available"), volume("Bound")]}, DOUBTFUL),
+    "too few volumes": (
+        {"StorageClass": STATIC, "PersistentVolume": [volume("Available"), volume("Bound")]},
+        SUSPECT_ERROR_COUNT,
+    ),
     "enough volumes": ({"StorageClass": STATIC, "PersistentVolume": [volume("Available")] * 2}, None),
     "volumes are forbidden": ({"StorageClass": STATIC, "PersistentVolume": None}, None),
-    "provisioner is down": ({"StorageClass": LOCAL_PATH, "Deployment": [provisioner(0)]}, DOUBTFUL),
+    "provisioner is down": ({"StorageClass": LOCAL_PATH, "Deployment": [provisioner(0)]}, SUSPECT_ERROR_COUNT),
     "provisioner runs": ({"StorageClass": LOCAL_PATH, "Deployment": [provisioner(1)]}, None),
-    "no CSI driver": ({"StorageClass": LONGHORN, "Node": [node()]}, DOUBTFUL),
+    "no CSI driver": ({"StorageClass": LONGHORN, "Node": [node()]}, SUSPECT_ERROR_COUNT),
     "CSI driver": ({"StorageClass": LONGHORN, "Node": [node(), WITH_DRIVER]}, None),
-    "EKS without its add-on": ({"StorageClass": [storage_class("kubernetes.io/aws-ebs")], "Node": [node()]}, DOUBTFUL),
+    "EKS without its add-on": (
+        {"StorageClass": [storage_class("kubernetes.io/aws-ebs")], "Node": [node()]},
+        SUSPECT_ERROR_COUNT,
+    ),
     "no nodes yet": ({"StorageClass": LONGHORN}, None),
 }
 

@@ -7,7 +7,7 @@ import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.first_cause import locate_first_cause
-from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.records.snapshot_file import load
 
 REAL = Path(__file__).parent / "real"
@@ -110,7 +110,7 @@ def test_first_cause(name):
 )
 def test_the_diagnosis_agrees_with_real_clients(name, failing_clients, code):
     snapshot = load(REAL / f"{name}.json.gz")
-    assert set(judge_health(snapshot, snapshot.networks[0]).blocked) == failing_clients
+    assert set(evaluate_health(snapshot, snapshot.networks[0]).blocked) == failing_clients
     assert [root.code for root in diagnose(snapshot).roots] == [code]
 
 
@@ -136,16 +136,16 @@ def test_an_outage_is_an_error_while_its_cause_may_pass():
 
 def test_lost_large_packets_are_not_green():
     snapshot = load(REAL / "besu-large-packets-both.json.gz")
-    assert judge_health(snapshot, snapshot.networks[0]).answer == "unknown"
+    assert evaluate_health(snapshot, snapshot.networks[0]).answer == "unknown"
     assert diagnose(snapshot).roots[0].code == "NET-PARTITION"
 
 
 def test_an_unready_validator_that_votes_stops_only_its_clients():
     snapshot = load(REAL / "besu-connection-leak.json.gz")
-    assert judge_health(snapshot, snapshot.networks[0]).answer == "yes"
+    assert evaluate_health(snapshot, snapshot.networks[0]).answer == "yes"
     assert "Max 80 active connections" in diagnose(snapshot).roots[0].evidence[-1]
     halted = replace(snapshot, ledgers=tuple(replace(one, block_age=60.0) for one in snapshot.ledgers))
-    assert judge_health(halted, snapshot.networks[0]).answer == "no"
+    assert evaluate_health(halted, snapshot.networks[0]).answer == "no"
 
 
 def test_equal_pools_do_not_blame_the_link():
@@ -156,7 +156,7 @@ def test_equal_pools_do_not_blame_the_link():
 
 def test_a_halt_names_the_voters_outside_the_preset():
     snapshot = load(REAL / "besu-absent-validators.json.gz")
-    (stranger,) = judge_health(snapshot, snapshot.networks[0]).strangers
+    (stranger,) = evaluate_health(snapshot, snapshot.networks[0]).strangers
     assert stranger in diagnose(snapshot).roots[0].cause
 
 
@@ -166,13 +166,13 @@ def test_a_halt_names_the_voters_outside_the_preset():
 )
 def test_refusals_everywhere_lead_to_the_peer_without_chaincode(name, namespace):
     snapshot = load(REAL / f"{name}.json.gz")
-    assert judge_health(snapshot, snapshot.networks[0]).answer == "no"
+    assert evaluate_health(snapshot, snapshot.networks[0]).answer == "no"
     assert [(root.code, root.namespace) for root in diagnose(snapshot).roots] == [("LEDGER-REQUESTS", namespace)]
 
 
 def test_a_pause_of_the_clients_hides_no_frequent_failures():
     snapshot = load(REAL / "fabric-chaincode-port.json.gz")
-    assert judge_health(snapshot, snapshot.networks[0]).answer == "unknown"
+    assert evaluate_health(snapshot, snapshot.networks[0]).answer == "unknown"
     assert [(root.code, root.kind) for root in diagnose(snapshot).roots] == [("CHANGED", "Service")]
 
 
@@ -187,7 +187,7 @@ def test_orderers_that_keep_their_last_figures_are_named():
     roots = [(root.code, root.name, root.command) for root in diagnose(snapshot).roots]
     assert roots == [("LEDGER-CHANNEL", "orderer2", None), ("LEDGER-CHANNEL", "orderer3", None)]
     idle = replace(snapshot, answers=tuple(replace(answer, requests=()) for answer in snapshot.answers))
-    assert judge_health(idle, idle.networks[0]).answer == "unknown"
+    assert evaluate_health(idle, idle.networks[0]).answer == "unknown"
 
 
 @pytest.mark.parametrize(
@@ -217,6 +217,6 @@ def test_a_volume_that_cannot_be_expanded_is_not_just_raised_in_the_preset():
 
 def test_a_lossy_link_is_not_called_a_partition():
     snapshot = load(REAL / "fabric-packet-loss.json.gz")
-    health = judge_health(snapshot, snapshot.networks[0])
+    health = evaluate_health(snapshot, snapshot.networks[0])
     assert (health.cuts, len(health.packet_losses)) == (frozenset(), 2)
     assert health.answer != "yes"

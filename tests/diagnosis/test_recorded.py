@@ -9,7 +9,7 @@ import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
 from tests.diagnosis.recorded_cluster import read_cluster
-from tests.diagnosis.reported import RECORDED, Reported, judge
+from tests.diagnosis.reported import RECORDED, Reported, evaluate
 from tests.diagnosis.reported.builders import merge, program, running, unscheduled
 from tests.diagnosis.reported.collection import collect
 
@@ -21,7 +21,7 @@ def read_faults() -> dict[str, Reported]:
 
 @pytest.mark.parametrize("name", [fault.name for fault in RECORDED])
 def test_a_recorded_fault_is_named_exactly(name: str) -> None:
-    judged = judge(read_faults()[name])
+    judged = evaluate(read_faults()[name])
     assert (judged.grade, judged.heals) == ("exact", True), judged.first
 
 

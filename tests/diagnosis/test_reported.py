@@ -5,13 +5,13 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
-from tests.diagnosis.reported import KNOWN, REPORTED, UNSOLVED, Reported, judge
+from tests.diagnosis.reported import KNOWN, REPORTED, UNSOLVED, Reported, evaluate
 from tests.diagnosis.reported.collection import collect
 
 
 @pytest.mark.parametrize("fault", REPORTED, ids=lambda fault: fault.name)
 def test_a_reported_fault_is_named_exactly(fault: Reported) -> None:
-    judged = judge(fault)
+    judged = evaluate(fault)
     assert (judged.grade, judged.heals) == ("exact", True), judged.first
 
 
@@ -19,7 +19,7 @@ def test_a_reported_fault_is_named_exactly(fault: Reported) -> None:
 def test_an_unsolved_fault_keeps_its_grade(name: str) -> None:
     (fault,) = collect(fault for fault in KNOWN if fault.name == name)
     rising = ("missed", "rough", "exact")
-    judged = judge(fault)
+    judged = evaluate(fault)
     assert rising.index(judged.grade) >= rising.index(UNSOLVED[name])
     assert judged.heals or NO_REMEDY in judged.first.remedy, "no remedy is better than a wrong one"
 

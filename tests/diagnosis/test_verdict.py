@@ -9,14 +9,14 @@ from functools import cache
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.diagnosis.health.judge import WORKS, judge_health, judge_links
+from bevel_tui.diagnosis.health.evaluate import WORKS, evaluate_cluster_links, evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.save import dump
 from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.snapshot import ClusterSnapshot, LedgerFigures, ListedVoters, ProgramAnswer, Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, LedgerMetrics, ListedVoters, ProcessQueryResult, Snapshot
 from tests.platforms.networks import document
 
 NOW = 1_800_000_000.0
@@ -68,13 +68,13 @@ def take(network, pages, *, since=LONG_AGO, lost=(), hidden=(), hung=()):
         clusters.append(ClusterSnapshot(name, NOW, objects))
     for node in shape.nodes if shape.metrics else ():
         if node.cluster not in hidden:
-            named = LedgerFigures(node.cluster, node.organization, node.release, network=network.name, asked=NOW)
+            named = LedgerMetrics(node.cluster, node.organization, node.release, network=network.name, asked=NOW)
             page = "" if str(node) in hung else pages(node)
             figures += shape.metrics.read_page(page, named)
             if page or str(node) in hung or node.role == "chaincode":
                 state = "silent" if str(node) in hung else "answers"
                 answers.append(
-                    ProgramAnswer(
+                    ProcessQueryResult(
                         network.name, node.organization, node.release, node.role, state, "no answer", "None/0"
                     )
                 )
@@ -110,8 +110,8 @@ def besu_pages(peers, ages):
     )
 
 
-def judge(snapshot):
-    verdict = judge_health(snapshot, snapshot.networks[0])
+def evaluate(snapshot):
+    verdict = evaluate_health(snapshot, snapshot.networks[0])
     return verdict.answer, sorted({"-".join(sorted(cut)) for cut in verdict.cuts})
 
 
@@ -155,7 +155,7 @@ CASES = {
 @pytest.mark.parametrize("name", CASES)
 def test_the_verdict_follows_from_pods_and_metrics(name):
     network, pages, options, *expected = CASES[name]
-    assert list(judge(take(describe(*network), pages, **options))) == expected
+    assert list(evaluate(take(describe(*network), pages, **options))) == expected
 
 
 def test_a_lost_node_names_the_outage_and_the_chaincode():
@@ -168,16 +168,16 @@ def test_a_lost_node_names_the_outage_and_the_chaincode():
 def test_the_verdict_names_nodes_that_are_not_installed():
     snapshot = take(describe(*TWO), CUT, hidden=["west"])
     emptied = ClusterSnapshot("west", NOW, {"Pod": ()})
-    verdict = judge_health(replace(snapshot, clusters=(*snapshot.clusters, emptied)), snapshot.networks[0])
+    verdict = evaluate_health(replace(snapshot, clusters=(*snapshot.clusters, emptied)), snapshot.networks[0])
     assert verdict.answer == "unknown"
     assert "peer0 of carrier" in verdict.reason and verdict.reason.endswith("not installed")
 
 
 def test_links_show_what_the_nodes_see():
     both = [("east", "west"), ("west", "east")]
-    assert judge_links(take(describe(*TWO), CUT)) == dict.fromkeys(both, "failed")
-    assert judge_links(take(describe(*TWO), fabric_pages(each(2, 2), each(3)))) == dict.fromkeys(both, "ok")
-    assert judge_links(take(describe(*TWO), lambda node: "")) == {}
+    assert evaluate_cluster_links(take(describe(*TWO), CUT)) == dict.fromkeys(both, "failed")
+    assert evaluate_cluster_links(take(describe(*TWO), fabric_pages(each(2, 2), each(3)))) == dict.fromkeys(both, "ok")
+    assert evaluate_cluster_links(take(describe(*TWO), lambda node: "")) == {}
 
 
 def test_a_running_deployment_is_no_outage():
@@ -185,7 +185,7 @@ def test_a_running_deployment_is_no_outage():
     east, west = snapshot.clusters
     lease = {"metadata": {"name": "bevel-tui-net"}, "spec": {"holderIdentity": "a", "renewTime": JUST_NOW}}
     east = replace(east, objects={**east.objects, "Lease": (lease,)})
-    assert judge(replace(snapshot, clusters=(east, west))) == ("unknown", [])
+    assert evaluate(replace(snapshot, clusters=(east, west))) == ("unknown", [])
 
 
 @pytest.mark.parametrize(
@@ -259,7 +259,7 @@ def test_a_peer_that_stays_behind_shows_a_cut(since, line):
     )
     snapshot = replace(snapshot, ledgers=figures)
     assert read_line(snapshot) == line
-    assert judge_links(snapshot) == {("west", "east"): line[0], ("east", "west"): "ok"}
+    assert evaluate_cluster_links(snapshot) == {("west", "east"): line[0], ("east", "west"): "ok"}
 
 
 @pytest.mark.parametrize(("check_id", "for_all"), [("route-object", "no"), ("dns-resolves", "unknown")])
@@ -275,7 +275,7 @@ def test_the_link_nearest_to_the_ledger_is_the_broken_one():
     network = describe(*TWO)
     checks = fail_check(network, "dns-resolves", "carrier") + fail_check(network, "route-object", "carrier")
     for hung, link in (([], "route"), (["peer0 of carrier"], "program")):
-        (broken,) = judge_health(replace(take(network, HEALTHY, hung=hung), checks=checks), network).broken_links
+        (broken,) = evaluate_health(replace(take(network, HEALTHY, hung=hung), checks=checks), network).broken_links
         assert broken.link == link
 
 
@@ -288,24 +288,24 @@ def with_voters(network, needed, *strangers, without=()):
 def test_voters_that_have_left_still_count():
     network = describe("quorum", ("bank", "east", 4, 0))
     for needed, answer in ((4, "yes"), (5, "no")):
-        assert judge(take(with_voters(network, needed), None))[0] == answer
+        assert evaluate(take(with_voters(network, needed), None))[0] == answer
 
 
 def test_validators_voted_out_by_hand_are_not_missed():
     network, gone = describe(*BESU), ["validator-1", "validator-2"]
     pages, lost = besu_pages(each(3, 3), each(3, 3)), [f"bank/{name}" for name in gone]
-    assert judge(take(network, pages, lost=lost))[0] == "no"
-    assert judge(take(with_voters(network, 2, without=gone), pages, lost=lost))[0] == "yes"
+    assert evaluate(take(network, pages, lost=lost))[0] == "no"
+    assert evaluate(take(with_voters(network, 2, without=gone), pages, lost=lost))[0] == "yes"
 
 
 def test_missing_strangers_are_not_taken_for_grown_rounds():
     network, halted = describe(*BESU), besu_pages(each(5, 5), each(300, 300))
-    assert judge_health(take(network, halted), network).has_connected_quorum
+    assert evaluate_health(take(network, halted), network).has_connected_quorum
     network = with_voters(network, 5, "0xa", "0xb", "0xc")
-    health = judge_health(take(network, halted), network)
+    health = evaluate_health(take(network, halted), network)
     assert (health.answer, health.has_connected_quorum) == ("no", False)
     assert "0xa" in health.reason
-    assert judge(take(network, besu_pages(each(5, 5), each(3, 3))))[0] == "yes"
+    assert evaluate(take(network, besu_pages(each(5, 5), each(3, 3))))[0] == "yes"
 
 
 @pytest.mark.parametrize(("height", "blocked"), [(17, ("fund",)), (18, ())])
@@ -315,7 +315,7 @@ def test_a_node_that_downloads_the_chain_serves_no_clients(height, blocked):
         network,
         lambda node: old(node).replace("23.0", str(height)) if str(node) == "member-fund-1 of fund" else current(node),
     )
-    health = judge_health(snapshot, network)
+    health = evaluate_health(snapshot, network)
     assert (health.answer, health.blocked, health.needs_repair) == ("yes", blocked, False)
     assert read_line(snapshot)[0] == ("warning" if blocked else "ok")
 
@@ -327,7 +327,7 @@ def test_empty_blocks_do_not_hide_waiting_transactions(peers, waited, answer):
     snapshot = take(describe(*BESU), besu_pages(each(peers, 5), each(3, 3)))
     first, *others = snapshot.ledgers
     snapshot = replace(snapshot, ledgers=(replace(first, waiting=1, waited=waited), *others))
-    assert judge(snapshot)[0] == answer
+    assert evaluate(snapshot)[0] == answer
     assert [root.code for root in diagnose(snapshot).roots] == ["NET-PARTITION"] * (answer == "unknown")
 
 
@@ -342,7 +342,7 @@ def test_a_hung_token_proxy_stops_clients_but_not_votes():
         for answer in snapshot.answers
     )
     snapshot = replace(snapshot, answers=snapshot.answers + proxies)
-    health = judge_health(snapshot, network)
+    health = evaluate_health(snapshot, network)
     assert (health.answer, health.blocked) == ("yes", ("fund",))
     assert {finding.code for finding in diagnose(snapshot).roots} <= {"POD-HUNG", "SHARED"}
     assert read_line(snapshot)[0] == "failed"
@@ -354,7 +354,7 @@ def relay(snapshot, *requests):
     for node, partner, state in requests:
         release, _, organization = node.split()
         names = (snapshot.networks[0].name, organization, release, "peer")
-        answers.append(ProgramAnswer(*names, state, "no right", "None/0", partner))
+        answers.append(ProcessQueryResult(*names, state, "no right", "None/0", partner))
     return replace(snapshot, answers=snapshot.answers + tuple(answers))
 
 
@@ -364,7 +364,7 @@ LOST = ("peer0 of carrier", "maker", "silent")
 def test_a_lost_request_shows_a_cut_on_an_idle_ledger():
     snapshot = relay(take(describe(*TWO), HEALTHY), LOST, ("peer0 of maker", "carrier", "answers"))
     assert read_line(snapshot) == ("failed", "yes", "carrier")
-    assert judge_health(snapshot, snapshot.networks[0]).cuts == {("west", "east")}
+    assert evaluate_health(snapshot, snapshot.networks[0]).cuts == {("west", "east")}
     assert [root.code for root in diagnose(snapshot).roots] == ["NET-PARTITION"]
 
 
@@ -378,14 +378,14 @@ def test_organizations_in_one_cluster_can_be_kept_apart():
     network = describe("fabric", ("maker", "east", 3, 1), ("carrier", "east", 0, 1))
     snapshot = relay(take(network, fabric_pages(each(1), each(3))), LOST)
     assert read_line(snapshot) == ("failed", "yes", "carrier")
-    assert judge_health(snapshot, network).cuts == set()
+    assert evaluate_health(snapshot, network).cuts == set()
     assert [root.code for root in diagnose(snapshot).roots] == ["NET-PARTITION"]
 
 
 @pytest.mark.parametrize("state", [{"hung": ["peer1 of maker"]}, {"since": JUST_NOW}])
 def test_a_hung_or_starting_partner_proves_no_cut(state):
     snapshot = relay(take(describe(*TWO), HEALTHY, **state), LOST)
-    health = judge_health(snapshot, snapshot.networks[0])
+    health = evaluate_health(snapshot, snapshot.networks[0])
     assert (health.cuts, health.unreached, health.organizations["carrier"].answer) == (set(), set(), "unknown")
 
 
@@ -393,7 +393,7 @@ def test_a_hung_or_starting_partner_proves_no_cut(state):
 def test_a_broken_way_stops_the_senders_that_need_it(check_id):
     network = describe(*TWO)
     snapshot = replace(relay(take(network, HEALTHY), LOST), checks=fail_check(network, check_id, "maker"))
-    health = judge_health(snapshot, network)
+    health = evaluate_health(snapshot, network)
     assert (health.answer, health.cuts, health.unreached) == ("no", set(), set())
 
 

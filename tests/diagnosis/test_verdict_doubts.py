@@ -5,22 +5,22 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.diagnosis.health.judge import judge_health
-from bevel_tui.operations.watch.checks import _needs_no_block
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.operations.watch.checks import _can_skip_block_wait
 from bevel_tui.records.checks import CheckResult
-from tests.diagnosis.test_verdict import BESU, JUST_NOW, TWO, besu_pages, describe, each, judge, take
+from tests.diagnosis.test_verdict import BESU, JUST_NOW, TWO, besu_pages, describe, each, evaluate, take
 
 
 def test_a_clock_that_is_ahead_is_no_outage():
     snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(300, 300)))
     clusters = tuple(replace(one, access=replace(one.access, skew=-297.0)) for one in snapshot.clusters)
-    assert judge(replace(snapshot, clusters=clusters))[0] == "yes"
+    assert evaluate(replace(snapshot, clusters=clusters))[0] == "yes"
 
 
 def test_a_failed_transaction_removes_no_doubt():
     snapshot = take(describe(*TWO), lambda node: "")
     failed = CheckResult(id="ledger-transaction", cluster="east", target="net", status="failed", summary="refused")
-    assert judge(replace(snapshot, checks=(failed,)))[0] != "yes"
+    assert evaluate(replace(snapshot, checks=(failed,)))[0] != "yes"
 
 
 def restart(snapshot, pod):
@@ -30,18 +30,18 @@ def restart(snapshot, pod):
 
 def test_the_start_of_one_node_excuses_no_halt():
     network, halted = describe(*BESU), besu_pages(each(5, 5), each(300, 300))
-    assert judge(take(network, halted, since=JUST_NOW))[0] == "unknown"
+    assert evaluate(take(network, halted, since=JUST_NOW))[0] == "unknown"
     snapshot = restart(restart(take(network, halted), "besu-node-validator-1-0"), "besu-node-validator-2-0")
-    health = judge_health(snapshot, network)
+    health = evaluate_health(snapshot, network)
     assert (health.answer, health.has_grown_rounds) == ("no", False)
 
 
 def test_a_network_that_a_run_changes_keeps_its_readings(monkeypatch):
-    monkeypatch.setattr("bevel_tui.diagnosis.health.judge.at_work", lambda *_: True)
+    monkeypatch.setattr("bevel_tui.diagnosis.health.evaluate.at_work", lambda *_: True)
     network = describe(*BESU)
-    health = judge_health(take(network, besu_pages(each(5, 5), each(300, 300))), network)
+    health = evaluate_health(take(network, besu_pages(each(5, 5), each(300, 300))), network)
     assert health.is_changing and health.channels[""].peers
-    assert not _needs_no_block(health)
+    assert not _can_skip_block_wait(health)
 
 
 @pytest.mark.parametrize(("age", "roots"), [(300, ["LEDGER-VOTE"]), (3, [])])

@@ -24,7 +24,7 @@ pytestmark = [
 
 def list_periods(scene: Scene) -> list[int | None]:
     """The changed block period of each node that gets blocks."""
-    nodes = [node for node in scene.ledger.nodes() if scene.ledger.gets_blocks(node)]
+    nodes = [node for node in scene.ledger.nodes() if scene.ledger.is_receiving_blocks(node)]
     return [scene.ledger.read_rules(node).get("blockperiodseconds") for node in nodes]
 
 

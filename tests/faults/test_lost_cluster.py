@@ -10,7 +10,7 @@ import yaml
 
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.state import recorded_state
+from bevel_tui.clusters.state import recorded_state_store
 from bevel_tui.network.history import CREATED_KEY
 from bevel_tui.network.model import Network
 from bevel_tui.records.steps import ObjectRef
@@ -76,7 +76,7 @@ async def test_records_of_earlier_versions_protect_a_founder(scene: Scene) -> No
     assert ended(await scene.deploy())[0] == 0
     for cluster in scene.servers:
         async with await scene.client(cluster) as client:
-            record = await client.get(recorded_state.ref(scene.network.name))
+            record = await client.get(recorded_state_store.ref(scene.network.name))
             assert record is not None
             del record["data"][CREATED_KEY]
             await client.replace(record)

@@ -13,7 +13,7 @@ from bevel_tui.gateways.chart_versions import EXTERNAL_DNS_CHART
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import behaviours, manifests
-from bevel_tui.reachability.dns.external_dns import ExternalDnsFacts, find_controllers, judge
+from bevel_tui.reachability.dns.external_dns import ExternalDnsFacts, evaluate, find_controllers
 from bevel_tui.records.steps import DnsStep, ReleaseStep
 from tests.gateways.external_dns import binary
 from tests.gateways.networks import endpoint, network_of
@@ -56,7 +56,7 @@ def test_what_is_installed_passes_the_check() -> None:
     assert controller.owner == "n-east"
     assert "--aws-zone-type=public" in controller.args
     facts = ExternalDnsFacts("east.example.com", "gw/edge", (controller,), True, ("*.east.example.com.",), {}, False)
-    assert judge(facts).status == "ok"
+    assert evaluate(facts).status == "ok"
     assert step.chart in behaviours()
 
 
@@ -126,6 +126,6 @@ def test_a_controller_that_needs_a_policy_is_reported_without_one() -> None:
         "spec": {"template": {"spec": {"containers": [container]}}},
     }
     facts = ExternalDnsFacts("east.example.com", "gw/edge", find_controllers([deployment]), may_list=True)
-    verdict = judge(facts)
+    verdict = evaluate(facts)
     assert verdict.status == "failed"
     assert any("policy" in line and "0.22" in line for line in verdict.evidence)

@@ -8,7 +8,7 @@ import pytest
 
 from bevel_tui.network import rules
 from bevel_tui.network.gateway_moves import list_gateway_effects
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.load import parse
 from bevel_tui.network.save import dump, dump_record
 from bevel_tui.network.wizard import questions
@@ -181,13 +181,17 @@ def test_shared_node_ports_refuse_source_ranges():
     ],
 )
 def test_address_changes_unless_the_ledger_contains_it(former, wanted, more, kinds):
-    past = Past.of(make_network("ambassador", former, **more))
-    assert [effect.kind for effect in list_gateway_effects(past, make_network("ambassador", wanted, **more))] == kinds
+    recorded_state = RecordedState.of(make_network("ambassador", former, **more))
+    assert [
+        effect.kind for effect in list_gateway_effects(recorded_state, make_network("ambassador", wanted, **more))
+    ] == kinds
 
 
 def test_indy_can_get_node_ports_before_its_genesis():
-    past = replace(Past.of(make_network("ambassador", **INDY)), is_complete=False, created=frozenset())
-    effects = list_gateway_effects(past, make_network("ambassador", NODE_PORTS, **INDY))
+    recorded_state = replace(
+        RecordedState.of(make_network("ambassador", **INDY)), is_complete=False, created=frozenset()
+    )
+    effects = list_gateway_effects(recorded_state, make_network("ambassador", NODE_PORTS, **INDY))
     assert [effect.kind for effect in effects] == ["warning"]
 
 

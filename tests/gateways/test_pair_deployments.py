@@ -12,7 +12,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.read_answers import begin_observation
+from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.other_networks import find_other_networks
 from bevel_tui.records.events import Notice, StepFinished
@@ -93,7 +93,7 @@ async def test_former_preset_reverts_a_move_that_failed(clusters):
     await clusters.run(api.deploy, moved, exit_code=4, budgets={"dns": 0.000001})
     assert await clusters.list_gateways() == {"emissary-ingress", "haproxy-ingress"}
     east = {"east": ConnectedCluster("east", "east", None, clusters.east)}
-    empty = begin_observation(former.model_copy(update={"name": "neighbour"}), east)
+    empty = start_observation(former.model_copy(update={"name": "neighbour"}), east)
     others = await evaluate(lambda running: find_other_networks(running, build), empty, east)
     assert [others.used_by(build(each).step("east/gateway")) for each in (former, moved)] == ["besu", "besu"]
     await clusters.run(api.deploy, former)

@@ -7,7 +7,7 @@ import pytest
 from bevel_tui.diagnosis.rules.services_and_gateways import report_refused_routes
 from bevel_tui.network import rules
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.shared_gateways import merge_ports_and_names
@@ -17,7 +17,7 @@ from bevel_tui.platforms.ethereum.exposure import find_exposures
 from bevel_tui.reachability.routes.broken_routes import RouteChecker
 from bevel_tui.reachability.routes.objects import RouteObjects
 from bevel_tui.records.gateways.facts import GATEWAYS, ROUTE_KINDS
-from bevel_tui.records.gateways.listeners import list_missing_listeners, list_refused_listeners
+from bevel_tui.records.gateways.listeners import list_missing_listeners, list_rejected_listeners
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ReleaseStep
 from tests.gateways.pairs import make_pair
@@ -120,7 +120,7 @@ def test_only_needed_listeners_must_be_accepted():
     needs = [need for step in list_releases(make_pair("besu", "gateway-api")) for need in list_needs(step)]
     refusal = {"type": "Accepted", "status": "False", "reason": "PortUnavailable"}
     status = {"listeners": [{"name": name, "conditions": [refusal]} for name in ("web", "tls")]}
-    (line,) = list_refused_listeners({"spec": {"listeners": [WEB, PASSTHROUGH]}, "status": status}, needs)
+    (line,) = list_rejected_listeners({"spec": {"listeners": [WEB, PASSTHROUGH]}, "status": status}, needs)
     assert line.startswith("web (PortUnavailable")
 
 
@@ -152,7 +152,7 @@ def test_setting_that_a_pair_cannot_honour_is_refused(ledger, gateway, changes, 
     ],
 )
 def test_move_needs_names_and_routes_that_can_move(former, wanted, changes, kind):
-    effects = list_effects(Past.of(make_pair("besu", former, *changes)), make_pair("besu", wanted, *changes))
+    effects = list_effects(RecordedState.of(make_pair("besu", former, *changes)), make_pair("besu", wanted, *changes))
     assert [effect.kind for effect in effects] == [kind]
 
 

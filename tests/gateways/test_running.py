@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.gateways.running import running_gateways
+from bevel_tui.gateways.detect_running import running_gateways
 
 
 def workload(image: str, *args: str, namespace: str = "ingress", **env: str) -> dict[str, Any]:

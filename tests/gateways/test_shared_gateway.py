@@ -12,11 +12,11 @@ import shutil
 import pytest
 
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.operations.deploy.admission.gateway import judge_gateway
+from bevel_tui.operations.deploy.admission.gateway import check_shared_gateway
 from bevel_tui.plan import route_chart
 from bevel_tui.plan.build import build
-from bevel_tui.plan.corrections import list_missing_corrections, take_back_corrections
-from bevel_tui.plan.running.running import Forbidden, NotObserved, ObservedCluster, OneObject, Running
+from bevel_tui.plan.corrections import list_missing_corrections, revert_missing_corrections
+from bevel_tui.plan.observed.observed_state import Forbidden, NotObserved, ObservedCluster, ObservedState, OneObject
 from bevel_tui.reachability.dns.record_formats import render_annotation
 from bevel_tui.reachability.dns.zone_changes import list_changes
 from bevel_tui.reachability.dns_records import records
@@ -50,7 +50,7 @@ def list_releases(network):
     return [step for step in build(network).steps if isinstance(step, ReleaseStep) and step.cluster == "east"]
 
 
-def judge(ledger, *objects, network=None, may_list=True):
+def evaluate(ledger, *objects, network=None, may_list=True):
     network = network or make_pair(ledger, "gateway-api")
     releases, answers = list_releases(network), {}
     namespaces = frozenset(str(step.namespace) for step in releases)
@@ -64,9 +64,9 @@ def judge(ledger, *objects, network=None, may_list=True):
         return tuple(each for each in objects if each["kind"] == question.kind)
 
     while True:
-        running = Running("n", {"east": ObservedCluster("east")}, answers)
+        running = ObservedState("n", {"east": ObservedCluster("east")}, answers)
         try:
-            return judge_gateway(running, network, network.cluster("east"), releases, namespaces)
+            return check_shared_gateway(running, network, network.cluster("east"), releases, namespaces)
         except NotObserved as missing:
             answers |= {question: answer(question) for question in missing.questions}
 
@@ -79,16 +79,16 @@ def read_patch(problem):
 def test_advised_listeners_leave_the_owners_sites_alone(hostname):
     sites = {**SITES, **({"hostname": hostname} if hostname else {})}
     shop = make_route("HTTPRoute", ["shop.east.example.test"])
-    (problem,) = judge("fabric", make_gateway(WEB, sites), shop)
+    (problem,) = evaluate("fabric", make_gateway(WEB, sites), shop)
     assert "Gateway of its own" in problem.remedy
     assert {(change["op"], change["path"]) for change in read_patch(problem)} == {("add", "/spec/listeners/-")}
     completed = make_gateway(WEB, sites, *(change["value"] for change in read_patch(problem)))
-    assert judge("fabric", completed, shop) == []
+    assert evaluate("fabric", completed, shop) == []
     assert find_listener(completed, 443, "shop.east.example.test") == sites
 
 
 def test_a_port_with_another_protocol_gets_no_patch():
-    problems = judge("besu", make_gateway(WEB, {**WEB, "name": "admin", "port": 15010}, *TCP[1:]))
+    problems = evaluate("besu", make_gateway(WEB, {**WEB, "name": "admin", "port": 15010}, *TCP[1:]))
     assert [("p2p_ports" in each.remedy, "kubectl" in each.remedy) for each in problems] == [(True, False)]
 
 
@@ -103,13 +103,13 @@ def test_a_port_with_another_protocol_gets_no_patch():
     ],
 )
 def test_another_teams_tcp_route_takes_its_listener(parent, is_taken):
-    problems = judge("besu", make_gateway(WEB, *TCP), make_route("TCPRoute", **parent))
+    problems = evaluate("besu", make_gateway(WEB, *TCP), make_route("TCPRoute", **parent))
     assert {problem.code for problem in problems} == ({"GW-CONFLICT"} if is_taken else set())
 
 
 def test_a_tenant_learns_of_a_taken_listener_from_its_status():
     gateway = make_gateway(WEB, *TCP, listeners=[{"name": "p2p-15010", "attachedRoutes": 1}])
-    assert [problem.code for problem in judge("besu", gateway, may_list=False)] == ["GW-CONFLICT"]
+    assert [problem.code for problem in evaluate("besu", gateway, may_list=False)] == ["GW-CONFLICT"]
 
 
 def test_another_teams_ingress_takes_a_port_of_haproxy():
@@ -120,17 +120,17 @@ def test_another_teams_ingress_takes_a_port_of_haproxy():
         "annotations": {"haproxy-ingress.github.io/tcp-service-port": "15010"},
     }
     spec = {"ingressClassName": "haproxy", "defaultBackend": {"service": {"name": "queue", "port": {"number": 1}}}}
-    problems = judge("besu", {"kind": "Ingress", "metadata": metadata, "spec": spec}, network=network)
+    problems = evaluate("besu", {"kind": "Ingress", "metadata": metadata, "spec": spec}, network=network)
     assert [problem.code for problem in problems] == ["GW-CONFLICT"]
 
 
 def test_a_selector_is_met_with_a_label_on_our_namespace():
     selected = {"allowedRoutes": {"namespaces": {"from": "Selector", "selector": {"matchLabels": {"edge": "yes"}}}}}
     gateway = make_gateway({**WEB, **selected}, {**PASSTHROUGH, **selected})
-    (problem,) = judge("fabric", gateway)
+    (problem,) = evaluate("fabric", gateway)
     assert problem.remedy.endswith("label namespace north-net edge=yes\n")
     assert (
-        judge("fabric", gateway, {"kind": "Namespace", "metadata": {"name": "north-net", "labels": {"edge": "yes"}}})
+        evaluate("fabric", gateway, {"kind": "Namespace", "metadata": {"name": "north-net", "labels": {"edge": "yes"}}})
         == []
     )
 
@@ -138,7 +138,7 @@ def test_a_selector_is_met_with_a_label_on_our_namespace():
 def test_a_list_of_namespaces_only_grows():
     rule = {"key": "kubernetes.io/metadata.name", "operator": "In", "values": ["shop"]}
     listed = {"allowedRoutes": {"namespaces": {"from": "Selector", "selector": {"matchExpressions": [rule]}}}}
-    (problem,) = judge("fabric", make_gateway(WEB, {**PASSTHROUGH, **listed}))
+    (problem,) = evaluate("fabric", make_gateway(WEB, {**PASSTHROUGH, **listed}))
     assert [(change["op"], change["value"]) for change in read_patch(problem)] == [
         ("test", "tls"),
         ("add", "north-net"),
@@ -157,8 +157,8 @@ def test_a_list_of_namespaces_only_grows():
 )
 def test_the_gateways_status_is_read_before_any_change(status):
     service = {"kind": "Service", "metadata": {"name": "envoy"}, "spec": {"clusterIP": "10.96.0.7"}}
-    assert len(judge("fabric", make_gateway(WEB, PASSTHROUGH, **status), service)) == 1
-    assert judge("fabric", make_gateway(WEB, PASSTHROUGH, addresses=[{"value": "10.20.0.5"}]), service) == []
+    assert len(evaluate("fabric", make_gateway(WEB, PASSTHROUGH, **status), service)) == 1
+    assert evaluate("fabric", make_gateway(WEB, PASSTHROUGH, addresses=[{"value": "10.20.0.5"}]), service) == []
 
 
 def test_running_routes_get_their_listeners_name_as_a_correction():
@@ -167,7 +167,7 @@ def test_running_routes_get_their_listeners_name_as_a_correction():
     parents = [route["spec"]["parentRefs"][0] for route in route_chart.manifests(named)]
     assert parents and all(parent["sectionName"] == f"on-{parent['port']}" for parent in parents)
     assert [correction.name for correction in list_missing_corrections(named, {})] == ["listener-names"]
-    assert route_chart.manifests(take_back_corrections(named, {})) == route_chart.manifests(planned)
+    assert route_chart.manifests(revert_missing_corrections(named, {})) == route_chart.manifests(planned)
 
 
 @pytest.mark.outside

@@ -10,7 +10,7 @@ import pytest
 import yaml
 
 from bevel_tui.gateways.chart_versions import CHARTS
-from bevel_tui.gateways.common import keep_installed_balancer
+from bevel_tui.gateways.common import keep_installed_load_balancer
 from bevel_tui.gateways.registry import MODULES, gateway
 from bevel_tui.network.model import Network
 from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME
@@ -113,7 +113,8 @@ def test_an_installed_load_balancer_keeps_its_scheme(name: str) -> None:
         cluster = network.clusters[0].model_copy(update={"gateway_annotations": annotations})
         network = network.model_copy(update={"clusters": (cluster, *network.clusters[1:])})
         steps = [
-            keep_installed_balancer(network, step) for step in planned(network, [endpoint("h.east.example.com", 443)])
+            keep_installed_load_balancer(network, step)
+            for step in planned(network, [endpoint("h.east.example.com", 443)])
         ]
         return next(step for step in steps if isinstance(step, ReleaseStep) and AWS_SCHEME in str(step.values))
 

@@ -16,7 +16,7 @@ from hypothesis import strategies as st
 
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.model import Network
-from bevel_tui.plan.running.running import Forbidden, NoAnswer
+from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer
 from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import AddressStep, ObjectRef, ReleaseStep

@@ -13,7 +13,7 @@ import json
 import pytest
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import Past, of_data, to_data
+from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump_record
@@ -33,41 +33,41 @@ from tests.network.documents import change, network
 WORKLOADS = ("StatefulSet", "Deployment", "DaemonSet")
 
 
-def complete(past, steps):
+def complete(recorded_state, steps):
     """The past after a run in which every step has succeeded."""
     releases = {step.id: Installed("done", step.values) for step in steps if isinstance(step, ReleaseStep)}
-    return past.settle(releases, "complete")
+    return recorded_state.settle(releases, "complete")
 
 
 @functools.cache
 def found_network(text):
     """The past and the steps of a network that runs."""
-    past = Past.of(Network.model_validate_json(text))
-    steps = build(past.applied, past).steps
-    return complete(past.as_begun(None), steps), steps
+    recorded_state = RecordedState.of(Network.model_validate_json(text))
+    steps = build(recorded_state.applied, recorded_state).steps
+    return complete(recorded_state.as_begun(None), steps), steps
 
 
-def list_all_effects(past, wanted):
-    effects = list_effects(past, wanted)
-    return (*effects, *list_unapplied_changes(past, wanted, effects))
+def list_all_effects(recorded_state, wanted):
+    effects = list_effects(recorded_state, wanted)
+    return (*effects, *list_unapplied_changes(recorded_state, wanted, effects))
 
 
-def judge(past, former_steps, wanted, effects):
+def evaluate(recorded_state, former_steps, wanted, effects):
     """The reasons for a refusal without consent, and the steps of the plan."""
     if any(effect.is_guarded for effect in effects):
         return [str(effect) for effect in effects if effect.is_guarded], ()
     try:
-        steps = build(wanted, past.after(wanted)).steps
+        steps = build(wanted, recorded_state.after(wanted)).steps
     except BevelError as error:
         return list(error.details), ()
-    removed = find_removal_steps(former_steps, steps, anew=set()).steps
+    removed = find_removal_steps(former_steps, steps, afresh=set()).steps
     return [str(each) for each in effects if each.is_guarded] + [
         step.id for step in removed if not is_harmless(step)
     ], steps
 
 
-def through_records(past):
-    return of_data(to_data(past), parse_stored(dump_record(past.applied), source="the inventory"))
+def through_records(recorded_state):
+    return of_data(to_data(recorded_state), parse_stored(dump_record(recorded_state.applied), source="the inventory"))
 
 
 def describe_releases(steps):
@@ -95,10 +95,10 @@ def is_seen(seen, steps, kept=()):
 
 def list_faults(case, base):
     before, after = case.make_documents(base)
-    past, former_steps = found_network(json.dumps(before))
+    recorded_state, former_steps = found_network(json.dumps(before))
     former, wanted = network(before), network(after)
-    effects = list_all_effects(past, wanted)
-    refusals, steps = judge(past, former_steps, wanted, effects)
+    effects = list_all_effects(recorded_state, wanted)
+    refusals, steps = evaluate(recorded_state, former_steps, wanted, effects)
 
     if bool(refusals) != (case.fate == REFUSED) and case.fate != REFUSED_BY_CLUSTER:
         yield f"law 1: {refusals or 'accepted'}"
@@ -120,8 +120,8 @@ def list_faults(case, base):
     # the run has stored its wish, and has then failed before its first step
     installed = {step.id: Installed("done", step.values) for step in former_steps if isinstance(step, ReleaseStep)}
     releases = {step.id: installed.get(step.id, Installed("absent")) for step in steps if isinstance(step, ReleaseStep)}
-    failed = through_records(past.after(wanted).as_begun(past)).settle(releases)
-    refusals, reverted_steps = judge(failed, former_steps, former, list_all_effects(failed, former))
+    failed = through_records(recorded_state.after(wanted).as_begun(recorded_state)).settle(releases)
+    refusals, reverted_steps = evaluate(failed, former_steps, former, list_all_effects(failed, former))
     if refusals:
         yield f"law 2: {refusals}"
     elif not case.is_one_way:
@@ -129,7 +129,7 @@ def list_faults(case, base):
         if others := [name for name in {*reverted, *first} if reverted.get(name, ()) != first.get(name, ())]:
             yield f"law 2: the former preset changes {sorted(others)}"
 
-    changed = complete(past.after(wanted).as_begun(past), steps)
+    changed = complete(recorded_state.after(wanted).as_begun(recorded_state), steps)
     if list_effects(through_records(changed), former) != list_effects(changed, former):
         yield "law 3: the stored records give another verdict on the way back"
 
@@ -161,22 +161,22 @@ def test_every_field_has_a_case(ledger):
     assert needed - covered == {"Network.apiVersion", "Network.kind"}  # they have one value
 
 
-def list_unapplied(past, document):
-    return [(effect.kind, effect.name) for effect in list_unapplied_changes(past, network(document))]
+def list_unapplied(recorded_state, document):
+    return [(effect.kind, effect.name) for effect in list_unapplied_changes(recorded_state, network(document))]
 
 
 def test_a_value_that_was_never_applied_locks_nobody_out():
     base = BASES["fabric"]
     renamed = change(base, ("organizations.1.subject", "O=Other,L=Paris,C=FR"))
-    past, _ = found_network(json.dumps(base))
-    assert list_unapplied(past, renamed) == [("risk", "organizations.carrier.subject")]
-    past = past.after(network(renamed))
-    assert list_unapplied(past, change(renamed, ("pods.labels", {"a": "b"}))) == []
-    assert list_unapplied(past, base) == []
+    recorded_state, _ = found_network(json.dumps(base))
+    assert list_unapplied(recorded_state, renamed) == [("risk", "organizations.carrier.subject")]
+    recorded_state = recorded_state.after(network(renamed))
+    assert list_unapplied(recorded_state, change(renamed, ("pods.labels", {"a": "b"}))) == []
+    assert list_unapplied(recorded_state, base) == []
 
 
 def test_settings_for_later_nodes_of_adopted_organizations_are_announced():
     adopted = change(BASES["besu"], *ADOPTED)
-    past, _ = found_network(json.dumps(adopted))
-    (effect,) = list_unapplied_changes(past, network(adopted, ("clusters.1.provider", "gcp")))
+    recorded_state, _ = found_network(json.dumps(adopted))
+    (effect,) = list_unapplied_changes(recorded_state, network(adopted, ("clusters.1.provider", "gcp")))
     assert (effect.kind, effect.code, effect.path) == ("warning", UNAPPLIED, "clusters[1].provider")

@@ -9,26 +9,26 @@ import pytest
 
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.network.services import list_ledger_nodes, list_services
-from bevel_tui.network.stop_rule import find_objection_to_removal
+from bevel_tui.network.stop_rule import find_shortfall_after_removal
 from bevel_tui.operations.deploy.confirm import merge_decisions
+from bevel_tui.operations.deploy.recording.founding_record import build_initial_record
 from bevel_tui.operations.deploy.run.network_records import find_outdated_records
-from bevel_tui.operations.deploy.running.founding_record import begin_record
 from bevel_tui.operations.watch.decide_repair import RevisionObjects, decide_repair
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.consent import describe_shown, require_consent
 from bevel_tui.plan.decide.export_rules import list_differing_releases
-from bevel_tui.plan.removal_order import removal_needs, removal_order
-from bevel_tui.plan.running import fingerprints, stored_records
-from bevel_tui.plan.running.cluster_identities import SYSTEM
-from bevel_tui.plan.running.running import (
+from bevel_tui.plan.observed import fingerprints, stored_records
+from bevel_tui.plan.observed.cluster_identities import SYSTEM
+from bevel_tui.plan.observed.observed_state import (
     Forbidden,
     NoAnswer,
     ObjectList,
     ObservedCluster,
+    ObservedState,
     OneObject,
     Releases,
-    Running,
 )
+from bevel_tui.plan.removal_order import removal_needs, removal_order
 from bevel_tui.plan.step_queries import put_needs_first
 from bevel_tui.platforms.besu.genesis import build_additions
 from bevel_tui.records.actions import Action
@@ -99,7 +99,7 @@ class Chain(World):
     def begin(self, network):
         """Store what a run stores before its first step, and return its proposal."""
         proposal = self.propose(network)
-        record = self.evaluate(lambda running: begin_record(proposal, running, is_changing=True), network)
+        record = self.evaluate(lambda running: build_initial_record(proposal, running, is_changing=True), network)
         for name, documents in find_outdated_records(proposal, record, None).items():
             self.reach(network.cluster(name).context).update({KubeObject(each).ref: each for each in documents})
         return proposal
@@ -306,9 +306,9 @@ def test_a_node_of_unknown_state_does_not_permit_a_removal():
     leaving = list_ledger_nodes(chain((1, 1, 1)))[-1]
     services = list_services(chain((1, 1)))
     first, second = list_ledger_nodes(chain((1, 1)))
-    assert find_objection_to_removal(services, leaving, {first: "working", second: "working"}) is None
+    assert find_shortfall_after_removal(services, leaving, {first: "working", second: "working"}) is None
     for states in ({first: "working", second: "unknown"}, {first: "working"}):
-        assert find_objection_to_removal(services, leaving, states).missing == {second: "unknown"}
+        assert find_shortfall_after_removal(services, leaving, states).missing == {second: "unknown"}
 
 
 # ---------------------------------------------------------------- the right clusters
@@ -418,7 +418,7 @@ def roll_back(edit, status, *, is_confirmed):
     }
     place = {"cluster": "east", "context": "east", "namespace": "mint-bes", "name": "validator-1"}
     action = Action(kind="rollback", title="", effect="", command="", revision=1, **place)
-    return decide_repair(action, Running("net", {"east": ObservedCluster("east")}, answers))
+    return decide_repair(action, ObservedState("net", {"east": ObservedCluster("east")}, answers))
 
 
 @pytest.mark.parametrize(

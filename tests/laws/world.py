@@ -8,16 +8,24 @@ import functools
 import itertools
 
 from bevel_tui.clusters.state import inventory
+from bevel_tui.operations.deploy.recording.founding_record import build_final_record, build_initial_record
 from bevel_tui.operations.deploy.run.network_records import find_outdated_records
-from bevel_tui.operations.deploy.running.founding_record import begin_record, end_record
 from bevel_tui.plan.decide.decide import decide
-from bevel_tui.plan.decide.proposal import Command, remember_plans
+from bevel_tui.plan.decide.proposal import Command, make_caching_planner
 from bevel_tui.plan.decide.removals import records_id
-from bevel_tui.plan.removal_order import cluster_of, step_object
-from bevel_tui.plan.running import stored_records
-from bevel_tui.plan.running.cluster_identities import SYSTEM
-from bevel_tui.plan.running.ledger_members import LedgerMembers
-from bevel_tui.plan.running.questions import (
+from bevel_tui.plan.observed import stored_records
+from bevel_tui.plan.observed.cluster_identities import SYSTEM
+from bevel_tui.plan.observed.ledger_members import LedgerMembers
+from bevel_tui.plan.observed.observed_state import (
+    NoAnswer,
+    NotObserved,
+    ObjectList,
+    ObservedCluster,
+    ObservedState,
+    OneObject,
+    Releases,
+)
+from bevel_tui.plan.observed.questions import (
     BundleReports,
     ChainHeight,
     FormerCluster,
@@ -25,15 +33,7 @@ from bevel_tui.plan.running.questions import (
     NewestBlocks,
     ReleaseValues,
 )
-from bevel_tui.plan.running.running import (
-    NoAnswer,
-    NotObserved,
-    ObjectList,
-    ObservedCluster,
-    OneObject,
-    Releases,
-    Running,
-)
+from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.platforms.common.service_names import has_short_names
 from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import CLOSED, DEFAULTS, HOME, NETWORK, RESTORED, SHORT_NAMES, network_labels
@@ -41,12 +41,12 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import group_revisions
 from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep
 
-_PLANNERS = functools.cache(lambda name, platform: remember_plans())
+_PLANNERS = functools.cache(lambda name, platform: make_caching_planner())
 _SERIALS = itertools.count()
 
 
-def _plan(network, past):
-    return _PLANNERS(network.name, network.platform.type)(network, past)
+def _plan(network, recorded_state):
+    return _PLANNERS(network.name, network.platform.type)(network, recorded_state)
 
 
 def _make(ref, labels=None, **content):
@@ -96,7 +96,7 @@ class World:
         answers = _Answers(self, clusters)
         while True:
             try:
-                return rule(Running(network.name, dict(clusters), answers))
+                return rule(ObservedState(network.name, dict(clusters), answers))
             except NotObserved as missing:
                 for question in missing.questions:
                     context = question.network.cluster(question.cluster).context
@@ -185,8 +185,8 @@ class World:
 
     def _store(self, proposal):
         def list_records(running):
-            begun = begin_record(proposal, proposal.running, is_changing=True)
-            return find_outdated_records(proposal, end_record(proposal, begun, running, is_complete=True), None)
+            begun = build_initial_record(proposal, proposal.running, is_changing=True)
+            return find_outdated_records(proposal, build_final_record(proposal, begun, running, is_complete=True), None)
 
         for name, documents in self.evaluate(list_records, proposal.network, proposal.running.clusters).items():
             for document in documents:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.network.defaults import assume_running, resolve_defaults
-from bevel_tui.network.history import Past, of_data, to_data
+from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.network.load import parse, parse_stored
 from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.network.save import dump, dump_record
@@ -24,7 +24,7 @@ def without_version(document):
 
 def recall(deployed):
     """The past as another run reads it from the clusters."""
-    return of_data(to_data(Past.of(deployed)), parse_stored(dump_record(deployed), source="the inventory"))
+    return of_data(to_data(RecordedState.of(deployed)), parse_stored(dump_record(deployed), source="the inventory"))
 
 
 def list_releases(plan):
@@ -42,9 +42,9 @@ def test_unchanged_presets_keep_the_releases_of_earlier_versions(document, old_v
     preset = network(without_version(document))
     earlier = assume_running(preset)
     assert "defaults" not in dump_record(earlier)  # earlier versions refuse a field that they do not know
-    past = recall(earlier).after(preset)
-    assert past.applied.platform.version == old_version
-    assert list_releases(build(preset, past)) == list_releases(build(earlier)) != list_releases(build(preset))
+    recorded_state = recall(earlier).after(preset)
+    assert recorded_state.applied.platform.version == old_version
+    assert list_releases(build(preset, recorded_state)) == list_releases(build(earlier)) != list_releases(build(preset))
 
 
 @both
@@ -57,7 +57,7 @@ def test_a_stated_old_version_survives_saving_and_recording(document, old_versio
 
 @both
 def test_hardening_keeps_the_version_and_the_founding(document, old_version):
-    past = recall(assume_running(network(without_version(document))))
-    hardened = resolve_network(network(change(without_version(document), ("defaults", 2026))), past)
+    recorded_state = recall(assume_running(network(without_version(document))))
+    hardened = resolve_network(network(change(without_version(document), ("defaults", 2026))), recorded_state)
     assert hardened.has_current_defaults and not hardened.founded_with_current_defaults
     assert hardened.platform.version == old_version

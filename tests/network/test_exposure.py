@@ -5,7 +5,7 @@ import json
 import pytest
 from pydantic import ValidationError
 
-from bevel_tui.network.history import Past, of_data, to_data
+from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.permanent_facts import resolve_exposure
 from bevel_tui.plan.build import build
@@ -19,27 +19,27 @@ NAMES = {each.name for each in NETWORK.organizations}
 
 def read_earlier_record():
     """The past as the released versions stored it."""
-    data = to_data(Past.of(NETWORK))
+    data = to_data(RecordedState.of(NETWORK))
     organizations = json.loads(data["organizations.json"])
     for stored in organizations.values():
         del stored["exposure"]
     return of_data({**data, "organizations.json": json.dumps(organizations)})
 
 
-def list_closed(network, past):
-    stored = of_data(to_data(past.after(network)))
+def list_closed(network, recorded_state):
+    stored = of_data(to_data(recorded_state.after(network)))
     return {each.name for each in resolve_exposure(network, stored).organizations if each.is_closed}
 
 
 def test_a_new_network_is_closed():
-    assert list_closed(NETWORK, Past.of(NETWORK)) == NAMES
+    assert list_closed(NETWORK, RecordedState.of(NETWORK)) == NAMES
 
 
 def test_a_network_of_an_earlier_version_stays_open():
-    past = read_earlier_record()
-    assert list_closed(NETWORK, past) == set()
-    assert to_data(past.after(NETWORK))["organizations.json"] == to_data(past)["organizations.json"]
-    assert len([note for note in build(NETWORK, past).notes if "bevel-tui close" in note]) == len(NAMES)
+    recorded_state = read_earlier_record()
+    assert list_closed(NETWORK, recorded_state) == set()
+    assert to_data(recorded_state.after(NETWORK))["organizations.json"] == to_data(recorded_state)["organizations.json"]
+    assert len([note for note in build(NETWORK, recorded_state).notes if "bevel-tui close" in note]) == len(NAMES)
 
 
 def test_an_organization_joins_an_open_network_closed():

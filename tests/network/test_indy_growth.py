@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import Past, of_data, to_data
+from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.plan.build import build
 from bevel_tui.records.steps import HandoffStep, ReleaseStep
 from tests.network.documents import INDY, change, network
@@ -17,7 +17,7 @@ FOUNDER, OTHER = "east/authority-ns", "east/broker-ns"
 
 
 def refused(*changes: Any) -> list[str]:
-    return [c.path for c in list_effects(Past.of(network(INDY)), network(change(INDY, *changes)))]
+    return [c.path for c in list_effects(RecordedState.of(network(INDY)), network(change(INDY, *changes)))]
 
 
 def test_a_new_organization_brings_stewards_and_an_endorser() -> None:
@@ -36,15 +36,15 @@ def test_a_new_organization_brings_no_trustee() -> None:
 
 def test_an_organization_with_nodes_cannot_move() -> None:
     joined = network(change(INDY, BROKER))
-    past = Past.of(network(INDY)).after(joined)
+    recorded_state = RecordedState.of(network(INDY)).after(joined)
     moved = network(change(INDY, ("organizations.2", {**BROKER[1], "namespace": "elsewhere"})))
-    (move,) = list_effects(past, moved)
+    (move,) = list_effects(recorded_state, moved)
     assert (move.kind, move.path) == ("never", "organizations[2].namespace")
 
 
 def test_a_later_steward_is_registered_and_adds_its_own_node() -> None:
     before = network(INDY)
-    steps = build(network(change(INDY, BROKER)), Past.of(before)).steps
+    steps = build(network(change(INDY, BROKER)), RecordedState.of(before)).steps
     found = {step.id: step for step in steps if isinstance(step, ReleaseStep)}
     registration, node = found[f"{FOUNDER}/broker-steward-1-id"], found[f"{OTHER}/broker-steward-1"]
     assert registration.values["newIdentity"] == {"name": "broker-steward-1", "role": "STEWARD"}
@@ -71,10 +71,10 @@ SMALLER = ("organizations.0.indy.stewards", 1)
 
 def test_nodes_keep_their_ports_when_others_leave() -> None:
     """The genesis and the pool's ledger name each port for good."""
-    past = Past.of(network(FOUNDED))
-    before = client_ports(build(network(FOUNDED), past).steps)
+    recorded_state = RecordedState.of(network(FOUNDED))
+    before = client_ports(build(network(FOUNDED), recorded_state).steps)
     smaller = network(change(FOUNDED, SMALLER))
-    after = past.after(smaller)
+    after = recorded_state.after(smaller)
     assert client_ports(build(smaller, after).steps) == {
         name: port for name, port in before.items() if name != "authority-steward-2"
     }
@@ -85,14 +85,14 @@ def test_nodes_keep_their_ports_when_others_leave() -> None:
 
 def test_a_past_of_an_earlier_version_keeps_the_ports_of_the_genesis() -> None:
     founded = network(FOUNDED)
-    data = {key: text for key, text in to_data(Past.of(founded)).items() if key != "pool-ports.json"}
+    data = {key: text for key, text in to_data(RecordedState.of(founded)).items() if key != "pool-ports.json"}
     kept = client_ports(build(network(change(FOUNDED, SMALLER)), of_data(data, founded)).steps)
     assert kept.items() <= client_ports(build(founded).steps).items()
 
 
 def test_the_genesis_stays_as_it_was() -> None:
     before = network(INDY)
-    grown = build(network(change(INDY, BROKER)), Past.of(before)).steps
+    grown = build(network(change(INDY, BROKER)), RecordedState.of(before)).steps
 
     def genesis(steps: Any) -> tuple[Any, set[str]]:
         (release,) = (s for s in steps if s.id == f"{FOUNDER}/genesis")

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import Past, of_data, to_data
+from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.plan.network_facts import list_voters
 from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.platforms.common.permanent_facts import Installed, LedgerLists
@@ -25,12 +25,14 @@ def add(document, **nodes):
     return {**document, "organizations": [*document["organizations"], *more]}
 
 
-def judge(first, *later):
+def evaluate(first, *later):
     """The effects of the last preset, after each earlier one was deployed and stored."""
-    past = Past.of(network(first))
+    recorded_state = RecordedState.of(network(first))
     for document in later[:-1]:
-        past = of_data(to_data(past.after(network(document))), network(document))
-    return [(one.code, one.kind, one.name) for one in list_effects(past, network(later[-1])) if one.code in CODES]
+        recorded_state = of_data(to_data(recorded_state.after(network(document))), network(document))
+    return [
+        (one.code, one.kind, one.name) for one in list_effects(recorded_state, network(later[-1])) if one.code in CODES
+    ]
 
 
 ONE, THREE = {"stewards": 1}, {"stewards": 3}
@@ -76,12 +78,12 @@ CASES = {
 @pytest.mark.parametrize("name", CASES)
 def test_the_ledger_counts_its_own_list(name):
     presets, expected = CASES[name]
-    assert judge(*presets) == expected
+    assert evaluate(*presets) == expected
 
 
 @pytest.mark.parametrize(("progress", "codes"), [("absent", []), ("begun", ["quorum-lost"])])
 def test_stewards_that_were_never_installed_do_not_count(progress, codes):
-    founded = Past.of(network(INDY))
+    founded = RecordedState.of(network(INDY))
     begun = founded.after(network(add(INDY, beta=THREE))).as_begun(founded)
     failed = begun.settle({f"east/beta-ns/beta-steward-{number}": Installed(progress) for number in (1, 2, 3)})
     assert [effect.code for effect in list_effects(failed, network(INDY)) if effect.code in CODES] == codes
@@ -109,19 +111,21 @@ def test_the_pools_answer_outweighs_the_records(leaving, later_transactions, cod
         f"{name}-steward-{n + 1}" for name, count in (("university", 4), ("beta", leaving)) for n in range(count)
     ]
     listed = list_validators([*(write_node(alias, "VALIDATOR") for alias in aliases), *later_transactions])
-    past = Past.of(network(add(INDY, beta={"stewards": leaving})))
-    effects = list_effects(replace(past, listed=LedgerLists({"stewards": listed})), network(INDY))
+    recorded_state = RecordedState.of(network(add(INDY, beta={"stewards": leaving})))
+    effects = list_effects(replace(recorded_state, listed=LedgerLists({"stewards": listed})), network(INDY))
     assert [effect.code for effect in effects if effect.code in CODES] == codes
 
 
-def ask_ledger(document, list_name, role, *, added=(), removed=(), unseen=()):
+def infer_states_from_peers(document, list_name, role, *, added=(), removed=(), unseen=()):
     """The past with the answer of a ledger whose list was changed by hand. `removed` are positions in the preset."""
-    past = Past.of(network(document))
-    keys = {node: f"key of {node[1]}" for node in list_nodes(past.applied)}
-    names = [release for index, (_, release) in enumerate(list_nodes(past.applied, role)) if index not in removed]
+    recorded_state = RecordedState.of(network(document))
+    keys = {node: f"key of {node[1]}" for node in list_nodes(recorded_state.applied)}
+    names = [
+        release for index, (_, release) in enumerate(list_nodes(recorded_state.applied, role)) if index not in removed
+    ]
     members = {list_name: {f"key of {name}": "" for name in (*names, *added)}}
     return replace(
-        past, listed=LedgerLists(members, {node: key for node, key in keys.items() if node[0] not in unseen})
+        recorded_state, listed=LedgerLists(members, {node: key for node, key in keys.items() if node[0] not in unseen})
     )
 
 
@@ -143,16 +147,18 @@ def count_validators(document, count):
     ],
 )
 def test_validators_voted_in_or_out_by_hand_count(document, before, after, votes, codes):
-    past = ask_ledger(count_validators(document, before), "validators", "validator", **votes)
-    effects = list_effects(past, network(count_validators(document, after)))
+    recorded_state = infer_states_from_peers(count_validators(document, before), "validators", "validator", **votes)
+    effects = list_effects(recorded_state, network(count_validators(document, after)))
     assert [effect.code for effect in effects if effect.code in CODES] == codes
 
 
 @pytest.mark.parametrize(("validators", "code"), [(1, "quorum-lost"), (4, "member-stays-listed")])
 def test_a_member_node_that_was_voted_in_counts(validators, code):
     document = count_validators(BESU, validators)
-    past = ask_ledger(document, "validators", "validator", added=["member-carrier-1"])
-    assert code in [effect.code for effect in list_effects(past, network(change(document, ("organizations.1", ...))))]
+    recorded_state = infer_states_from_peers(document, "validators", "validator", added=["member-carrier-1"])
+    assert code in [
+        effect.code for effect in list_effects(recorded_state, network(change(document, ("organizations.1", ...))))
+    ]
 
 
 @pytest.mark.parametrize(
@@ -160,22 +166,22 @@ def test_a_member_node_that_was_voted_in_counts(validators, code):
     [({}, 3, 4, 0), ({"added": ["a", "b", "c"]}, 5, 4, 3), ({"removed": [2, 3]}, 2, 2, 0)],
 )
 def test_health_gets_the_voters_that_the_ledger_lists(votes, needed, own, strangers):
-    past = ask_ledger(count_validators(BESU, 4), "validators", "validator", **votes)
-    (voters,) = list_voters(past.applied, past)
+    recorded_state = infer_states_from_peers(count_validators(BESU, 4), "validators", "validator", **votes)
+    (voters,) = list_voters(recorded_state.applied, recorded_state)
     assert (voters.needed, len(voters.nodes), len(voters.strangers)) == (needed, own, strangers)
 
 
 def test_an_authority_with_another_key_is_a_stranger():
-    past = ask_ledger(SUBSTRATE, "authorities", "validator", added=["stranger"], removed=[0])
-    assert [effect.code for effect in list_effects(past, network(SMALLER_CHAIN)) if effect.code in CODES] == [
+    recorded_state = infer_states_from_peers(SUBSTRATE, "authorities", "validator", added=["stranger"], removed=[0])
+    assert [effect.code for effect in list_effects(recorded_state, network(SMALLER_CHAIN)) if effect.code in CODES] == [
         "quorum-lost"
     ]
 
 
 @pytest.mark.parametrize(("orderers", "codes"), [(2, []), (1, ["too-few-consenters"])])
 def test_consenters_added_by_hand_count(orderers, codes):
-    past = ask_ledger(FABRIC, "allchannel/consenters", "orderer", added=["stranger"])
-    effects = list_effects(past, network(change(FABRIC, ("organizations.0.fabric.orderers", orderers))))
+    recorded_state = infer_states_from_peers(FABRIC, "allchannel/consenters", "orderer", added=["stranger"])
+    effects = list_effects(recorded_state, network(change(FABRIC, ("organizations.0.fabric.orderers", orderers))))
     assert [effect.code for effect in effects if effect.code in CODES] == codes
 
 
@@ -191,7 +197,7 @@ def test_consenters_added_by_hand_count(orderers, codes):
 def test_a_channels_own_organizations_decide_who_signs(listed, signers, is_refused):
     peer = {"peers": 1, "ca_admin": {"env": "B"}}
     lists = LedgerLists({"allchannel/Application": {f"{name}MSP": name for name in listed}})
-    past = replace(Past.of(network(add(FABRIC, beta=peer))), listed=lists)
+    recorded_state = replace(RecordedState.of(network(add(FABRIC, beta=peer))), listed=lists)
     wanted = network(add(FABRIC, beta=peer, gamma=peer))
-    assert [len(update.signers) for update in past.after(wanted).ledger.updates] == [signers]
-    assert any(effect.code == "too-few-signers" for effect in list_effects(past, wanted)) == is_refused
+    assert [len(update.signers) for update in recorded_state.after(wanted).ledger.updates] == [signers]
+    assert any(effect.code == "too-few-signers" for effect in list_effects(recorded_state, wanted)) == is_refused

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from tests.network.documents import BESU, FABRIC, network
 
 #: a cluster for an organization that joins later
@@ -29,8 +29,10 @@ def grown(document: dict[str, Any], cluster: dict[str, str]) -> dict[str, Any]:
 @pytest.mark.parametrize(("document", "kind"), [(BESU, "move"), (FABRIC, "never")])
 def test_a_later_member_does_not_move_unnoticed_after_destroy(document: dict[str, Any], kind: str) -> None:
     founding, deployed = network(document), network(grown(document, NORTH))
-    past = Past.of(founding).after(deployed)
-    destroyed = replace(past, applied=past.founding)  # `destroy` removes the inventory and keeps the founding record
+    recorded_state = RecordedState.of(founding).after(deployed)
+    destroyed = replace(
+        recorded_state, applied=recorded_state.founding
+    )  # `destroy` removes the inventory and keeps the founding record
     assert list_effects(destroyed, deployed) == ()
     (move,) = list_effects(destroyed, network(grown(document, {**NORTH, "name": "south"})))
     assert (move.before, move.after, move.kind) == ("north", "south", kind)

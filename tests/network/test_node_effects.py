@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.network.node_effects import NodeChange, list_node_effects
-from bevel_tui.plan.running.volume_marks import ANNOTATION, VolumeMark, format_mark, read_mark
+from bevel_tui.plan.observed.volume_marks import ANNOTATION, VolumeMark, format_mark, read_mark
 
 BESU, BEVEL = "docker.io/hyperledger/besu", "ghcr.io/hyperledger/bevel"
 
@@ -14,7 +14,7 @@ def images(*names):
     return frozenset(("main", name) for name in names)
 
 
-def judge(planned, opened=(), possible=()):
+def evaluate(planned, opened=(), possible=()):
     node = NodeChange(
         "id", "alpha", "node-1", "validator", "restart", images(planned), images(*opened), images(*possible)
     )
@@ -46,12 +46,12 @@ REFUSED, CONVERTED = ("data-too-new", "risk"), ("data-converted", "warning")
     ],
 )
 def test_the_change_of_an_image_has_its_effect(opened, planned, expected):
-    assert judge(planned, [opened]) == ([expected] if expected else [])
+    assert evaluate(planned, [opened]) == ([expected] if expected else [])
 
 
 def test_an_image_that_may_have_run_counts():
-    assert judge(f"{BESU}:26.6.0", [f"{BESU}:26.6.0"], [f"{BESU}:26.10.2"]) == [REFUSED]
-    assert judge(f"{BESU}:26.10.2", [f"{BESU}:26.6.0"], [f"{BESU}:26.10.2"]) == [CONVERTED]
+    assert evaluate(f"{BESU}:26.6.0", [f"{BESU}:26.6.0"], [f"{BESU}:26.10.2"]) == [REFUSED]
+    assert evaluate(f"{BESU}:26.10.2", [f"{BESU}:26.6.0"], [f"{BESU}:26.10.2"]) == [CONVERTED]
 
 
 def test_nodes_with_the_same_fate_share_one_effect():
@@ -94,4 +94,4 @@ def test_a_damaged_mark_counts_as_unknown(text):
 
 
 def test_the_gravest_of_several_downgrades_counts():
-    assert judge(f"{BESU}:24.5.1", [f"{BESU}:24.9.1", f"{BESU}:26.10.2"]) == [REFUSED]
+    assert evaluate(f"{BESU}:24.5.1", [f"{BESU}:24.9.1", f"{BESU}:26.10.2"]) == [REFUSED]

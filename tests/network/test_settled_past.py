@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import STAGE_KEY, Past, of_data, to_data
+from bevel_tui.network.history import STAGE_KEY, RecordedState, of_data, to_data
 from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.platforms.common.permanent_facts import Installed
 from tests.network.documents import BESU, change, network
@@ -19,18 +19,18 @@ def besu(*changes, organizations=(ALPHA,)):
     return network(change(BESU, ("organizations", list(organizations)), *changes))
 
 
-def fail(running: Past, wanted, releases=None) -> Past:
+def fail(running: RecordedState, wanted, releases=None) -> RecordedState:
     """The past that the next run finds, through its stored form."""
     begun = running.after(wanted).as_begun(running)
     return of_data(to_data(begun), begun.applied).settle(releases or {})
 
 
-def list_codes(past, wanted):
-    return [effect.code for effect in list_effects(past, wanted)]
+def list_codes(recorded_state, wanted):
+    return [effect.code for effect in list_effects(recorded_state, wanted)]
 
 
 def test_an_omitted_version_is_that_of_the_last_complete_deployment():
-    running = Past.of(besu(("platform.version", "26.6.0")))
+    running = RecordedState.of(besu(("platform.version", "26.6.0")))
     failed = fail(fail(running, besu(("platform.version", "26.10.20"))), besu(("platform.version", "26.1O.2")))
     omitted = network(change(BESU, ("organizations", [ALPHA]), ("platform", {"type": "besu"})))
     assert resolve_network(omitted, failed).platform.version == "26.6.0"
@@ -39,12 +39,12 @@ def test_an_omitted_version_is_that_of_the_last_complete_deployment():
 
 @pytest.mark.parametrize(("progress", "codes"), [("absent", []), ("begun", []), ("done", ["too-few-voters"])])
 def test_validators_count_only_after_their_announcement(progress, codes):
-    failed = fail(Past.of(besu()), besu(organizations=(ALPHA, BETA)), {ANNOUNCEMENT: Installed(progress)})
+    failed = fail(RecordedState.of(besu()), besu(organizations=(ALPHA, BETA)), {ANNOUNCEMENT: Installed(progress)})
     assert list_codes(failed, besu()) == codes
 
 
 def test_validators_count_until_their_removal_is_complete():
-    running = Past.of(besu(organizations=(ALPHA, BETA))).settle({}, "complete")
+    running = RecordedState.of(besu(organizations=(ALPHA, BETA))).settle({}, "complete")
     without_votes = besu(organizations=(ALPHA, {**BETA, "besu": {"validators": 0, "members": 1}}))
     failed = fail(running, without_votes, {ANNOUNCEMENT: Installed("done")})
     assert list_codes(failed, besu()) == ["too-few-voters"]
@@ -52,7 +52,7 @@ def test_validators_count_until_their_removal_is_complete():
 
 
 def test_records_of_released_versions_are_settled_first():
-    data = to_data(Past.of(besu()))
+    data = to_data(RecordedState.of(besu()))
     assert of_data(data).stage == "complete"
     assert of_data({key: text for key, text in data.items() if key != STAGE_KEY}).stage == "begun"
 
@@ -67,5 +67,5 @@ def test_records_of_released_versions_are_settled_first():
     ],
 )
 def test_a_change_of_access_is_announced(before, after, expected):
-    effects = list_effects(Past.of(besu(before)), besu(after))
+    effects = list_effects(RecordedState.of(besu(before)), besu(after))
     assert [(effect.code, effect.kind) for effect in effects] == expected

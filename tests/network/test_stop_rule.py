@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.network.services import list_ledger_nodes, list_services
-from bevel_tui.network.stop_rule import find_objection, list_pauses, list_stoppable_nodes, plan_lanes, sort_lane
+from bevel_tui.network.stop_rule import find_quorum_shortfall, list_pauses, list_stoppable_nodes, plan_lanes, sort_lane
 from tests.network.documents import BESU, CORDA, ENTERPRISE, FABRIC, INDY, QUORUM, SUBSTRATE, change, network
 
 
@@ -26,14 +26,14 @@ def find_node(nodes, name):
     return next(node for node in nodes if name in (node.release, str(node)))
 
 
-def judge(document, name, down=(), unknown=()):
+def evaluate(document, name, down=(), unknown=()):
     """The kind of the service that objects to the stop, or None."""
     whole = network(document)
     nodes = list_ledger_nodes(whole)
     states = dict.fromkeys(nodes, "working")
     states |= {find_node(nodes, other): "down" for other in down}
     states |= {find_node(nodes, other): "unknown" for other in unknown}
-    objection = find_objection(list_services(whole), find_node(nodes, name), states)
+    objection = find_quorum_shortfall(list_services(whole), find_node(nodes, name), states)
     return objection and objection.service.kind
 
 
@@ -56,39 +56,39 @@ def judge(document, name, down=(), unknown=()):
 @pytest.mark.parametrize("state", ["down", "unknown"])
 def test_a_voter_stops_only_while_a_quorum_remains(document, spare, state):
     first, *others = map(str, list_services(network(document))[0].quorum.parts)
-    assert judge(document, first, **{state: others[: spare - 1]}) is None
-    assert judge(document, first, **{state: others[:spare]}) == "consensus"
+    assert evaluate(document, first, **{state: others[: spare - 1]}) is None
+    assert evaluate(document, first, **{state: others[:spare]}) == "consensus"
 
 
 def test_down_nodes_stop_although_the_quorum_is_lost():
     down = ["validator-3", "validator-4"]
-    assert judge(BESU, "validator-4", down) is None
-    assert judge(BESU, "validator-1", down) == "consensus"
+    assert evaluate(BESU, "validator-4", down) is None
+    assert evaluate(BESU, "validator-1", down) == "consensus"
 
 
 def test_the_objection_names_the_quorum_and_missing_nodes():
     nodes = list_ledger_nodes(network(BESU))
     states = {**dict.fromkeys(nodes, "working"), nodes[3]: "down"}
-    assert str(find_objection(list_services(network(BESU)), nodes[0], states)) == (
+    assert str(find_quorum_shortfall(list_services(network(BESU)), nodes[0], states)) == (
         "the ledger needs a quorum of 3 of 4 validators, and validator-4 of supplychain is down"
     )
 
 
 def test_one_of_two_orderers_stops_unless_the_other_is_down():
-    assert judge(fabric(1, orderers=2), "orderer1") is None
-    assert judge(fabric(1, orderers=2), "orderer1", unknown=["orderer2"]) is None
-    assert judge(fabric(1, orderers=2), "orderer1", down=["orderer2"]) == "consensus"
+    assert evaluate(fabric(1, orderers=2), "orderer1") is None
+    assert evaluate(fabric(1, orderers=2), "orderer1", unknown=["orderer2"]) is None
+    assert evaluate(fabric(1, orderers=2), "orderer1", down=["orderer2"]) == "consensus"
 
 
 def test_peers_stop_as_the_endorsement_policy_permits():
-    assert judge(fabric(2, 2), "peer0 of a", down=["peer0 of b"]) is None
-    assert judge(fabric(2, 2), "peer0 of a", down=["peer1 of a"]) == "endorsement"
-    assert judge(fabric(2, 1), "peer0 of a", unknown=["peer0 of b"]) is None
-    assert judge(fabric(1, 1, 1), "peer0 of a") is None
-    assert judge(fabric(1, 1, 1), "peer0 of a", down=["cc-assets of c"]) == "endorsement"
+    assert evaluate(fabric(2, 2), "peer0 of a", down=["peer0 of b"]) is None
+    assert evaluate(fabric(2, 2), "peer0 of a", down=["peer1 of a"]) == "endorsement"
+    assert evaluate(fabric(2, 1), "peer0 of a", unknown=["peer0 of b"]) is None
+    assert evaluate(fabric(1, 1, 1), "peer0 of a") is None
+    assert evaluate(fabric(1, 1, 1), "peer0 of a", down=["cc-assets of c"]) == "endorsement"
     anyone = "OR('aMSP.peer','bMSP.peer','cMSP.peer')"
-    assert judge(fabric(1, 1, 1, policy=anyone), "peer0 of a", down=["peer0 of c"]) is None
-    assert judge(fabric(2, 1, 1, policy=anyone), "peer0 of a", down=["peer1 of a"]) == "access"
+    assert evaluate(fabric(1, 1, 1, policy=anyone), "peer0 of a", down=["peer0 of c"]) is None
+    assert evaluate(fabric(2, 1, 1, policy=anyone), "peer0 of a", down=["peer1 of a"]) == "access"
 
 
 @pytest.mark.parametrize(

@@ -7,14 +7,14 @@ from typing import Any
 import pytest
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.records.effects import GENESIS
 from tests.network.documents import SUBSTRATE, change, network
 
 
 def found(*changes: tuple[str, Any]) -> list[tuple[str, str, str]]:
-    past = Past.of(network(SUBSTRATE))
-    return [(c.path, c.kind, c.name) for c in list_effects(past, network(change(SUBSTRATE, *changes)))]
+    recorded_state = RecordedState.of(network(SUBSTRATE))
+    return [(c.path, c.kind, c.name) for c in list_effects(recorded_state, network(change(SUBSTRATE, *changes)))]
 
 
 @pytest.mark.parametrize(

@@ -15,9 +15,9 @@ from bevel_tui.network.save import dump_record
 from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.plan.build import build
-from bevel_tui.plan.decide.cluster_domain import find_other_domain, judge_cluster_domain
+from bevel_tui.plan.decide.cluster_domain import check_cluster_domain, find_other_domain
 from bevel_tui.plan.decide.obstacle import format_obstacle
-from bevel_tui.plan.running.running import Forbidden
+from bevel_tui.plan.observed.observed_state import Forbidden
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.service_names import has_short_names
 from bevel_tui.records.errors import BevelError, Code
@@ -74,7 +74,7 @@ def has_full_names(plan):
 
 def find_obstacles(world, preset):
     proposal = world.propose(preset)
-    return judge_cluster_domain(proposal, "site", select_releases(proposal.plan.steps))
+    return check_cluster_domain(proposal, "site", select_releases(proposal.plan.steps))
 
 
 @ledgers

@@ -14,7 +14,7 @@ from bevel_tui.plan.corrections import (
     group_corrections,
     list_missing_corrections,
     list_revisions,
-    take_back_corrections,
+    revert_missing_corrections,
 )
 from bevel_tui.plan.decide.steps.release_digests import release_digest
 from bevel_tui.platforms.patch_catalogue import load_patches
@@ -38,15 +38,15 @@ def list_releases(case):
 def test_only_missing_corrections_are_taken_back():
     first = correct(PLAIN, FASTER, size=2)
     second = correct(first, SAFER, size=3, locks={"door": True})
-    assert take_back_corrections(second, {}) == PLAIN
-    assert take_back_corrections(second, list_revisions(first)) == first
-    assert take_back_corrections(second, list_revisions(second)) is second
+    assert revert_missing_corrections(second, {}) == PLAIN
+    assert revert_missing_corrections(second, list_revisions(first)) == first
+    assert revert_missing_corrections(second, list_revisions(second)) is second
 
 
 def test_later_changes_of_the_plan_stay():
     step = correct(PLAIN, FASTER, size=2, cache=True)
     stated = replace(step, values={"pod": {**step.values["pod"], "size": 9}, "storage": "5Gi"})
-    assert take_back_corrections(stated, {}).values == {"pod": {"size": 9}, "storage": "5Gi"}
+    assert revert_missing_corrections(stated, {}).values == {"pod": {"size": 9}, "storage": "5Gi"}
 
 
 def test_correction_without_effect_is_stored_but_not_offered():
@@ -91,7 +91,7 @@ RELEASED = {
 
 @pytest.mark.parametrize("case", RELEASED)
 def test_releases_without_corrections_keep_their_released_digests(case):
-    steps = [take_back_corrections(step, {}) for step in list_releases(case) if step.origin == "ledger"]
+    steps = [revert_missing_corrections(step, {}) for step in list_releases(case) if step.origin == "ledger"]
     digests = sorted(release_digest(step, "", {}) for step in steps)
     assert hashlib.sha256("".join(digests).encode()).hexdigest()[:16] == RELEASED[case], (
         "mark the change as a correction"

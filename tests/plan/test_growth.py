@@ -15,7 +15,7 @@ import pytest
 import yaml
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import Past, of_data, to_data
+from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.plan_diff import value_differences
@@ -64,17 +64,19 @@ def found(case: dict[str, Any]) -> dict[str, Any]:
 def outcome(case: dict[str, Any]) -> dict[str, Any]:
     """What a change means, as the files have it."""
     document = found(case)
-    past = Past.of(network(document))
+    recorded_state = RecordedState.of(network(document))
     for edits in case.get("history", ()):
         document = changed(document, edits)
-        past = past.after(network(document))
-    past = of_data(to_data(past), past.applied)  # as a cluster keeps it
-    old = build(past.applied, past.after(past.applied))
+        recorded_state = recorded_state.after(network(document))
+    recorded_state = of_data(to_data(recorded_state), recorded_state.applied)  # as a cluster keeps it
+    old = build(recorded_state.applied, recorded_state.after(recorded_state.applied))
     wanted = network(changed(document, case["change"]))
-    refused = [one for one in list_effects(past, wanted) if one.is_guarded]
-    anew: set[str] | None = {one.name for one in refused if one.kind == "move"}
-    new = build(wanted, past.after(wanted))
-    gone = find_removal_steps(old.steps, new.steps, anew=None if any(one.kind == "found" for one in refused) else anew)
+    refused = [one for one in list_effects(recorded_state, wanted) if one.is_guarded]
+    afresh: set[str] | None = {one.name for one in refused if one.kind == "move"}
+    new = build(wanted, recorded_state.after(wanted))
+    gone = find_removal_steps(
+        old.steps, new.steps, afresh=None if any(one.kind == "found" for one in refused) else afresh
+    )
     before = {step.id: step for step in old.steps if isinstance(step, ReleaseStep)}
     after = {step.id: step for step in new.steps if isinstance(step, ReleaseStep)}
     names = [step.id.removeprefix(PREFIX) for step in gone.steps if isinstance(step, ReleaseStep)]
@@ -106,24 +108,27 @@ def test_there_are_cases() -> None:
 @pytest.mark.parametrize("preset", sorted(p.stem for p in PRESETS.glob("*.yaml")))
 def test_founding_network_has_the_plan_of_a_new_one(preset: str) -> None:
     wanted = network(yaml.safe_load((PRESETS / f"{preset}.yaml").read_text()))
-    past = Past.of(wanted)
-    stored = of_data(to_data(past), wanted)
-    assert stored == past
+    recorded_state = RecordedState.of(wanted)
+    stored = of_data(to_data(recorded_state), wanted)
+    assert stored == recorded_state
     assert build(wanted, stored).id == build(wanted).id
     # only the run that creates a Besu genesis gathers the validators of the other organizations for it
-    assert (build(wanted, past).id != build(wanted).id) == (preset == "besu-consortium")
-    assert list_effects(past, wanted) == ()
+    assert (build(wanted, recorded_state).id != build(wanted).id) == (preset == "besu-consortium")
+    assert list_effects(recorded_state, wanted) == ()
 
 
 @pytest.mark.parametrize("path", sorted(HERE.glob("*.yaml")), ids=lambda path: path.stem)
 def test_changed_network_can_be_deployed_again_after_destroy(path: Path) -> None:
     case = yaml.safe_load(path.read_text())
     document = found(case)
-    past = Past.of(network(document))
+    recorded_state = RecordedState.of(network(document))
     for edits in (*case.get("history", ()), *([] if case["expect"].get("refuse") else [case["change"]])):
         document = changed(document, edits)
-        past = past.after(network(document))
-    without_inventory = of_data(to_data(past))
-    assert list_effects(without_inventory, past.applied) == ()
-    plans = [build(past.applied, known.after(past.applied)).id for known in (past, without_inventory)]
+        recorded_state = recorded_state.after(network(document))
+    without_inventory = of_data(to_data(recorded_state))
+    assert list_effects(without_inventory, recorded_state.applied) == ()
+    plans = [
+        build(recorded_state.applied, known.after(recorded_state.applied)).id
+        for known in (recorded_state, without_inventory)
+    ]
     assert plans[0] == plans[1]

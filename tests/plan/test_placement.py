@@ -14,10 +14,10 @@ from bevel_tui.operations.watch.cluster_matching import ContextChoice, place_fou
 from bevel_tui.plan.decide.decide_cleanup import decide_cleanup
 from bevel_tui.plan.decide.proposal import Command
 from bevel_tui.plan.decide.removal_listing import list_removals
-from bevel_tui.plan.running.cluster_identities import MOVES_KEY, Home
-from bevel_tui.plan.running.placement import NetworkSite, Standing, find_standing, select_named_sites, select_sites
-from bevel_tui.plan.running.running import ObservedCluster
-from bevel_tui.plan.running.stored_records import founding_ref, inventory_ref, make_history
+from bevel_tui.plan.observed.cluster_identities import MOVES_KEY, Home
+from bevel_tui.plan.observed.observed_state import ObservedCluster
+from bevel_tui.plan.observed.placement import NetworkSite, Standing, find_standing, select_named_sites, select_sites
+from bevel_tui.plan.observed.stored_records import founding_ref, inventory_ref, make_history
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef
 from tests.laws.world import World

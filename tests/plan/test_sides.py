@@ -7,13 +7,21 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Network, Organization
-from bevel_tui.network.ownership import managed_organizations, seen_by, seen_by_all
+from bevel_tui.network.ownership import managed_organizations, seen_by, with_all_managed
 from bevel_tui.plan.build import build
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.ownership import acting_in, awaited_steps, facts_of, owed_steps, owners_of, run_needs, senders
+from bevel_tui.plan.ownership import (
+    awaited_steps,
+    facts_of,
+    list_required_clusters,
+    owed_steps,
+    owners_of,
+    run_needs,
+    senders,
+)
 from bevel_tui.plan.render import text
 from bevel_tui.platforms.fabric.settings import Channel, FabricRoles
 from bevel_tui.records.errors import BevelError, Code
@@ -64,7 +72,9 @@ def test_what_one_side_waits_for_is_what_the_other_owes(network: Network) -> Non
 def test_a_side_acts_in_its_own_cluster_only(network: Network) -> None:
     for side in sides(network):
         mine = {o.cluster for o in side.organizations if o.managed}
-        assert {cluster for step in build(side).steps if step.managed for cluster in acting_in(step)} == mine
+        assert {
+            cluster for step in build(side).steps if step.managed for cluster in list_required_clusters(step)
+        } == mine
 
 
 @pytest.mark.parametrize("preset", EVERYTHING, ids=lambda preset: f"{preset.parent.name}-{preset.stem}")
@@ -90,7 +100,7 @@ def test_separate_operators_sign_the_update_for_a_new_member(preset: str) -> Non
     views = []
     for organization in grown.organizations:
         now = seen_by(grown, [organization.name])
-        views.append(build(now, Past.of(network).after(now)))
+        views.append(build(now, RecordedState.of(network).after(now)))
     play(views)
     crossing = {s.id: s.receivers for s in views[0].steps if isinstance(s, HandoffStep) and s.crossing}
     assert crossing["handoff/definition/broker->supplychain/broker-new-data"] == ("supplychain",)
@@ -128,7 +138,7 @@ def test_needs_come_first_still(network: Network) -> None:
 
 def test_the_agreed_plan_is_the_same_for_all(network: Network) -> None:
     whole = build(network).id
-    assert {build(seen_by_all(side)).id for side in sides(network)} == {whole}
+    assert {build(with_all_managed(side)).id for side in sides(network)} == {whole}
     assert not any(isinstance(s, HandoffStep) and s.crossing for s in build(network).steps)
 
 

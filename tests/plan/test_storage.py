@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
@@ -24,8 +24,12 @@ from tests.tools import binaries
 NAMED = [{**cluster, "storage": {"class": "company"}} for cluster in CLUSTERS[:2]]
 
 
-def list_releases(network: Network, past: Past | None = None) -> list[ReleaseStep]:
-    return [step for step in build(network, past).steps if isinstance(step, ReleaseStep) and step.origin == "ledger"]
+def list_releases(network: Network, recorded_state: RecordedState | None = None) -> list[ReleaseStep]:
+    return [
+        step
+        for step in build(network, recorded_state).steps
+        if isinstance(step, ReleaseStep) and step.origin == "ledger"
+    ]
 
 
 def describe_claims(objects: Any) -> dict[str, tuple[str | None, str]]:
@@ -39,8 +43,8 @@ def describe_claims(objects: Any) -> dict[str, tuple[str | None, str]]:
     }
 
 
-def plan_claims(network: Network, past: Past | None = None) -> dict[str, tuple[str | None, str]]:
-    return describe_claims(obj for step in list_releases(network, past) for obj in manifests(step))
+def plan_claims(network: Network, recorded_state: RecordedState | None = None) -> dict[str, tuple[str | None, str]]:
+    return describe_claims(obj for step in list_releases(network, recorded_state) for obj in manifests(step))
 
 
 def find_size(claims: dict[str, tuple[str | None, str]], *words: str) -> str:
@@ -67,12 +71,12 @@ def test_a_provisioner_still_gets_classes_of_its_own() -> None:
 
 def test_hardening_keeps_the_claims_of_a_running_network() -> None:
     old = besu(clusters=NAMED, defaults=2024)
-    assert plan_claims(besu(clusters=NAMED, defaults=2026), Past.of(old)) == plan_claims(old)
+    assert plan_claims(besu(clusters=NAMED, defaults=2026), RecordedState.of(old)) == plan_claims(old)
     assert ("storage-validator-1", "2Gi") in plan_claims(old).values()
 
 
 def test_stated_sizes_apply_to_a_running_network() -> None:
-    claims = plan_claims(besu(pods={"volume": "9Gi"}), Past.of(besu(defaults=2024)))
+    claims = plan_claims(besu(pods={"volume": "9Gi"}), RecordedState.of(besu(defaults=2024)))
     assert ("storage-validator-1", "9Gi") in claims.values()
 
 

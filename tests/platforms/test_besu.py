@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.network.model import Network
-from bevel_tui.plan.corrections import take_back_corrections
+from bevel_tui.plan.corrections import revert_missing_corrections
 from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
 from bevel_tui.platforms.besu.expected_objects import manifests
 from bevel_tui.platforms.besu.planner import steps
@@ -37,7 +37,7 @@ def members(count: int, cluster: str = "east", **more: Any) -> list[dict[str, An
 
 
 def test_settings_for_faster_starts_restart_no_running_node():
-    step = take_back_corrections(releases(as_open(besu()))[f"{FOUNDER}/validator-1"], {})
+    step = revert_missing_corrections(releases(as_open(besu()))[f"{FOUNDER}/validator-1"], {})
     former_values = copy.deepcopy(step.values)
     assert former_values["node"]["besu"].pop("resources") == {"cpuLimit": 1}
     former_patches = list(step.patches)

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.network.model import Network
-from bevel_tui.plan.corrections import take_back_corrections
+from bevel_tui.plan.corrections import revert_missing_corrections
 from bevel_tui.platforms.corda import chart_parts
 from bevel_tui.platforms.corda.expected_node_objects import REGISTRATION_CHECKED
 from bevel_tui.platforms.patch_catalogue import load_patches
@@ -358,7 +358,7 @@ def test_another_platforms_network_is_refused(name: str) -> None:
 
 
 def test_a_node_that_runs_is_not_upgraded_for_its_registration() -> None:
-    step = take_back_corrections(releases(network(OPEN))[f"{WEST[OPEN]}/{NODE}"], {})
+    step = revert_missing_corrections(releases(network(OPEN))[f"{WEST[OPEN]}/{NODE}"], {})
     assert REGISTRATION_CHECKED in step.patches
     (form,) = step.earlier
     assert (form.values, REGISTRATION_CHECKED in form.patches, form.correction) == (step.values, False, "")

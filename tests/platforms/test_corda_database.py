@@ -19,7 +19,7 @@ from cryptography.hazmat.primitives import hashes
 
 from bevel_tui.platforms.common.renewal import signing_job, wait_for_certificate_job
 from bevel_tui.platforms.common.renewal.certificates import certificates_in, with_certificate
-from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
+from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate
 from bevel_tui.platforms.common.renewal.script_job import ScriptJob
 from tests.reachability.realdns import free_port
 
@@ -66,7 +66,7 @@ def script(folder: Path, job: ScriptJob) -> list[str]:
 def renewed(folder: Path, secret: dict[str, bytes], *, ends: datetime) -> dict[str, bytes]:
     """The entries with a certificate that the old key signed anew in the signing Job."""
     begins = datetime.now(UTC).replace(microsecond=0) - timedelta(days=2)
-    wanted = LongerCertificate(certificates_in(secret["mongodb.pem"]), ends, begins=begins)
+    wanted = ExtendedCertificate(certificates_in(secret["mongodb.pem"]), ends, begins=begins)
     (folder / "services-certs").mkdir(exist_ok=True)
     (folder / "services-certs" / "mongodb.pem").write_bytes(secret["mongodb.pem"])
     job = signing_job.build_job("services-certs", "mongodb.pem", [wanted])

@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
@@ -115,9 +115,11 @@ def test_open_notary_of_a_member_registers_itself() -> None:
 
 
 def test_adding_a_password_later_needs_consent() -> None:
-    past = Past.of(make_network())
-    assert [each.name for each in change_rules.list_effects(past, make_network(password={"env": "PW"}))] == ["password"]
-    assert not list(change_rules.list_effects(past, make_network()))
+    recorded_state = RecordedState.of(make_network())
+    assert [each.name for each in change_rules.list_effects(recorded_state, make_network(password={"env": "PW"}))] == [
+        "password"
+    ]
+    assert not list(change_rules.list_effects(recorded_state, make_network()))
 
 
 def find_codes(network: Network, *more: Object) -> dict[str, bool]:

@@ -1,7 +1,7 @@
 """A change of a channel's batch settings is among the effects of a deployment."""
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from tests.network.documents import FABRIC, network
 
 
@@ -10,7 +10,7 @@ def with_batch(**batch):
 
 
 def test_only_changed_batch_settings_are_announced():
-    past = Past.of(with_batch(timeout="2s", max_messages=10))
-    (effect,) = list_effects(past, with_batch(timeout="500ms", max_messages=10))
+    recorded_state = RecordedState.of(with_batch(timeout="2s", max_messages=10))
+    (effect,) = list_effects(recorded_state, with_batch(timeout="500ms", max_messages=10))
     assert (effect.code, effect.subject, effect.is_guarded) == ("batch-changes", "trade", False)
-    assert list_effects(past, with_batch(max_messages=10)) == ()
+    assert list_effects(recorded_state, with_batch(max_messages=10)) == ()

@@ -19,7 +19,7 @@ from hypothesis import strategies as st
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.common import release_steps
-from bevel_tui.platforms.fabric.chart_facts import invoke_arguments
+from bevel_tui.platforms.fabric.chart_facts import format_invoke_arguments
 from bevel_tui.platforms.fabric.expected.pods import BEHAVIOURS
 from bevel_tui.platforms.fabric.steps.chaincodes import make_external_package
 from bevel_tui.platforms.fabric.steps.planner import manifests, steps
@@ -159,7 +159,7 @@ eval ${INVOKE_CMD}
 def test_init_arguments_reach_the_peer_as_json(shell: str, arguments: list[str]) -> None:
     if shutil.which(shell) is None:
         pytest.skip(f"no {shell} here")
-    environment = {"INVOKE_ARGUMENTS": invoke_arguments(arguments), "PATH": "/usr/bin:/bin"}
+    environment = {"INVOKE_ARGUMENTS": format_invoke_arguments(arguments), "PATH": "/usr/bin:/bin"}
     said = subprocess.run([shell, "-c", INVOKE], env=environment, capture_output=True, text=True, check=True).stdout
     assert json.loads(said) == {"Args": arguments}
     assert "$" not in environment["INVOKE_ARGUMENTS"], "Kubernetes expands $(NAME)"

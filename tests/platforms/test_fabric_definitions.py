@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.network import change_rules, rules
-from bevel_tui.network.history import Past, of_data, to_data
+from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build, refuse_new_network
 from bevel_tui.platforms.fabric.definitions.collections import format_collections, parse_collections
@@ -27,8 +27,8 @@ CHANNELS = [{"name": "trade"}, {"name": "audit", "participants": ["carrier"]}]
 PRICES = {"name": "prices", "organizations": ["carrier"]}
 
 
-def list_effects(past, wanted):
-    return tuple(effect for effect in change_rules.list_effects(past, wanted) if effect.is_guarded)
+def list_effects(recorded_state, wanted):
+    return tuple(effect for effect in change_rules.list_effects(recorded_state, wanted) if effect.is_guarded)
 
 
 def network(**fields: Any) -> Network:
@@ -36,8 +36,8 @@ def network(**fields: Any) -> Network:
     return fabric(platform={"channels": CHANNELS, "chaincodes": [chaincode]})
 
 
-def releases(network: Network, past: Past | None = None) -> dict[str, ReleaseStep]:
-    steps = build(network, past).steps
+def releases(network: Network, recorded_state: RecordedState | None = None) -> dict[str, ReleaseStep]:
+    steps = build(network, recorded_state).steps
     return {f"{step.organization}/{step.release}": step for step in steps if isinstance(step, ReleaseStep)}
 
 
@@ -76,9 +76,9 @@ def test_only_a_running_network_keeps_an_unusable_policy() -> None:
     broken = network(endorsement="AND('Org1MSP.peer')")
     with pytest.raises(BevelError):
         refuse_new_network(broken, has_own_charts=True)
-    assert list_effects(Past.of(broken), broken) == ()
-    assert "carrier/approve-asset" in releases(broken, Past.of(broken))
-    (refusal,) = list_effects(Past.of(network()), network(endorsement="AND('Org1MSP.peer')", sequence=2))
+    assert list_effects(RecordedState.of(broken), broken) == ()
+    assert "carrier/approve-asset" in releases(broken, RecordedState.of(broken))
+    (refusal,) = list_effects(RecordedState.of(network()), network(endorsement="AND('Org1MSP.peer')", sequence=2))
     assert refusal.path == "platform.chaincodes[0].endorsement"
 
 
@@ -118,11 +118,11 @@ def test_a_further_channel_changes_no_existing_release() -> None:
 
 
 def test_a_later_channel_counts_its_sequence_from_one() -> None:
-    past = Past.of(network()).after(network(sequence=2))
+    recorded_state = RecordedState.of(network()).after(network(sequence=2))
     for sequence in (2, 3):
         wanted = network(sequence=sequence, channels=["trade", "audit"])
-        past = of_data(to_data(past.after(wanted)), wanted)
-        planned = releases(wanted, past)
+        recorded_state = of_data(to_data(recorded_state.after(wanted)), wanted)
+        planned = releases(wanted, recorded_state)
         numbers = [
             planned[f"carrier/approve-{name}"].values["chaincode"]["sequence"] for name in ("asset", "asset--audit")
         ]
@@ -143,13 +143,13 @@ def test_a_later_channel_counts_its_sequence_from_one() -> None:
     ],
 )
 def test_changes_that_fabric_would_not_take_are_refused(fields: dict[str, Any], field: str | None) -> None:
-    past = Past.of(network()).after(network(sequence=2, collections=[PRICES]))
-    refusals = [(effect.path, effect.name) for effect in list_effects(past, network(**fields))]
+    recorded_state = RecordedState.of(network()).after(network(sequence=2, collections=[PRICES]))
+    refusals = [(effect.path, effect.name) for effect in list_effects(recorded_state, network(**fields))]
     assert refusals == ([(f"platform.chaincodes[0].{field}", "contract/asset")] if field else [])
 
 
 def test_an_older_sequence_is_also_refused_after_destroy() -> None:
-    kept = of_data(to_data(Past.of(network()).after(network(sequence=2))))
+    kept = of_data(to_data(RecordedState.of(network()).after(network(sequence=2))))
     assert [effect.after for effect in list_effects(kept, network())] == ["1"]
 
 
@@ -176,7 +176,7 @@ def test_a_job_takes_its_sequence_from_the_ledger(tmp_path: Path, committed: lis
 def test_batch_settings_add_only_an_update() -> None:
     def plan(**batch: Any) -> dict[str, ReleaseStep]:
         wanted = fabric(platform={"channels": [{"name": "trade", "batch": batch or None}]})
-        assert releases(wanted).keys() == releases(wanted, Past.of(wanted)).keys()
+        assert releases(wanted).keys() == releases(wanted, RecordedState.of(wanted)).keys()
         return releases(wanted)
 
     plain, fast, large = plan(), plan(timeout="500ms"), plan(preferred_kib=2)

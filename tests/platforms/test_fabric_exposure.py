@@ -11,15 +11,15 @@ from cryptography import x509
 
 from bevel_tui.network.model import Network
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.corrections import take_back_corrections
+from bevel_tui.plan.corrections import revert_missing_corrections
 from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
-from bevel_tui.platforms.common.pod_commands import PodAnswer
-from bevel_tui.platforms.fabric.health.issued_certificates import judge
+from bevel_tui.platforms.common.pod_commands import PodOutput
+from bevel_tui.platforms.fabric.health.issued_certificates import evaluate
 from bevel_tui.platforms.fabric.patch_names import GOSSIP_ENDPOINT, NO_DOCKER, NO_JOB_TOKEN
 from bevel_tui.platforms.fabric.steps.planner import steps
 from bevel_tui.records.objects import Workload
 from bevel_tui.records.steps import PasswordsStep, ReleaseStep, SecretStep
-from bevel_tui.sandbox.ledger_certificates import create_authority, issue_again, issue_certificate, make_subject
+from bevel_tui.sandbox.ledger_certificates import create_authority, issue_certificate, make_subject, reissue_certificate
 from tests.platforms.networks import CHAINCODES, fabric
 
 AUTHORITY = create_authority(make_subject("", "ca"), ["ca"])
@@ -62,7 +62,7 @@ def test_only_peers_that_build_chaincodes_keep_docker() -> None:
     ("exposure", "release", "patch"), [("open", "peer0", GOSSIP_ENDPOINT), ("closed", "commit-asset", NO_JOB_TOKEN)]
 )
 def test_optional_patches_alone_upgrade_no_release(exposure: str, release: str, patch: str) -> None:
-    step = take_back_corrections(releases(make_network(exposure))[release], {})
+    step = revert_missing_corrections(releases(make_network(exposure))[release], {})
     assert patch in step.patches
     installed = release_digest(
         replace(step, patches=tuple(name for name in step.patches if name != patch)), "chart", {}
@@ -80,12 +80,12 @@ def issue(name: str, host: str) -> bytes:
 
 def judge_lines(*lines: str) -> Any:
     network = make_network()
-    return judge(network, network.organizations[0], PodAnswer(lines))
+    return evaluate(network, network.organizations[0], PodOutput(lines))
 
 
 def test_renewed_certificates_and_those_of_jobs_are_known() -> None:
     first, of_job = issue("Admin@port-net", "a"), issue("port-admin", "peer0-certs-job-x1")
-    renewed = issue_again(first, [], *AUTHORITY)
+    renewed = reissue_certificate(first, [], *AUTHORITY)
     issued = [report("issued", certificate) for certificate in (first, renewed, of_job)]
     result = judge_lines(*issued, report("held", renewed), "bevel-tui: identity port-admin", "bevel-tui: count 3")
     assert result.status == "ok"

@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import Past, of_data, to_data
+from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.common.permanent_facts import Installed
 from bevel_tui.platforms.fabric.history import read_facts
@@ -29,22 +29,24 @@ def assets(sequence, **fields):
     return [{"name": "assets", "version": str(sequence), "sequence": sequence, "external": image, **fields}]
 
 
-def releases(wanted, past):
-    return {step.id: step for step in build(wanted, past).steps if isinstance(step, ReleaseStep)}
+def releases(wanted, recorded_state):
+    return {step.id: step for step in build(wanted, recorded_state).steps if isinstance(step, ReleaseStep)}
 
 
-def stored(past):
-    return of_data(to_data(past), past.applied)
+def stored(recorded_state):
+    return of_data(to_data(recorded_state), recorded_state.applied)
 
 
-def deployed(wanted, past=None):
-    return stored((past.after(wanted) if past else Past.of(wanted)).settle({}, "complete"))
+def deployed(wanted, recorded_state=None):
+    return stored((recorded_state.after(wanted) if recorded_state else RecordedState.of(wanted)).settle({}, "complete"))
 
 
-def failed(past, wanted, *, done=(), begun=(), is_old=False):
+def failed(recorded_state, wanted, *, done=(), begun=(), is_old=False):
     """The past after a run that has installed only these of its new releases, each as ``namespace/release``."""
-    planned = past.after(wanted)
-    seen = {name: Installed("done", step.values) for name, step in releases(past.applied, past).items()}
+    planned = recorded_state.after(wanted)
+    seen = {
+        name: Installed("done", step.values) for name, step in releases(recorded_state.applied, recorded_state).items()
+    }
     for name, step in releases(wanted, planned).items():
         progress = "done" if name.endswith(tuple(done)) else "begun" if name.endswith(tuple(begun)) else None
         if not step.managed:
@@ -55,37 +57,37 @@ def failed(past, wanted, *, done=(), begun=(), is_old=False):
     return stored(of_data(data, wanted).settle(seen))
 
 
-def effects(past, wanted):
-    return [(effect.code, effect.subject) for effect in list_effects(past, wanted)]
+def effects(recorded_state, wanted):
+    return [(effect.code, effect.subject) for effect in list_effects(recorded_state, wanted)]
 
 
-def leaving(past, name):
-    (organization,) = (one for one in past.applied.organizations if one.name == name)
-    return replace(past, leaving=((organization, past.applied.cluster(organization.cluster)),))
+def leaving(recorded_state, name):
+    (organization,) = (one for one in recorded_state.applied.organizations if one.name == name)
+    return replace(recorded_state, leaving=((organization, recorded_state.applied.cluster(organization.cluster)),))
 
 
 @pytest.mark.parametrize("is_old", [False, True])
 def test_a_join_that_never_began_leaves_no_member(is_old):
-    past = failed(deployed(network("a")), network("a", "b"), is_old=is_old)
-    assert effects(past, network("a")) == []
-    reverted = deployed(network("a"), past)
+    recorded_state = failed(deployed(network("a")), network("a", "b"), is_old=is_old)
+    assert effects(recorded_state, network("a")) == []
+    reverted = deployed(network("a"), recorded_state)
     for name in "bc":
         assert effects(reverted, network("a", name)) == [("member-joins", name)]
 
 
 def test_a_join_with_unknown_result_is_undone():
-    past = failed(
+    recorded_state = failed(
         deployed(network("a", "b")), network("a", "b", "c"), done=["a-net/main-update-1"], begun=["b-net/main-update-1"]
     )
-    assert effects(past, network("a", "b")) == [("member-leaves", "c")]
-    assert effects(past, network("a", "b", "c")) == [("member-joins", "c")]
+    assert effects(recorded_state, network("a", "b")) == [("member-leaves", "c")]
+    assert effects(recorded_state, network("a", "b", "c")) == [("member-joins", "c")]
 
 
 def test_a_partly_signed_update_keeps_its_number_to_itself():
-    past = failed(deployed(network("a", "b")), network("a", "b", "c"), done=["a-net/main-update-1"])
-    assert [update.number for update in past.after(network("a", "b", "c")).ledger.updates] == [1]
-    assert effects(past, network("a", "b")) == []
-    later = deployed(network("a", "b"), past).after(network("a", "b", "d"))
+    recorded_state = failed(deployed(network("a", "b")), network("a", "b", "c"), done=["a-net/main-update-1"])
+    assert [update.number for update in recorded_state.after(network("a", "b", "c")).ledger.updates] == [1]
+    assert effects(recorded_state, network("a", "b")) == []
+    later = deployed(network("a", "b"), recorded_state).after(network("a", "b", "d"))
     assert [(update.number, update.organization) for update in later.ledger.updates] == [(2, "d")]
 
 
@@ -93,61 +95,69 @@ def test_operators_agree_on_updates_after_a_failed_join():
     plans = []
     for own in "abc":
         others = set("abcd") - {own}
-        past = failed(deployed(network(*"abc", others=others)), network(*"abcd", others=others))
+        recorded_state = failed(deployed(network(*"abc", others=others)), network(*"abcd", others=others))
         plans.append(
-            deployed(network(*"abc", others=others), past).after(network(*"abce", others=others | {"e"})).ledger.updates
+            deployed(network(*"abc", others=others), recorded_state)
+            .after(network(*"abce", others=others | {"e"}))
+            .ledger.updates
         )
     assert plans[0] == plans[1] == plans[2] != ()
 
 
 def test_a_failed_removal_keeps_the_earlier_join():
     three = deployed(network("a", orderers={"a": 3}), deployed(network("a", orderers={"a": 2})))
-    past = failed(three, network("a", orderers={"a": 2}))
-    assert releases(three.applied, past.after(three.applied)) == releases(three.applied, three)
-    assert effects(past, network("a", orderers={"a": 2})) == [("consenter-leaves", "a")]
+    recorded_state = failed(three, network("a", orderers={"a": 2}))
+    assert releases(three.applied, recorded_state.after(three.applied)) == releases(three.applied, three)
+    assert effects(recorded_state, network("a", orderers={"a": 2})) == [("consenter-leaves", "a")]
 
 
 def test_missing_releases_do_not_undo_older_facts():
-    past = deployed(network("a", "b", chaincodes=assets(1)), deployed(network("a")))
-    settled = past.after(past.applied).settle(dict.fromkeys(releases(past.applied, past), Installed("absent")))
-    assert effects(settled, past.applied) == []
+    recorded_state = deployed(network("a", "b", chaincodes=assets(1)), deployed(network("a")))
+    settled = recorded_state.after(recorded_state.applied).settle(
+        dict.fromkeys(releases(recorded_state.applied, recorded_state), Installed("absent"))
+    )
+    assert effects(settled, recorded_state.applied) == []
 
 
 def test_a_channel_without_genesis_gets_its_new_participants():
     def wanted(*participants):
         return network("a", "b", channels=[{"name": "main"}, {"name": "goods", "participants": list(participants)}])
 
-    past = deployed(network("a", "b"))
-    assert effects(failed(past, wanted("a", "b")), wanted("a")) == [("channel-created", "goods")]
-    with_block = failed(past, wanted("a", "b"), done=["genesis-goods"])
+    recorded_state = deployed(network("a", "b"))
+    assert effects(failed(recorded_state, wanted("a", "b")), wanted("a")) == [("channel-created", "goods")]
+    with_block = failed(recorded_state, wanted("a", "b"), done=["genesis-goods"])
     assert effects(with_block, wanted("a")) == [("channel-created", "goods"), ("member-leaves", "b")]
     assert effects(with_block, network("a", "b")) == []
-    unmanaged = deployed(network("a", "b"), deployed(wanted("a", "b"), past))
+    unmanaged = deployed(network("a", "b"), deployed(wanted("a", "b"), recorded_state))
     assert effects(unmanaged, wanted("a")) == [("member-leaves", "b")]
 
 
 @pytest.mark.parametrize("is_old", [False, True])
 def test_an_uncommitted_sequence_can_be_reverted_or_corrected(is_old):
     first = network("a", chaincodes=assets(1))
-    past = failed(deployed(first), network("a", chaincodes=assets(2)), done=["approve-assets"], is_old=is_old)
-    assert effects(past, first) == []
-    assert effects(past, network("a", chaincodes=assets(2, version="2b"))) == [("definition-committed", "assets")]
-    assert effects(past, network("a", chaincodes=assets(3))) == [("definition-refused", "assets")]
+    recorded_state = failed(deployed(first), network("a", chaincodes=assets(2)), done=["approve-assets"], is_old=is_old)
+    assert effects(recorded_state, first) == []
+    assert effects(recorded_state, network("a", chaincodes=assets(2, version="2b"))) == [
+        ("definition-committed", "assets")
+    ]
+    assert effects(recorded_state, network("a", chaincodes=assets(3))) == [("definition-refused", "assets")]
 
 
 def test_a_possibly_committed_sequence_allows_both_ways():
-    past = failed(
+    recorded_state = failed(
         deployed(network("a", chaincodes=assets(1))), network("a", chaincodes=assets(2)), begun=["commit-assets"]
     )
     for sequence in (1, 2, 3):
-        assert not any(effect.is_guarded for effect in list_effects(past, network("a", chaincodes=assets(sequence))))
+        assert not any(
+            effect.is_guarded for effect in list_effects(recorded_state, network("a", chaincodes=assets(sequence)))
+        )
 
 
 @pytest.mark.parametrize("change", [{"init": ["Other"]}, {"external": {"address": "server.example.test:9999"}}])
 def test_a_change_that_the_jobs_would_skip_is_refused(change):
-    past = deployed(network("a", chaincodes=assets(1, init=["Init"])))
+    recorded_state = deployed(network("a", chaincodes=assets(1, init=["Init"])))
     wanted = network("a", chaincodes=assets(1, **{"init": ["Init"], **change}))
-    assert effects(past, wanted) == [("definition-refused", "assets")]
+    assert effects(recorded_state, wanted) == [("definition-refused", "assets")]
 
 
 def test_servers_wait_for_approvals_and_the_commit_for_servers():
@@ -161,14 +171,14 @@ def test_removing_a_committed_chaincode_is_announced():
 
 
 def test_an_organization_signs_its_own_removal():
-    past, wanted = leaving(deployed(network("a", "b", orderers={"a": 1, "b": 2})), "b"), network("a")
-    planned = replace(past.after(wanted), leaving=past.leaving)
+    recorded_state, wanted = leaving(deployed(network("a", "b", orderers={"a": 1, "b": 2})), "b"), network("a")
+    planned = replace(recorded_state.after(wanted), leaving=recorded_state.leaving)
     assert [(update.orderer, update.signers) for update in planned.ledger.updates] == [
         ("", ("a", "b")),
         ("orderer-b-2", ("b", "a")),
         ("orderer-b-1", ("b", "a")),
     ]
-    assert not any(effect.is_guarded for effect in list_effects(past, wanted))
+    assert not any(effect.is_guarded for effect in list_effects(recorded_state, wanted))
     own_steps = [step for step in releases(wanted, planned).values() if step.organization == "b"]
     assert [(step.release, step.managed) for step in own_steps] == [(f"main-update-{n}", True) for n in (1, 2, 3)]
     afterwards = stored(planned.settle({}, "complete"))
@@ -178,15 +188,15 @@ def test_an_organization_signs_its_own_removal():
 
 
 def test_a_majority_removes_a_lost_ordering_organization():
-    past = deployed(network("a", "b", "c", orderers={"a": 1, "b": 1, "c": 1}))
-    facts = read_facts(past.after(network("a", "b", orderers={"a": 1, "b": 1})))
+    recorded_state = deployed(network("a", "b", "c", orderers={"a": 1, "b": 1, "c": 1}))
+    facts = read_facts(recorded_state.after(network("a", "b", orderers={"a": 1, "b": 1})))
     assert (facts.list_members("main"), facts.list_consenters("main")) == (("a", "b"), ("a/orderer1", "b/orderer-b-1"))
 
 
 def test_a_member_that_cannot_sign_stays_with_a_warning():
-    past = deployed(network("a", "b"))
-    assert effects(past, network("a")) == [("member-stays", "b")]
-    locked = deployed(network("a"), past)
+    recorded_state = deployed(network("a", "b"))
+    assert effects(recorded_state, network("a")) == [("member-stays", "b")]
+    locked = deployed(network("a"), recorded_state)
     assert effects(locked, network("a")) == []
     for name in "bc":
         assert {one.name for one in list_effects(locked, network("a", name)) if one.is_guarded} == {"channel/main"}
@@ -197,6 +207,9 @@ def test_a_collection_changes_hands_after_its_holder_has_left():
     def wanted(sequence, *names):
         return network(*names, chaincodes=assets(sequence, collections=[{"name": "own", "organizations": [names[-1]]}]))
 
-    past, without = deployed(wanted(1, "a", "b", "c")), wanted(2, "a", "b")
-    assert {("collection-gained", "b"), ("collection-lost", "c")} <= set(effects(past, without))
-    assert "east/b-net/main-update-1" in releases(without, past.after(without))["east/a-net/approve-assets"].needs
+    recorded_state, without = deployed(wanted(1, "a", "b", "c")), wanted(2, "a", "b")
+    assert {("collection-gained", "b"), ("collection-lost", "c")} <= set(effects(recorded_state, without))
+    assert (
+        "east/b-net/main-update-1"
+        in releases(without, recorded_state.after(without))["east/a-net/approve-assets"].needs
+    )

@@ -7,11 +7,11 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import Past, of_data, to_data
+from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.rules import problems
 from bevel_tui.plan.build import build
-from bevel_tui.platforms.fabric.history import channels_of
+from bevel_tui.platforms.fabric.history import get_channel_history
 from tests.platforms.networks import fabric
 
 NAMES = ("alpha", "beta", "gamma", "delta")
@@ -46,15 +46,15 @@ def test_every_new_update_has_signers_that_stay(data: st.DataObject, version: st
     ]
     if not history:
         return
-    past = Past.of(history[0])
+    recorded_state = RecordedState.of(history[0])
     for network in history[1:]:
-        if any(effect.code == "too-few-signers" for effect in list_effects(past, network)):
+        if any(effect.code == "too-few-signers" for effect in list_effects(recorded_state, network)):
             continue
-        earlier = channels_of(past).updates
-        past = of_data(to_data(past.after(network)), network)
-        assert past.after(network) == past
-        build(network, past)
-        for update in channels_of(past).updates:
+        earlier = get_channel_history(recorded_state).updates
+        recorded_state = of_data(to_data(recorded_state.after(network)), network)
+        assert recorded_state.after(network) == recorded_state
+        build(network, recorded_state)
+        for update in get_channel_history(recorded_state).updates:
             # a finished update loses the signers that have left, so only new ones must have some
             if update.number <= max((u.number for u in earlier if u.channel == update.channel), default=0):
                 continue

@@ -9,7 +9,7 @@ import pytest
 from pydantic import ValidationError
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
@@ -99,7 +99,7 @@ def test_a_simulated_enrolment_needs_the_copied_kubectl() -> None:
 def test_an_upgrade_changes_nodes_and_repeats_no_job(old: str, new: str, charts: set[str]) -> None:
     installed, wanted = make_network(2024, version=old), make_network(2024, version=new)
     assert list_upgraded(installed, wanted) == charts
-    assert list_effects(Past.of(installed), wanted) == ()
+    assert list_effects(RecordedState.of(installed), wanted) == ()
 
 
 @pytest.mark.parametrize("defaults", [2024, 2026])
@@ -112,7 +112,7 @@ def test_a_peer_with_leveldb_has_no_couchdb(defaults: int) -> None:
 
 
 def test_a_running_network_cannot_change_its_state_database() -> None:
-    changes = list_effects(Past.of(make_network(2026)), make_network(2026, state_database="leveldb"))
+    changes = list_effects(RecordedState.of(make_network(2026)), make_network(2026, state_database="leveldb"))
     assert [(change.path, change.kind) for change in changes] == [("platform.state_database", "found")]
 
 

@@ -199,7 +199,7 @@ def test_heights_are_told_when_they_change() -> None:
     (peer,) = heights.read_metrics(nodes["peer0"], metrics)
     assert (peer.height, peer.role, peer.problem) == (7, "", "")
     assert not list(heights.read_metrics(nodes["peer0"], metrics))
-    (silent,) = heights.read_silence(nodes["peer0"], "timeout")
+    (silent,) = heights.record_metrics_problem(nodes["peer0"], "timeout")
     assert (silent.height, silent.problem) == (7, "timeout")
     (reading,) = heights.read_block(nodes["peer0"], "allchannel", 8)
     assert (reading.height, reading.problem) == (8, "")

@@ -9,7 +9,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.network import rules
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import Past, of_data, to_data
+from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.fabric.definitions.collections import format_collections, parse_collections
@@ -28,11 +28,13 @@ def make_network(**ids):
 
 def test_the_update_for_a_removed_organization_keeps_its_id():
     smaller = make_network()
-    past = of_data(to_data(Past.of(make_network(west="Third")).after(smaller)), smaller)
-    values = [step.values for step in build(smaller, past.after(smaller)).steps if isinstance(step, ReleaseStep)]
+    recorded_state = of_data(to_data(RecordedState.of(make_network(west="Third")).after(smaller)), smaller)
+    values = [
+        step.values for step in build(smaller, recorded_state.after(smaller)).steps if isinstance(step, ReleaseStep)
+    ]
     assert {each["update"]["member"] for each in values if "update" in each} == {"Third"}
     assert "southMSP" not in json.dumps(values, default=str)
-    (refusal,) = (effect for effect in list_effects(past, make_network(other="Third")) if effect.is_guarded)
+    (refusal,) = (effect for effect in list_effects(recorded_state, make_network(other="Third")) if effect.is_guarded)
     assert refusal.path == "organizations[2].fabric.msp_id"
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from bevel_tui.platforms.common.node_metrics import RelayedRead
-from bevel_tui.platforms.fabric.health.relay import _judge_error
+from bevel_tui.platforms.fabric.health.relay import _classify_relay_error
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 
 
@@ -12,7 +12,10 @@ from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
     [(Status.UNKNOWN, "answers"), (Status.DEADLINE_EXCEEDED, "silent"), (Status.UNIMPLEMENTED, "unasked")],
 )
 def test_only_an_answer_of_the_chaincode_proves_the_way(status, state):
-    assert _judge_error(RelayedRead("carrier", "trade"), GrpcError(status, "text"), "", is_own=False).state == state
+    assert (
+        _classify_relay_error(RelayedRead("carrier", "trade"), GrpcError(status, "text"), "", is_own=False).state
+        == state
+    )
 
 
 @pytest.mark.parametrize(
@@ -24,4 +27,4 @@ def test_only_an_answer_of_the_chaincode_proves_the_way(status, state):
 )
 def test_a_peer_that_refuses_a_read_was_reached(refusal, state):
     error = GrpcError(Status.UNAVAILABLE, "text")
-    assert _judge_error(RelayedRead("carrier", "trade"), error, refusal, is_own=False).state == state
+    assert _classify_relay_error(RelayedRead("carrier", "trade"), error, refusal, is_own=False).state == state

@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from bevel_tui.network.load import load
-from bevel_tui.platforms.fabric.health.transaction import command, judge, list_calls
+from bevel_tui.platforms.fabric.health.transaction import command, evaluate, list_calls
 from bevel_tui.records.checks import CheckResult
 
 UNKNOWN = 'Error: endorsement failure during query. response: status:500 message:"Invalid invoke function name" '
@@ -70,7 +70,7 @@ def send(
         check=True,
     )
     lines = done.stdout.splitlines()
-    return judge(lines, network, call), (tmp_path / "calls").read_text().splitlines()
+    return evaluate(lines, network, call), (tmp_path / "calls").read_text().splitlines()
 
 
 def invoked(calls: list[str]) -> str:

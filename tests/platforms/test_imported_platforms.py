@@ -13,7 +13,7 @@ import sys
 from bevel_tui import api
 from bevel_tui.plan.network_facts import build_network_facts
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.running.node_roles import find_consensus_container
+from bevel_tui.plan.observed.node_roles import find_consensus_container
 network = api.load(sys.argv[1])
 build_network_facts(network, "")
 for step in api.plan(network).steps:

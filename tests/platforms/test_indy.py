@@ -9,7 +9,7 @@ import pytest
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.common.step_ids import address_step_id, gateway_crds_id
-from bevel_tui.platforms.indy.expected_objects import GENESIS_ONCE, KEYS_OF_ONE_RUN, REGISTERED_ONCE, manifests
+from bevel_tui.platforms.indy.expected_objects import GENESIS_ONCE, REGISTERED_ONCE, RESUMABLE_KEYS, manifests
 from bevel_tui.platforms.indy.planner import PRIVATE_SECRETS, PUBLIC_SECRETS, steps
 from bevel_tui.records.steps import AddressStep, ClusterFact, DnsStep, HandoffStep, ReleaseStep
 from tests.platforms.networks import CLUSTERS, NAMELESS, REGISTRY, VAULT, indy
@@ -236,7 +236,7 @@ def test_what_is_not_ours_is_not_planned_for_us() -> None:
 
 def test_jobs_that_have_run_are_not_upgraded_for_a_patch() -> None:
     found = releases(indy())
-    for name, patch in (("authority-keys", KEYS_OF_ONE_RUN), ("university-endorser-id", REGISTERED_ONCE)):
+    for name, patch in (("authority-keys", RESUMABLE_KEYS), ("university-endorser-id", REGISTERED_ONCE)):
         step = found[f"{FOUNDER}/{name}"]
         assert patch in step.patches
         (form,) = step.earlier

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.network.load import load
-from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand
+from bevel_tui.platforms.common.pod_commands import PodCommand, PodOutput
 from bevel_tui.platforms.indy.transaction import WRITE, prove
 from bevel_tui.records.problem import Problem
 
@@ -25,22 +25,22 @@ class Answers:
 
     clusters = ("east", "west")
 
-    def __init__(self, **answers: PodAnswer) -> None:
+    def __init__(self, **answers: PodOutput) -> None:
         self.answers = answers
 
-    async def run(self, command: PodCommand) -> PodAnswer:
+    async def run(self, command: PodCommand) -> PodOutput:
         return self.answers["write" if command.role == WRITE else "read"]
 
 
 @pytest.mark.parametrize(
     ("write", "read", "code", "words"),
     [
-        (PodAnswer(NO_QUORUM), None, "ledger-refused-transaction", "Transaction response has not been received"),
-        (PodAnswer(()), None, "ledger-refused-transaction", "the pod produced no output"),
-        (PodAnswer(WRITTEN), PodAnswer(("NYM not found",)), "ledger-lost-transaction", "could not be read in west"),
-        (PodAnswer(WRITTEN), PodAnswer(problem=Problem("no pods")), None, "no pod could read it"),
+        (PodOutput(NO_QUORUM), None, "ledger-refused-transaction", "Transaction response has not been received"),
+        (PodOutput(()), None, "ledger-refused-transaction", "the pod produced no output"),
+        (PodOutput(WRITTEN), PodOutput(("NYM not found",)), "ledger-lost-transaction", "could not be read in west"),
+        (PodOutput(WRITTEN), PodOutput(problem=Problem("no pods")), None, "no pod could read it"),
         (
-            PodAnswer(problem=Problem("you have no permission to start a pod")),
+            PodOutput(problem=Problem("you have no permission to start a pod")),
             None,
             None,
             "you have no permission to start a pod",
@@ -48,7 +48,7 @@ class Answers:
     ],
 )
 async def test_the_answer_names_what_went_wrong(
-    write: PodAnswer, read: PodAnswer | None, code: str | None, words: str
+    write: PodOutput, read: PodOutput | None, code: str | None, words: str
 ) -> None:
-    found = await prove(load("indy-two-clusters"), Answers(write=write, read=read or PodAnswer()))
+    found = await prove(load("indy-two-clusters"), Answers(write=write, read=read or PodOutput()))
     assert (found.code, found.summary[-len(words) :]) == (code, words)

@@ -13,7 +13,7 @@ import pytest
 import yaml
 
 from bevel_tui.clusters.helm.private_copy import apply_patches
-from bevel_tui.platforms.indy.expected_objects import KEYS_OF_ONE_RUN, REGISTERED_ONCE
+from bevel_tui.platforms.indy.expected_objects import REGISTERED_ONCE, RESUMABLE_KEYS
 
 pytestmark = pytest.mark.skipif(shutil.which("jq") is None, reason="jq is not installed")
 
@@ -82,7 +82,7 @@ class KeysJob:
         tool(folder, "generate_identity", GENERATE)
         lines = "".join(f"            {line}\n" for line in (KEYS + IDENTITY * 3).splitlines() if line)
         tree = {"Chart.yaml": ABOUT, "templates/job.yaml": f"args:\n          - |\n{lines}".encode()}
-        text = apply_patches(tree, [KEYS_OF_ONE_RUN])["templates/job.yaml"].decode()
+        text = apply_patches(tree, [RESUMABLE_KEYS])["templates/job.yaml"].decode()
         text = text.replace("{{ .Values.trustee }}", "authority-trustee")
         self.script = yaml.safe_load(re.sub(r"\{\{ \$?\.Release\.Namespace \}\}", "authority-ns", text))["args"][0]
 

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from cryptography import x509
 
-from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
+from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate
 from bevel_tui.platforms.common.renewal.signing_job import build_job, read_signatures
 from bevel_tui.sandbox.ledger_certificates import (
     create_authority,
@@ -24,7 +24,7 @@ LEAF, LEAF_KEY = issue_certificate(make_subject("", "gateway.org"), ["gateway.or
 ENDS = datetime.now(UTC).replace(microsecond=0) + timedelta(days=1000)
 
 
-def signatures(folder: Path, wanted: LongerCertificate, key: bytes) -> dict[int, bytes]:
+def signatures(folder: Path, wanted: ExtendedCertificate, key: bytes) -> dict[int, bytes]:
     """What the Job's own script logs, with the key where its pod has it."""
     body = build_job("secret", "tls.key", [wanted]).build("name", "org", {}, "image", {})
     (container,) = body["spec"]["template"]["spec"]["containers"]
@@ -43,7 +43,7 @@ def signatures(folder: Path, wanted: LongerCertificate, key: bytes) -> dict[int,
 def test_openssl_signs_a_certificate_that_differs_in_its_end_only(
     tmp_path: Path, old: bytes, key: bytes, issuer: bytes | None
 ) -> None:
-    wanted = LongerCertificate(old, ENDS, issuer=issuer)
+    wanted = ExtendedCertificate(old, ENDS, issuer=issuer)
     before, after = (
         x509.load_pem_x509_certificate(pem) for pem in (old, wanted.signed(signatures(tmp_path, wanted, key)[0]))
     )
@@ -56,11 +56,11 @@ def test_openssl_signs_a_certificate_that_differs_in_its_end_only(
 
 def test_a_signature_of_another_key_is_refused() -> None:
     with pytest.raises(ValueError, match="did not sign it"):
-        LongerCertificate(CA, ENDS).signed(b"something else")
+        ExtendedCertificate(CA, ENDS).signed(b"something else")
 
 
 @pytest.mark.skipif(not shutil.which("openssl"), reason="no openssl; run: apt-get install openssl")
 def test_missing_names_are_added_to_the_existing_ones(tmp_path: Path) -> None:
-    wanted = LongerCertificate(LEAF, ENDS, names=["gateway.org", "member.org"])
+    wanted = ExtendedCertificate(LEAF, ENDS, names=["gateway.org", "member.org"])
     pem = wanted.signed(signatures(tmp_path, wanted, LEAF_KEY)[0])
     assert names_of(pem) == ["gateway.org", "member.org"]

@@ -8,8 +8,8 @@ import subprocess
 import pytest
 import yaml
 
-from bevel_tui.clusters.helm.large_numbers import default_digits
-from bevel_tui.platforms.common.numbers import as_digits, format_value
+from bevel_tui.clusters.helm.large_numbers import quote_large_numbers
+from bevel_tui.platforms.common.numbers import format_value, stringify_large_numbers
 from tests.tools import binaries
 
 NUMBERS = (0, 7, -3, 0.5, 99999.5, 999999, 1000000, 1234567.5, 12500000, -2147483647, 2**60, 0.0001, 0.00001, 10**21)
@@ -20,7 +20,7 @@ def rendered(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
     """What ``{{ .Values.x }}`` gives for each number, as it is (`n`) and as text of its digits (`d`)."""
     folder = tmp_path_factory.mktemp("chart")
     values = {f"n{i}": number for i, number in enumerate(NUMBERS)}
-    values |= {f"d{i}": as_digits(number) for i, number in enumerate(NUMBERS)}
+    values |= {f"d{i}": stringify_large_numbers(number) for i, number in enumerate(NUMBERS)}
     (folder / "Chart.yaml").write_text("apiVersion: v2\nname: numbers\nversion: 1.0.0\n")
     (folder / "templates").mkdir()
     (folder / "templates" / "all.yaml").write_text("".join(f'{key}: "{{{{ .Values.{key} }}}}"\n' for key in values))
@@ -47,7 +47,7 @@ def test_digits_pass_through_helm(index: int, rendered: dict[str, str]) -> None:
 
 def test_fields_of_kubernetes_stay_numbers() -> None:
     tolerations = [{"key": "spot", "tolerationSeconds": 2_592_000}]
-    found = as_digits(
+    found = stringify_large_numbers(
         {"global": {"placement": {"tolerations": tolerations}}, "tolerations": tolerations, "id": 2_592_000}
     )
     assert found == {"global": {"placement": {"tolerations": tolerations}}, "tolerations": tolerations, "id": "2592000"}
@@ -56,7 +56,7 @@ def test_fields_of_kubernetes_stay_numbers() -> None:
 def test_default_values_of_a_chart_become_digits() -> None:
     own = "# about\nnode:\n  member:\n    balance: 1152921504606846976 # in units\n  port: 30333\n"
     tree = {"values.yaml": own.encode(), "charts/a/values.yaml": b"size: 2147483647\n", "files/a.json": b"12345678"}
-    found = {path: content.decode() for path, content in default_digits(tree).items()}
+    found = {path: content.decode() for path, content in quote_large_numbers(tree).items()}
     assert found["values.yaml"] == own.replace("1152921504606846976", '"1152921504606846976"')
     assert found["charts/a/values.yaml"] == 'size: "2147483647"\n'
     assert found["files/a.json"] == "12345678"
@@ -64,8 +64,8 @@ def test_default_values_of_a_chart_become_digits() -> None:
 
 def test_default_values_that_are_no_yaml_are_refused() -> None:
     with pytest.raises(ValueError, match=r"values\.yaml is not valid YAML"):
-        default_digits({"values.yaml": b"a: [10000000\n"})
+        quote_large_numbers({"values.yaml": b"a: [10000000\n"})
 
 
 def test_default_values_without_large_numbers_stay_as_they_are() -> None:
-    assert default_digits({"values.yaml": b"a: {{ no YAML"}) == {"values.yaml": b"a: {{ no YAML"}
+    assert quote_large_numbers({"values.yaml": b"a: {{ no YAML"}) == {"values.yaml": b"a: {{ no YAML"}

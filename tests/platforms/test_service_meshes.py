@@ -7,7 +7,7 @@ import pytest
 from bevel_tui.network import rules
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.corrections import take_back_corrections
+from bevel_tui.plan.corrections import revert_missing_corrections
 from bevel_tui.plan.step_queries import select_releases
 from tests.platforms.networks import CLUSTERS, besu, fabric
 
@@ -33,7 +33,7 @@ def test_tls_ports_are_opaque_to_istio_without_a_restart(chart):
     assert protocols == {"grpc": "tcp", "grpc-web": "tcp"}
 
     stored = {change.correction.name: 1 for change in step.corrections[:-1]}
-    running = take_back_corrections(step, stored)
+    running = revert_missing_corrections(step, stored)
     assert list_objects([running], "Service") != [service]
     assert list_objects([running], "StatefulSet") == list_objects([step], "StatefulSet")
 

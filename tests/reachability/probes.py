@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.registry import PLATFORMS
-from bevel_tui.reachability.ledger_questions import ProtocolProbe
+from bevel_tui.reachability.ledger_probes import ProtocolProbe
 
 PROBES: dict[str, ProtocolProbe] = {
     name: probe for record in PLATFORMS.values() for name, probe in record.checks().probes.items()

@@ -21,7 +21,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.platforms.ethereum.checks import node_questions
+from bevel_tui.platforms.ethereum.checks import build_ethereum_node_checks
 from bevel_tui.reachability.catalogue import BY_ID
 from bevel_tui.reachability.checks import check_cluster
 from bevel_tui.reachability.dns.answers import Server
@@ -146,7 +146,7 @@ class World:
         return int(dead.getsockname()[1])
 
     async def check(
-        self, endpoints: tuple[Endpoint, ...], patience: float = 5.0, retry: float = 0.0
+        self, endpoints: tuple[Endpoint, ...], wait_timeout: float = 5.0, retry: float = 0.0
     ) -> list[CheckResult]:
         async def read() -> RouteObjects:
             objects = {kind: tuple(items) for kind, items in self.objects.items()}
@@ -158,8 +158,8 @@ class World:
             result
             async for result in check_cluster(
                 "east", endpoints, "east.test", addresses=self.addresses, service_ports=self.ports, resolver=resolver,
-                dialer=self.dialer, probes=PROBES, trust=trust, timeout=patience, service="gw/gateway", context="kind-east",
-                nodes=node_questions(3, 0.2), edge=read, retry=retry,
+                dialer=self.dialer, probes=PROBES, trust=trust, timeout=wait_timeout, service="gw/gateway", context="kind-east",
+                nodes=build_ethereum_node_checks(3, 0.2), edge=read, retry=retry,
             )
         ]  # fmt: skip
 
@@ -247,7 +247,7 @@ class Case:
     many: int = 1
     kind: str = ""
     #: seconds for one answer; short only where none is to come
-    patience: float = 5.0
+    wait_timeout: float = 5.0
 
 
 def case(check: str, code: str, words: str, endpoints: tuple[Endpoint, ...], broke: Break, **more: Any) -> Case:
@@ -396,7 +396,7 @@ CASES: dict[str, Case] = {
     "nothing listens": case(
         "tcp-connect", "tcp-refused", "refuses", FABRIC, another_port(f"{GATEWAY}:443", World.closed)),
     "packets are dropped": case(
-        "tcp-connect", "tcp-timeout", "within 0.7 s", FABRIC, another_port(f"{GATEWAY}:443", World.silent), patience=0.7),
+        "tcp-connect", "tcp-timeout", "within 0.7 s", FABRIC, another_port(f"{GATEWAY}:443", World.silent), wait_timeout=0.7),
     "one of two addresses is dead": case("tcp-connect", "tcp-refused", SECOND, (RPC,), second_address),
     # ------------------------------------------------------------ certificates
     "no route for an SNI": case(
@@ -419,7 +419,7 @@ CASES: dict[str, Case] = {
         "tls-handshake", "tls-closed", "during the TLS handshake", (PEER,),
         lambda w: [setattr(w.gateway, "closes_handshake", True), w.listen(443, "tls")][1]),
     "the handshake is never answered": case(
-        "tls-handshake", "tls-timeout", "the TLS handshake did not complete", (PEER,), lambda w: w.listen(443, "tcp"), patience=0.7),
+        "tls-handshake", "tls-timeout", "the TLS handshake did not complete", (PEER,), lambda w: w.listen(443, "tcp"), wait_timeout=0.7),
     "plain HTTP where TLS should be": case(
         "tls-handshake", "tls-tls", "does not use TLS", (PEER,), plain_http),
     # ------------------------------------------------------------ protocols
@@ -544,7 +544,7 @@ async def test_it_is_diagnosed_as_the_one_thing_that_is_wrong(world: World, name
     doing = one.broke(world)
     if hasattr(doing, "__await__"):
         await doing
-    results = await world.check(one.endpoints, one.patience)
+    results = await world.check(one.endpoints, one.wait_timeout)
     bad = [r for r in results if r.status in ("failed", "warning")]
     assert {(r.id, r.code) for r in bad} == {(one.check, one.code)}, [(r.id, r.target, r.summary) for r in bad]
     assert len(bad) == one.many

@@ -10,8 +10,8 @@ import pytest
 from bevel_tui.reachability.catalogue import BY_ID
 from bevel_tui.reachability.dns.external_dns import (
     ExternalDnsFacts,
+    evaluate,
     find_controllers,
-    judge,
     owner_of,
 )
 
@@ -108,7 +108,7 @@ CASES = [
 
 @pytest.mark.parametrize(("facts", "code", "status"), CASES)
 def test_each_is_told_by_its_own_code(facts: ExternalDnsFacts, code: str | None, status: str) -> None:
-    verdict = judge(facts)
+    verdict = evaluate(facts)
     assert (verdict.code, verdict.status) == (code, status)
     assert (verdict.remedy is None) == (status == "ok")
     assert code is None or code in {failure.code for failure in BY_ID["external-dns"].failures}

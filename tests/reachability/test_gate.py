@@ -255,12 +255,12 @@ async def test_gate_reports_permanent_resolver_errors_without_waiting(answer, wo
 @pytest.mark.looptime
 async def test_resolvers_get_a_limited_time_to_expire_answers():
     endless = Script(AGREED, resolvers=lambda _: (denies(FAR, 30),))
-    found = await states(endless, patience=100.0)
+    found = await states(endless, wait_timeout=100.0)
     assert found[-1].ready
     assert "no such name" in found[-1].behind["resolver corp (10.0.0.2)"]
     assert 70 < now() <= 100
     looking = Script(AGREED, resolvers=lambda _: (denies(FAR, 30),))
-    (only,) = await states(looking, patience=0)
+    (only,) = await states(looking, wait_timeout=0)
     assert only.ready
     assert only.behind
 

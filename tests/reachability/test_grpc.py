@@ -44,9 +44,9 @@ def serving(organization_ca, answer: bytes | grpc.StatusCode | None) -> Iterator
         server.stop(None).wait()
 
 
-async def ask(organization_ca, port: int, patience: float = 30.0) -> ProbeResult:
+async def ask(organization_ca, port: int, wait_timeout: float = 30.0) -> ProbeResult:
     dialer = Dialer({"192.0.2.10:443": f"127.0.0.1:{port}"})
-    target = Target(HOST, 443, "192.0.2.10", dialer, patience)
+    target = Target(HOST, 443, "192.0.2.10", dialer, wait_timeout)
     return await components.probe_grpc(ENDPOINT, target, Trust(organization_ca.cert_pem.bytes().decode()))
 
 
@@ -102,6 +102,6 @@ async def test_timeout_after_http2_settings_is_reported_as_timeout(organization_
         port = server.sockets[0].getsockname()[1]
         for words in ("did not respond to a call", "no HTTP/2 response"):
             with pytest.raises(ProbeError) as no:
-                await ask(organization_ca, port, patience=1.5)
+                await ask(organization_ca, port, wait_timeout=1.5)
             assert no.value.kind == "timeout"
             assert words in no.value.words

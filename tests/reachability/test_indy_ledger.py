@@ -15,7 +15,7 @@ import zmq.asyncio
 
 from bevel_tui.platforms.indy.checks import public_key
 from bevel_tui.platforms.indy.pool_agreement import compare, describe_transactions, read_facts
-from bevel_tui.platforms.indy.probes import pool_member
+from bevel_tui.platforms.indy.probes import probe_pool_member
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.checks import CheckResult
@@ -62,8 +62,8 @@ async def node(answer: dict[str, Any] | None) -> AsyncIterator[tuple[int, str]]:
             await asyncio.gather(task, return_exceptions=True)
 
 
-async def ask(port: int, verkey: str, patience: float = 5.0) -> dict[str, str]:
-    return dict((await pool_member(Target("127.0.0.1", port, "127.0.0.1", Dialer(), patience), verkey)).facts)
+async def ask(port: int, verkey: str, wait_timeout: float = 5.0) -> dict[str, str]:
+    return dict((await probe_pool_member(Target("127.0.0.1", port, "127.0.0.1", Dialer(), wait_timeout), verkey)).facts)
 
 
 async def test_a_node_tells_size_root_and_signatures() -> None:

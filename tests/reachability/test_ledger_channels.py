@@ -9,9 +9,9 @@ import pytest
 
 from bevel_tui.platforms.fabric.health.node_figures import read_page
 from bevel_tui.platforms.fabric.health.probes import fabric_operations
+from bevel_tui.reachability.channel_health import evaluate_channels
 from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_channels, is_synchronized
 from bevel_tui.reachability.ledger_facts import read_facts
-from bevel_tui.reachability.ledger_judge import judge_channels
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.checks import CheckResult
@@ -100,8 +100,8 @@ def test_a_channel_without_its_orderers_is_named(told: tuple[str, ...], status: 
     ids=["counted as active", "cut off", "dropped"],
 )
 def test_a_leaderless_voter_contradicts_those_who_count_it(told: tuple[str, ...], contradicted: int) -> None:
-    (channel,) = judge_channels(reading for one in orderers(*told) for reading in read_facts(one.facts)).values()
-    assert sum(bool(channel.list_contradictors(voter)) for voter in channel.voters) == contradicted
+    (channel,) = evaluate_channels(reading for one in orderers(*told) for reading in read_facts(one.facts)).values()
+    assert sum(bool(channel.list_leaderless_voters(voter)) for voter in channel.voters) == contradicted
 
 
 class Operations(BaseHTTPRequestHandler):

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from bevel_tui.reachability.ledger_check_verdict import summarize_proof
-from bevel_tui.reachability.ledger_questions import TRANSACTION
+from bevel_tui.reachability.ledger_probes import TRANSACTION
+from bevel_tui.reachability.ledger_summary import summarize_ledger_checks
 from bevel_tui.records.checks import CheckResult
 
 
@@ -16,7 +16,7 @@ def result(check: str, status: Any = "ok", code: str | None = None, **more: Any)
 
 
 def line(*results: CheckResult) -> tuple[str, str]:
-    found = summarize_proof(results, "east", "trade", lambda results: ())
+    found = summarize_ledger_checks(results, "east", "trade", lambda results: ())
     assert found is not None
     return found.status, found.summary
 
@@ -58,8 +58,8 @@ def test_an_address_counts_as_tested_if_one_place_reaches_it() -> None:
 
 
 def test_nothing_is_said_where_no_node_was_asked() -> None:
-    assert summarize_proof([result("protocol", "skipped")], "east", "trade", lambda results: ()) is None
-    assert summarize_proof([result("dns-address", category="dns")], "east", "trade", lambda results: ()) is None
+    assert summarize_ledger_checks([result("protocol", "skipped")], "east", "trade", lambda results: ()) is None
+    assert summarize_ledger_checks([result("dns-address", category="dns")], "east", "trade", lambda results: ()) is None
 
 
 def test_the_line_says_why_no_transaction_was_sent() -> None:

@@ -9,7 +9,7 @@ import pytest
 from aiohttp import web
 
 from bevel_tui.platforms.ethereum.transaction import prove, sign_new_transaction
-from bevel_tui.reachability.ledger_questions import NodeInterface
+from bevel_tui.reachability.ledger_probes import NodeInterface
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.sandbox.ledgers.ethereum.programs import decode

@@ -88,7 +88,7 @@ def test_a_certificate_without_its_manager_is_the_cause(names: str, renews: bool
 def test_a_silent_manager_is_a_failure_unless_policies_restrict_pods(policies: tuple[str, ...], status: str) -> None:
     seen = make_report("west", carrier=None, store=())
     shown = PodReport("west", seen.probe_log, policies=policies, context="bevel-west")
-    (found,) = tessera_peers_check.judge(shown, ENDPOINTS["west"], 2)
+    (found,) = tessera_peers_check.evaluate(shown, ENDPOINTS["west"], 2)
     assert (found.status, found.code) == (status, "ledger-silent-manager")
     assert found.target == "https://member-carrier-0.west.example.test"
     assert found.command is not None
@@ -96,7 +96,7 @@ def test_a_silent_manager_is_a_failure_unless_policies_restrict_pods(policies: t
 
 
 def test_managers_are_not_judged_without_a_pod() -> None:
-    found = tessera_peers_check.judge(PodReport("west", problem=Problem("no pods are wanted")), ENDPOINTS["west"], 2)
+    found = tessera_peers_check.evaluate(PodReport("west", problem=Problem("no pods are wanted")), ENDPOINTS["west"], 2)
     assert {(result.status, result.summary) for result in found} == {("skipped", "not checked: no pods are wanted")}
     assert (
         tessera_peers_check.compare([PodReport("west", problem=Problem("no pods are wanted"))], ENDPOINTS, "west") == []

@@ -18,7 +18,7 @@ from bevel_tui.platforms.ethereum.private_transaction import (
     choose_parties,
     prove_between,
 )
-from bevel_tui.reachability.ledger_questions import NodeInterface
+from bevel_tui.reachability.ledger_probes import NodeInterface
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.checks import CheckResult
@@ -73,7 +73,7 @@ class Ledger:
         return web.json_response({"id": 1, "result": result})
 
 
-async def sent(ledger: Ledger, methods: Methods, patience: float = 5.0) -> CheckResult:
+async def sent(ledger: Ledger, methods: Methods, wait_timeout: float = 5.0) -> CheckResult:
     app = web.Application()
     app.router.add_post("/", ledger.handle)
     runner = web.AppRunner(app)
@@ -88,7 +88,7 @@ async def sent(ledger: Ledger, methods: Methods, patience: float = 5.0) -> Check
 
     try:
         sender, recipient, third = map(member, ORGANIZATIONS)
-        return await asyncio.wait_for(prove_between(methods, sender, recipient, third, patience), 20)
+        return await asyncio.wait_for(prove_between(methods, sender, recipient, third, wait_timeout), 20)
     finally:
         await runner.cleanup()
 

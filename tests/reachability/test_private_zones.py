@@ -75,7 +75,7 @@ def cloud(tmp_path_factory):
 
 async def check_domain(resolver, domain, gateway=GATEWAY):
     async with contextlib.aclosing(
-        gate(domain, (f"rpc.{domain}",), (gateway,), resolver=resolver, patience=0)
+        gate(domain, (f"rpc.{domain}",), (gateway,), resolver=resolver, wait_timeout=0)
     ) as states:
         return await anext(states)
 

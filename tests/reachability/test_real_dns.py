@@ -436,7 +436,7 @@ async def test_the_search_for_a_private_zone_hides_no_signed_record(net):
     """A validating resolver may infer from one signed denial that all names nearby are missing."""
     name, resolver = host("signed", "rpc.west"), net.resolver()
     assert (await resolver.lookup(name)).outcome == "nxdomain"
-    assert await resolver.wire.has_signed_gaps(Server(TWO), name)
+    assert await resolver.wire.has_signed_denial(Server(TWO), name)
     updater = Updater(Dialer(), net.knot.where, TsigKey("updater", "hmac-sha256", net.key))
     await updater.publish("west.signed.test", records("west.signed.test", [GATEWAY], 300), "n1")
     assert net.near.ask(name, "A", recursion=True).answer

@@ -17,7 +17,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.platforms.ethereum.checks import node_questions
+from bevel_tui.platforms.ethereum.checks import build_ethereum_node_checks
 from bevel_tui.reachability.checks import check_cluster
 from bevel_tui.reachability.dns.answers import Server
 from bevel_tui.reachability.dns.resolver import Resolver
@@ -365,7 +365,7 @@ async def test_anvil(name_server, behind: Behind) -> None:
         found = {}
         for name in nodes:
             rpc = endpoint(name, 80, "http", "json-rpc")
-            questions = node_questions(0, 2.0 if name != "still" else 0.5)
+            questions = build_ethereum_node_checks(0, 2.0 if name != "still" else 0.5)
             results = await ask(name_server, behind, {80: ports[name]}, rpc, nodes=questions)
             found |= results
             dialer = Dialer({f"{GATEWAY}:80": f"127.0.0.1:{ports[name]}"})
@@ -373,7 +373,11 @@ async def test_anvil(name_server, behind: Behind) -> None:
         web = endpoint("ws", 80, "ws", "ws")
         upgraded = await ask(name_server, behind, {80: ports["a"]}, web)
         alone = await ask(
-            name_server, behind, {80: ports["a"]}, endpoint("a", 80, "http", "json-rpc"), nodes=node_questions(3)
+            name_server,
+            behind,
+            {80: ports["a"]},
+            endpoint("a", 80, "http", "json-rpc"),
+            nodes=build_ethereum_node_checks(3),
         )
     assert {id: r.code for id, r in found.items() if r.status == "failed"} == {"still": "ledger-halted"}
     assert found["a"].status == "ok"

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from bevel_tui.reachability.dns_records import is_ip, leads_there, records, zone_lines
+from bevel_tui.reachability.dns_records import is_ip, records, resolves_to_gateway, zone_lines
 
 ADDRESSES = st.one_of(st.ip_addresses(network="203.0.113.0/24"), st.ip_addresses(network="2001:db8::/32")).map(str)
 
@@ -31,13 +31,13 @@ def test_zone_lines_are_a_zone_that_leads_there(addresses):
     )
     zone = dns.zone.from_text(text, origin="east.test", check_origin=False)
     answered = [str(item) for kind in ("A", "AAAA") for rr in [zone.get_rdataset("*", kind)] if rr for item in rr]
-    assert leads_there(answered, (), addresses, ())
+    assert resolves_to_gateway(answered, (), addresses, ())
 
 
 @given(st.lists(ADDRESSES, min_size=1, max_size=3), ADDRESSES)
 def test_one_foreign_address_is_wrong(expected, foreign):
     right = {ipaddress.ip_address(address) for address in expected}
-    assert leads_there((*expected, foreign), (), expected, ()) == (ipaddress.ip_address(foreign) in right)
+    assert resolves_to_gateway((*expected, foreign), (), expected, ()) == (ipaddress.ip_address(foreign) in right)
 
 
 @pytest.mark.parametrize(
@@ -64,6 +64,6 @@ def test_the_gateways_own_name_gets_no_alias():
 
 
 def test_no_answer_leads_nowhere():
-    assert not leads_there((), (), ("192.0.2.1",), ())
-    assert leads_there(("198.51.100.1",), ("lb.cloud.test",), ("LB.cloud.test.",), ())
+    assert not resolves_to_gateway((), (), ("192.0.2.1",), ())
+    assert resolves_to_gateway(("198.51.100.1",), ("lb.cloud.test",), ("LB.cloud.test.",), ())
     assert not is_ip("lb.cloud.test")

@@ -37,5 +37,5 @@ def test_pods_without_an_answer_get_the_setting_against_rebind_protection() -> N
 
 @pytest.mark.parametrize(("expected", "ready"), [("10.0.0.7", True), ("10.0.0.8", False)])
 async def test_single_question_notices_a_new_address(expected: str, ready: bool) -> None:
-    states = gate("10-0-0-7.sslip.io", (), (expected,), resolver=None, mode="skip", patience=0)
+    states = gate("10-0-0-7.sslip.io", (), (expected,), resolver=None, mode="skip", wait_timeout=0)
     assert [state.ready async for state in states] == [ready]

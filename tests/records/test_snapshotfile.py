@@ -16,7 +16,7 @@ from hypothesis import strategies as st
 
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.snapshot import Access, ClusterSnapshot, LedgerFigures, NetworkFacts, Snapshot, SnapshotStep
+from bevel_tui.records.snapshot import Access, ClusterSnapshot, LedgerMetrics, NetworkFacts, Snapshot, SnapshotStep
 from bevel_tui.records.snapshot_file import VERSION, from_tree, load, save, to_tree
 
 words = st.text(st.characters(blacklist_categories=("Cs",)), max_size=8)
@@ -37,7 +37,7 @@ snapshots = st.builds(
     taken=times,
     clusters=st.lists(clusters, max_size=2).map(tuple),
     networks=st.just(()) | st.just((NetworkFacts("n", steps=(SnapshotStep("s", "release", "east", needs=("a",)),)),)),
-    ledgers=st.just(()) | st.builds(lambda h: (LedgerFigures("east", "o", "n", height=h),), st.none() | st.integers()),
+    ledgers=st.just(()) | st.builds(lambda h: (LedgerMetrics("east", "o", "n", height=h),), st.none() | st.integers()),
 )
 
 

@@ -20,8 +20,8 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.diagnosis.rules.cluster_rules import ready_addresses
-from bevel_tui.diagnosis.rules.failing_containers import FRESH
+from bevel_tui.diagnosis.rules.cluster_rules import count_ready_addresses
+from bevel_tui.diagnosis.rules.failing_containers import MAX_EVENT_AGE_SECONDS
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.records.steps import ObjectRef
@@ -43,7 +43,7 @@ BOUND, STAMP = 15.0, 1.0
 #: seconds between two looks: judging seventy namespaces at every change would cost more than all the rest
 INTERVAL = 0.8
 #: seconds until nothing is told after remedies: back-offs end, and what was killed three times is spoken of for ten minutes
-MENDED = 400.0 + FRESH
+MENDED = 400.0 + MAX_EVENT_AGE_SECONDS
 #: what is legal at first and a problem only when it lasts: seconds until then (docs/troubleshooting.md)
 LASTING = {
     "NS-TERMINATING": 60.0,
@@ -435,7 +435,7 @@ async def play_clusters(tmp_path: Path, keep: Keep = lambda *_: None) -> None:
 
 def has_ready_services(cluster: ClusterSnapshot) -> bool:
     services = [service["metadata"] for service in cluster.of("Service") if service["spec"].get("selector")]
-    return bool(services) and all(ready_addresses(cluster, meta["namespace"], meta["name"]) for meta in services)
+    return bool(services) and all(count_ready_addresses(cluster, meta["namespace"], meta["name"]) for meta in services)
 
 
 @pytest.mark.parametrize(

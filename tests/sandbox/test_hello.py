@@ -6,7 +6,7 @@ import ssl
 
 import pytest
 
-from bevel_tui.sandbox.gateway.protocol_answers import is_tls, server_name
+from bevel_tui.sandbox.gateway.protocol_handlers import is_tls, server_name
 
 
 def hello(name: str | None) -> bytes:

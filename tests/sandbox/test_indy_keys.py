@@ -9,12 +9,12 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bevel_tui.platforms.common.base58 import encode
-from bevel_tui.sandbox.ledgers.indy.keys import curve_public, new_identity, verkey_of, z85
+from bevel_tui.sandbox.ledgers.indy.keys import curve_public, derive_verkey, new_identity, z85
 
 
 def test_known_vectors() -> None:
     """Indy's well-known trustee of test pools; RFC 32/Z85's example; base58's leading zeros."""
-    assert verkey_of("000000000000000000000000Trustee1") == "GJ1SzoWzavQYfNL9XkaJdrQejfztN4XqdsiV4ct3LXKL"
+    assert derive_verkey("000000000000000000000000Trustee1") == "GJ1SzoWzavQYfNL9XkaJdrQejfztN4XqdsiV4ct3LXKL"
     assert z85(bytes.fromhex("864FD26FB559F75B")) == "HelloWorld"
     assert encode(b"\0\0hello") == "11Cn8eVZg"
 
@@ -48,7 +48,7 @@ def test_z85_has_five_letters_for_four_bytes(data: bytes) -> None:
 
 def test_an_identity_has_the_secrets_that_the_charts_read() -> None:
     identity = new_identity("s-1")
-    assert verkey_of(identity.seed) == identity.verkey
+    assert derive_verkey(identity.seed) == identity.verkey
     assert identity.secrets["s-1-identity-public"] == {"did": identity.did}
     assert identity.secrets["s-1-node-public-verif-keys"]["verification-key"] == identity.verkey
     assert set(identity.secrets["s-1-node-public-bls-keys"]) == {"bls_pk", "bls-public-key", "bls-key-pop"}

@@ -32,9 +32,9 @@ async def proof(run: Any, *clusters: str) -> CheckResult:
 def size(run: Any, cluster: str, steward: str) -> int:
     """How many transactions a steward's node has."""
     pod = run.view(cluster).get("Pod", f"{steward.partition('-')[0]}-ns", f"{steward}-0")
-    from bevel_tui.sandbox.workloads.service_backends import of_pod
+    from bevel_tui.sandbox.workloads.service_backends import find_pod_component
 
-    component = of_pod(run.box.world, run.box.world.sites[run.contexts[cluster]], pod, 9712)
+    component = find_pod_component(run.box.world, run.box.world.sites[run.contexts[cluster]], pod, 9712)
     return int(read_transaction(run.box.world, component)["data"]["ledgerSize"])
 
 

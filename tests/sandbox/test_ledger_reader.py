@@ -13,7 +13,7 @@ from bevel_tui.api.ledger import follow_ledger, open_ledger_entry
 from bevel_tui.platforms.ethereum.transaction import sign_new_transaction
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, LedgerTransaction, NodeHeight
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, answer
-from bevel_tui.sandbox.workloads.service_backends import component_behind
+from bevel_tui.sandbox.workloads.service_backends import find_service_component
 from tests.sandbox.conftest import Rehearsal, rehearsal
 
 pytestmark = pytest.mark.sandbox
@@ -29,7 +29,7 @@ async def read_once(run: Rehearsal, **query: Any) -> tuple[list[NodeHeight], lis
 def send_transaction(run: Rehearsal, namespace: str, service: str) -> str:
     """Send a transaction to a node, and return its hash."""
     site = run.box.world.sites[run.contexts["east"]]
-    component = component_behind(run.box.world, site, namespace, service, 8545)
+    component = find_service_component(run.box.world, site, namespace, service, 8545)
     request = {"id": 1, "method": "eth_sendRawTransaction", "params": [sign_new_transaction(1337)]}
     return str(answer(run.box.world.ledger(Ledger), component, request)["result"])
 

@@ -13,7 +13,7 @@ from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.save import dump
-from bevel_tui.operations.watch.checks import ask_nodes_once
+from bevel_tui.operations.watch.checks import query_nodes_once
 from bevel_tui.operations.watch.repair_actions import offer_deployment
 from bevel_tui.records.contracts import ContractCall
 from bevel_tui.records.errors import BevelError
@@ -23,7 +23,7 @@ from bevel_tui.sandbox.ledger_certificates import self_signed
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
-from bevel_tui.views.network_state import judge_networks
+from bevel_tui.views.network_state import evaluate_networks
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 
@@ -50,7 +50,7 @@ def find_line(events):
 async def wait_for_health(watching, is_reached):
     async with asyncio.timeout(120):
         while True:
-            if is_reached(health := await ask_nodes_once(watching, watching.now().networks[0].name)):
+            if is_reached(health := await query_nodes_once(watching, watching.now().networks[0].name)):
                 return health
             await asyncio.sleep(0.5)
 
@@ -71,7 +71,9 @@ async def assert_one_answer(watching, options):
     answers = []
     for snapshot in (single, watching.now()):
         diagnosis = api.diagnose(snapshot)
-        answers.append(([state.name for state in judge_networks(snapshot, diagnosis).values()], diagnosis.roots[0].id))
+        answers.append(
+            ([state.name for state in evaluate_networks(snapshot, diagnosis).values()], diagnosis.roots[0].id)
+        )
     assert answers[0] == answers[1]
 
 
@@ -91,7 +93,7 @@ async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
     network = api.load(str(preset))
     async with deploy_and_watch(network, tmp_path / "state") as (sandbox, watching, options):
         calls = count_gateway_calls(sandbox)
-        assert (await ask_nodes_once(watching, network.name, relays=False)).sentence == "takes transactions"
+        assert (await query_nodes_once(watching, network.name, relays=False)).sentence == "takes transactions"
         assert count_gateway_calls(sandbox) == calls > 0
 
         async with strike(sandbox, watching, "hung:carrier-net/cc-*") as (health, (root,)):
@@ -137,7 +139,7 @@ async def wait_for_roots(watching, is_reached):
 
 
 def has_link(name):
-    return lambda health: any(broken.link == name and not broken.is_doubt for broken in health.broken_links)
+    return lambda health: any(broken.link == name and not broken.is_unconfirmed for broken in health.broken_links)
 
 
 async def break_name_lookups(west, watching):

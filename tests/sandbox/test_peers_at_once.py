@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.platforms.ethereum.patches.node import peers_at_once
-from bevel_tui.records.chart_files import UnexpectedError
+from bevel_tui.records.chart_files import PatchMismatchError
 from bevel_tui.records.steps import ObjectRef
 
 PATH = "templates/node-hooks-pre-install.yaml"
@@ -58,5 +58,5 @@ async def test_nodes_that_enter_together_are_all_listed(platform: str, rehearse:
 
 
 def test_a_hook_without_a_list_is_refused() -> None:
-    with pytest.raises(UnexpectedError, match="0 times"):
+    with pytest.raises(PatchMismatchError, match="0 times"):
         peers_at_once.apply({PATH: b"  echo done\n"})

@@ -8,7 +8,7 @@ from typing import Any
 
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, answer
 from bevel_tui.sandbox.ledgers.ethereum.programs import key_of, validators_of
-from bevel_tui.sandbox.workloads.service_backends import component_behind
+from bevel_tui.sandbox.workloads.service_backends import find_service_component
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
 from tests.platforms.ethereum.networks import call_gateway
 
@@ -24,7 +24,7 @@ async def peers(run: Any, cluster: str = EAST, namespace: str = NS) -> list[str]
 def call(run: Any, cluster: str, namespace: str, release: str, method: str, *params: Any) -> Any:
     """JSON-RPC to a node's port for administration, from inside its cluster."""
     site = run.box.world.sites[run.contexts[cluster]]
-    component = component_behind(run.box.world, site, namespace, f"besu-node-{release}", 8548)
+    component = find_service_component(run.box.world, site, namespace, f"besu-node-{release}", 8548)
     reply = answer(run.box.world.ledger(Ledger), component, {"id": 1, "method": method, "params": list(params)})
     return reply.get("result", reply.get("error"))
 

@@ -16,7 +16,7 @@ from cryptography import x509
 from bevel_tui.operations.ledger.read_ledger import follow_ledger
 from bevel_tui.records.ledger import LedgerQuery, NodeHeight
 from bevel_tui.sandbox.ledger_certificates import create_authority, make_subject, names_of, self_signed
-from bevel_tui.sandbox.ledgers.corda.services import CACHE_SECONDS, Zones, key_store, root_in
+from bevel_tui.sandbox.ledgers.corda.services import CACHE_SECONDS, Zones, find_root_certificate, key_store
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
 
 pytestmark = pytest.mark.repeated
@@ -94,7 +94,7 @@ async def test_the_whole_network(rehearse: Any) -> None:
         await run.run()
         own = await secret(run, EAST, "supplychain-certs", NS)
         root = own["rootcacert"]
-        assert root_in(own["rootcakeystore"]) == root
+        assert find_root_certificate(own["rootcakeystore"]) == root
         assert x509.load_pem_x509_certificate(root).subject.rfc4514_string().startswith("C=US,L=New York,O=DLT,OU=DLT")
         for what in ("doorman", "nms"):
             served = (await secret(run, EAST, f"{what}-tls-certs", NS))["tls.crt"]
@@ -104,7 +104,7 @@ async def test_the_whole_network(rehearse: Any) -> None:
             # what was handed on is the certificate, without its key
             assert await secret(run, WEST, f"{what}-tls-certs", MAKER) == {"tls.crt": served}
         node = await secret(run, WEST, f"{NODE}-certs", MAKER)
-        assert root_in(node["network-map-truststore.jks"]) == root
+        assert find_root_certificate(node["network-map-truststore.jks"]) == root
         assert {"nodekeystore.jks", "sslkeystore.jks", "truststore.jks", "node.crt", "node.key"} < set(node)
         found = zone(run, EAST, NS)
         assert found.notaries == {SERVICE_NAME}

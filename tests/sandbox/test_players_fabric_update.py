@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.fabric.settings import Channel, FabricRoles
@@ -38,9 +38,9 @@ async def test_signed_by_two_of_two(preset: str, rehearse: Any, fault: Any, reru
     async with rehearse(preset) as run:
         await run.run()
         context, client = run.contexts["east"], run.box.clients[run.contexts["east"]]
-        past = Past.of(run.network)
+        recorded_state = RecordedState.of(run.network)
         run.network = with_broker(run.network)
-        run.plan = build(run.network, past.after(run.network))
+        run.plan = build(run.network, recorded_state.after(run.network))
         first, last = f"east/{NS}/{JOB}", f"east/{CARRIER}/{JOB}"
         await run.run(until=f"handoff/update/supplychain->carrier/{JOB}")
         channel = run.box.world.ledger(Ledgers).channels["allchannel"]
@@ -100,12 +100,12 @@ async def test_an_orderer_follows_and_is_signed_in(rehearse: Any, fault: Any, re
     """fabric-multi-orderer: two organizations order, both sign; the one whose orderer it is begins."""
     async with rehearse("fabric-multi-orderer") as run:
         await run.run()
-        past = Past.of(run.network)
+        recorded_state = RecordedState.of(run.network)
         first, carrier, *others = run.network.organizations
         assert carrier.fabric.orderers == 2
         more = carrier.model_copy(update={"fabric": carrier.fabric.model_copy(update={"orderers": 3})})
         run.network = run.network.model_copy(update={"organizations": (first, more, *others)})
-        run.plan = build(run.network, past.after(run.network))
+        run.plan = build(run.network, recorded_state.after(run.network))
         owner, other = f"west/{CARRIER}/{JOB}", f"east/{NS}/{JOB}"
         channel = run.box.world.ledger(Ledgers).channels["allchannel"]
         await run.run(until=f"west/{CARRIER}/orderer-carrier-3")

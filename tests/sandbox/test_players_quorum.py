@@ -13,7 +13,7 @@ from bevel_tui.platforms.ethereum.expected.expected_objects import QUORUM_KEYS a
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, answer
 from bevel_tui.sandbox.ledgers.ethereum.programs import key_of, validators_of
 from bevel_tui.sandbox.ledgers.quorum.programs import pass_through_script
-from bevel_tui.sandbox.workloads.service_backends import Unreachable, component_behind
+from bevel_tui.sandbox.workloads.service_backends import Unreachable, find_service_component
 from tests.platforms.ethereum.networks import as_open
 
 NS = "supplychain-quo"
@@ -35,7 +35,7 @@ async def secret(run: Any, name: str) -> dict[str, str]:
 def call(run: Any, cluster: str, namespace: str, release: str, method: str, *params: Any) -> Any:
     """JSON-RPC to a node's port for administration, from inside its cluster."""
     site = run.box.world.sites[run.contexts[cluster]]
-    component = component_behind(run.box.world, site, namespace, f"quorum-node-{release}", 8548)
+    component = find_service_component(run.box.world, site, namespace, f"quorum-node-{release}", 8548)
     reply = answer(run.box.world.ledger(Ledger), component, {"id": 1, "method": method, "params": list(params)})
     return reply.get("result", reply.get("error"))
 
@@ -104,7 +104,7 @@ async def test_keys_that_the_hook_makes_get_lost(rehearse: Any) -> None:
                 await run.create(context, obj)
         await run.logged(EAST, f"quorum-node-{MEMBER}-0", "Fatal: Could not list accounts")
         with pytest.raises(Unreachable):
-            component_behind(run.box.world, run.box.world.sites[context], NS, f"quorum-node-{MEMBER}", 8545)
+            find_service_component(run.box.world, run.box.world.sites[context], NS, f"quorum-node-{MEMBER}", 8545)
 
 
 async def test_the_hook_reads_keys_that_are_there(rehearse: Any, rerun: Any) -> None:

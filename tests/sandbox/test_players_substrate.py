@@ -14,7 +14,7 @@ from bevel_tui.platforms.substrate import probes as health
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import read
 from bevel_tui.sandbox.ledgers.substrate.chain import PERIOD
-from bevel_tui.sandbox.ledgers.substrate.programs import is_peer_id, peer_id, public_of, ss58
+from bevel_tui.sandbox.ledgers.substrate.programs import decode_ss58, is_peer_id, peer_id, ss58
 from bevel_tui.sandbox.workloads.fake_probe_pod import simulate
 from bevel_tui.sandbox.workloads.watch_cache import object_ref
 
@@ -40,9 +40,9 @@ def test_addresses_and_ids_are_those_of_the_real_tools() -> None:
     """Alice's well-known key, and a peer id of libp2p's own documentation's form."""
     alice = bytes.fromhex("d43593c715fdd31c61141abd04a99fd6822c8558854ccde39a5684e7a56da27d")
     assert ss58(alice) == "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY"
-    assert public_of(ss58(alice)) == alice
+    assert decode_ss58(ss58(alice)) == alice
     with pytest.raises(ValueError, match="5Grwva"):
-        public_of("5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQZ")
+        decode_ss58("5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQZ")
     assert peer_id(bytes(31) + b"\1") == "12D3KooWEyoppNCUx8Yx66oV9fJnriXwCcXwDDUA2kj6vnc6iDEp"
     assert is_peer_id(peer_id(bytes(32)))
     assert not is_peer_id("12D3KooW")
@@ -60,7 +60,7 @@ async def look(run: Any, endpoints: list[Any]) -> PodReport:
 
 async def health_of(run: Any, endpoints: list[Any]) -> list[Any]:
     """The nodes' health, judged as a check does."""
-    return health.judge(await look(run, endpoints), endpoints, len(health.questions(endpoints)) - 1)
+    return health.evaluate(await look(run, endpoints), endpoints, len(health.questions(endpoints)) - 1)
 
 
 async def finality(run: Any, endpoints: list[Any]) -> Any:

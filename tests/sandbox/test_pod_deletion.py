@@ -20,7 +20,7 @@ async def test_the_kubelet_awaits_the_answer_to_its_deletion():
 
     view = SimpleNamespace(listen=lambda kinds, listener: listeners.append(listener))
     clock = SimpleNamespace(sleep=lambda seconds: asyncio.sleep(0))
-    world = SimpleNamespace(clock=clock, mounted={}, ready_since={}, identities_shown={}, running={})
+    world = SimpleNamespace(clock=clock, mounted={}, ready_since={}, startup_tls_secrets={}, running={})
     kubelet = Kubelet(world, SimpleNamespace(name="east", view=view, cluster_writer=SimpleNamespace(delete=delete)))
     listeners[0]("MODIFIED", "Pod", pod)
     await has_ended.wait()

@@ -26,7 +26,7 @@ from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.ethereum.services import answer_metrics
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
-from bevel_tui.sandbox.workloads.service_backends import of_pod
+from bevel_tui.sandbox.workloads.service_backends import find_pod_component
 from bevel_tui.sandbox.workloads.services import selected_pods
 from tests.tools.edges import free_ports, running
 from tests.tools.prometheus import find, needs_prometheus
@@ -91,7 +91,7 @@ async def pods_on_loopback(sandbox: RunningSandbox, context: str) -> AsyncIterat
     async def answer(request: web.Request) -> web.Response:
         address, _, port = request.match_info["target"].partition(":")
         pods = [pod for pod in site.view.all("Pod") if (pod.get("status") or {}).get("podIP") == address]
-        component = of_pod(world, site, pods[0], int(port)) if pods else None
+        component = find_pod_component(world, site, pods[0], int(port)) if pods else None
         if component is None:
             return web.Response(status=503)
         reply = answer_metrics(world, component, "GET", f"/{request.match_info['path']}", b"")

@@ -6,7 +6,7 @@ import pytest
 
 from bevel_tui.records.gateways.routes import covers_host
 from bevel_tui.sandbox.gateway.routes import RouteBackend, service_target
-from bevel_tui.sandbox.ledgers.common.jobs import named_objects
+from bevel_tui.sandbox.ledgers.common.jobs import list_deleted_objects
 
 
 @pytest.mark.parametrize(
@@ -51,7 +51,7 @@ def test_clean_up_scripts_name_what_they_delete() -> None:
       kubectl delete configmap --namespace org-net orderer-tls-cacert
     fi
     """
-    assert named_objects(script) == [
+    assert list_deleted_objects(script) == [
         ("Secret", "admin-tls"),
         ("Secret", "peer0-msp"),
         ("ConfigMap", "orderer-tls-cacert"),

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 import yaml
 
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.plan.build import build
 from bevel_tui.sandbox.ledgers.ethereum import programs as votes
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, SimulatedNode
@@ -81,12 +81,12 @@ async def test_clique_signers_vote_although_the_chart_omits_their_interface(
     preset.write_text(yaml.safe_dump(document))
     async with rehearse(str(preset)) as run:
         await run.run()
-        past = Past.of(run.network)
+        recorded_state = RecordedState.of(run.network)
         first, *others = run.network.organizations
         besu = first.besu.model_copy(update={"validators": first.besu.validators + 1})
         more = (first.model_copy(update={"besu": besu}), *others)
         run.network = run.network.model_copy(update={"organizations": more})
-        run.plan = build(run.network, past.after(run.network))
+        run.plan = build(run.network, recorded_state.after(run.network))
         await run.run()
         ledger = run.box.world.ledger(Ledger)
         (chain,) = {node.chain for node in ledger.nodes()}

@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from typing import Any, Literal, NamedTuple
 
 #: every manual change of the explorer contains one of these texts, and nothing else does
-BY_HAND, OFFICE_RANGE, MIRROR = "by-hand", "203.0.113.0/24", "mirror.example.test"
+MANUAL_CHANGE_CODES, OFFICE_RANGE, MIRROR = "by-hand", "203.0.113.0/24", "mirror.example.test"
 
 _DATA = ("Namespace", "PersistentVolumeClaim", "Secret")
 _WORKLOADS = ("StatefulSet", "Deployment", "DaemonSet")
@@ -142,7 +142,7 @@ def _list_lost_edits(before: Objects, after: Objects) -> Iterator[Change]:
 
     for place, old in before.items():
         if _has_release(old):
-            for mark in (BY_HAND, OFFICE_RANGE, MIRROR):
+            for mark in (MANUAL_CHANGE_CODES, OFFICE_RANGE, MIRROR):
                 if mark in dump(old) and mark not in dump(after.get(place, {})):
                     yield Change("lost manual change", place, mark)
 

@@ -13,7 +13,7 @@ from typing import Any
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.ledgers.ethereum.programs import key_of
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, digest
-from bevel_tui.sandbox.ledgers.fabric.orderers import leadership_of
+from bevel_tui.sandbox.ledgers.fabric.orderers import find_leadership
 from bevel_tui.sandbox.workloads.shared_state import World
 
 #: the kinds that a refused command must leave as they are
@@ -40,7 +40,7 @@ class NodeRules:
 
     node: str
     chain: str
-    gets_blocks: bool
+    is_receiving_blocks: bool
     now: Rules
     finally_: Rules
 
@@ -56,8 +56,8 @@ def list_working_ledgers(world: World) -> set[str]:
     """The chains and channels that make blocks."""
     channels = world.ledger(Ledgers).channels
     chains = world.ledgers[Ledger]
-    working = {name for name, channel in channels.items() if leadership_of(world, channel) is not None}
-    return working | {node.chain for node in chains.nodes() if chains.gets_blocks(node)}
+    working = {name for name, channel in channels.items() if find_leadership(world, channel) is not None}
+    return working | {node.chain for node in chains.nodes() if chains.is_receiving_blocks(node)}
 
 
 def read_rules(world: World) -> list[NodeRules]:
@@ -69,7 +69,7 @@ def read_rules(world: World) -> list[NodeRules]:
         NodeRules(
             f"{node.pod['metadata']['namespace']}/{node.pod['metadata']['name']}",
             node.chain,
-            chains.gets_blocks(node),
+            chains.is_receiving_blocks(node),
             chains.read_rules(node),
             future.read_rules(node.site, node.pod, node.key.public),
         )

@@ -115,8 +115,8 @@ class Judge:
         for result in self.operator.shell.log:
             if _BEGINS_WITH_LOSS.search(result.output):
                 raise ViolationError("the first remedy loses nothing", str(result))
-        if self.operator.begins_new_ledger:
-            self.operator.begins_new_ledger = False
+        if self.operator.starts_new_ledger:
+            self.operator.starts_new_ledger = False
             self.begin()
             return
         volumes = self.operator.volumes()

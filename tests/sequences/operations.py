@@ -98,7 +98,7 @@ async def begin_new_ledger(operator: Operator, _: Random) -> bool:
     refusal = await operator.deploy()
     if allowed not in refusal.output:
         return False
-    operator.begins_new_ledger = True
+    operator.starts_new_ledger = True
     former_volumes = operator.volumes()
     begun = await operator.deploy(allowed)
     if begun.code or not former_volumes.isdisjoint(operator.volumes()):

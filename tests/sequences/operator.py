@@ -62,7 +62,7 @@ class Operator:
         #: whether certificates were renewed since the ledger was last looked at
         self.renewed = False
         #: whether the user has asked for another ledger since the ledger was last looked at
-        self.begins_new_ledger = False
+        self.starts_new_ledger = False
 
         identity = pyrage.x25519.Identity.generate()
         self.public_key = str(identity.to_public())

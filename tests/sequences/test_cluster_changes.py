@@ -4,7 +4,7 @@ import copy
 
 import pytest
 
-from tests.sequences.cluster_changes import BY_HAND, Change, Place, is_announced, list_changes
+from tests.sequences.cluster_changes import MANUAL_CHANGE_CODES, Change, Place, is_announced, list_changes
 
 RELEASE = {"meta.helm.sh/release-name": "node"}
 NODE = Place("east", "StatefulSet", "alpha-bes", "besu-node-validator-1")
@@ -15,7 +15,7 @@ SERVICE = NODE._replace(kind="Service", name="rpc")
 ROUTE = NODE._replace(kind="Ingress", name="rpc")
 POLICY = NODE._replace(kind="NetworkPolicy", name="nodes")
 BEFORE = {
-    NODE: {"metadata": {"annotations": RELEASE}, "spec": {"note": BY_HAND}},
+    NODE: {"metadata": {"annotations": RELEASE}, "spec": {"note": MANUAL_CHANGE_CODES}},
     POD: {
         "metadata": {"uid": "1", "ownerReferences": [{"kind": NODE.kind, "name": NODE.name}]},
         "status": {"conditions": [{"type": "Ready", "status": "True"}]},

@@ -183,7 +183,7 @@ class Witness:
             history = self._history.get(node.chain, {})
             if not _continues(node.now, history):
                 yield "all nodes follow one history of rules", f"{node.node} lacks a change that its chain has made"
-            elif node.gets_blocks:
+            elif node.is_receiving_blocks:
                 self._history[node.chain] = node.now
         for chain in {node.chain for node in nodes}:
             if len({frozenset(node.finally_.items()) for node in nodes if node.chain == chain}) > 1:
@@ -198,7 +198,7 @@ class Witness:
     def _judge_success(self, consent: Consent, shown: str, output: str) -> Iterator[Finding]:
         nodes = facts.read_rules(self._world)
         if consent.verb in {"deploy", "close"} and not (consent.is_partial and _STOPS_LEDGER.search(shown)):
-            idle = [node.node for node in nodes if not node.gets_blocks and consent.acts_in(node.node)]
+            idle = [node.node for node in nodes if not node.is_receiving_blocks and consent.acts_in(node.node)]
             channels = facts.read_voters(self._world).keys() - {node.chain for node in nodes}
             if idle or (channels and channels.isdisjoint(facts.list_working_ledgers(self._world))):
                 yield "exit 0 agrees with the ledger", f"{', '.join(idle) or 'the channel'} gets no blocks"

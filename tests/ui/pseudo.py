@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from tests.ui.terminal import PATIENCE, environment
+from tests.ui.terminal import TIMEOUT_SECONDS, environment
 
 _KEYS = {"Enter": "\r", "C-u": "\x15", "C-c": "\x03", "Down": "\x1b[B", "Space": " "}
 #: what moves a cursor, colours or clears
@@ -33,7 +33,7 @@ class Pseudo:
 
     def wait(self, *words: str) -> None:
         """Until all of this was written after the last key."""
-        end = time.monotonic() + PATIENCE
+        end = time.monotonic() + TIMEOUT_SECONDS
         while True:
             said = " ".join(_CONTROL.sub(" ", self._written[self._since :]).split())
             if all(word in said for word in words):
@@ -73,10 +73,10 @@ class Pseudo:
 
     def ended(self) -> int:
         """How it ended."""
-        end = time.monotonic() + PATIENCE
+        end = time.monotonic() + TIMEOUT_SECONDS
         while self._read() and time.monotonic() < end:
             pass
-        return self._process.wait(PATIENCE)
+        return self._process.wait(TIMEOUT_SECONDS)
 
 
 @contextmanager

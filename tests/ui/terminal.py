@@ -13,7 +13,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 #: seconds that anything may take on a machine that is busy with other things
-PATIENCE = 120.0
+TIMEOUT_SECONDS = 120.0
 
 
 class Terminal:
@@ -30,9 +30,9 @@ class Terminal:
         """What is shown, blanks drawn together."""
         return " ".join(self.run("capture-pane", "-p").split())
 
-    def wait(self, *words: str, patience: float = PATIENCE) -> str:
+    def wait(self, *words: str, wait_timeout: float = TIMEOUT_SECONDS) -> str:
         """Until all of this is shown."""
-        end, pause = time.monotonic() + patience, 0.05
+        end, pause = time.monotonic() + wait_timeout, 0.05
         while True:
             shown = self.screen()
             if all(word in shown for word in words):

@@ -276,7 +276,7 @@ async def test_quitting_over_another_dialog_still_asks():
 @pytest.mark.parametrize("name", ["SIGHUP", "SIGTERM"])
 async def test_a_run_leaves_cleanly_when_its_terminal_is_closed(name, monkeypatch):
     forgotten = []
-    monkeypatch.setattr(hangup, "forget_terminal", lambda: forgotten.append(name))
+    monkeypatch.setattr(hangup, "detach_from_terminal", lambda: forgotten.append(name))
     number = signal.Signals[name]
     before = signal.signal(number, signal.SIG_DFL)
     stopped = []
@@ -314,7 +314,7 @@ def test_writing_to_a_closed_terminal_does_not_fail(monkeypatch):
         os.close(emulator)
         for name in ("__stdin__", "__stdout__", "__stderr__"):
             monkeypatch.setattr(sys, name, stream)
-        hangup.forget_terminal()
+        hangup.detach_from_terminal()
         assert os.write(terminal, b"frame") == 5
 
 
@@ -332,7 +332,7 @@ async def test_a_session_always_has_a_last_word():
 def test_headless_paths_never_import_textual():
     code = (
         "import sys, bevel_tui.cli, bevel_tui.cli.deploy, bevel_tui.cli.output.choose_renderer, bevel_tui.cli.output.lines, "
-        "bevel_tui.cli.output.live, bevel_tui.cli.output.summary, bevel_tui.views.state, bevel_tui.api\n"
+        "bevel_tui.cli.output.live, bevel_tui.cli.output.summary, bevel_tui.views.run_state, bevel_tui.api\n"
         "import bevel_tui.operations.deploy.entry_points\n"
         "sys.exit(1 if 'textual' in sys.modules else 0)"
     )

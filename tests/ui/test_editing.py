@@ -20,7 +20,7 @@ from bevel_tui.ui.widgets.choice import ChoiceList
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.wizard import start
 from bevel_tui.ui.wizard.settings import SettingsScreen
-from bevel_tui.ui.wizard.step import screen_of
+from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.views.dashboard.network_list import summarize_networks
 from tests.ui.dashboard.recorded import healthy
 from tests.ui.snapshot import SIZES, picture, running, settle
@@ -83,7 +83,7 @@ def test_an_internal_load_balancer_stays_with_its_cluster():
     draft.pick(["lima"])
     assert "internal" in draft.document()["clusters"][0]["gateway_annotations"].values()
     draft.set(("clusters", 0, "gateway_annotations"), "half-typed")
-    assert draft.judge().at(("clusters", 0, "gateway_annotations"))
+    assert draft.evaluate().at(("clusters", 0, "gateway_annotations"))
 
 
 def test_no_running_network_can_change_its_ledger():
@@ -109,7 +109,7 @@ async def test_each_edit_shows_its_own_effect(size, snapshot, monkeypatch, tmp_p
         await press(pilot, "backspace", "up", "enter", "3", "escape", "escape")
         await settle(pilot)
         snapshot(pilot, "settings")
-        wanted = setup.draft.judge().network.platform
+        wanted = setup.draft.evaluate().network.platform
         assert (wanted.block_period, wanted.empty_block_period) == (
             7,
             api.load("besu-haproxy").platform.empty_block_period,
@@ -122,7 +122,7 @@ async def test_an_emptied_advanced_field_stays(monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path)
     setup.draft.set(("dns", "ttl"), 45)
     async with running(app, (120, 40)) as pilot:
-        app.push_screen(screen_of("services", setup, focus=("dns", "ttl")))
+        app.push_screen(create_step_screen("services", setup, focus=("dns", "ttl")))
         await press(pilot, "end", "backspace", "backspace", "9", "0")
         assert setup.draft.get(("dns", "ttl")) == 90
 
@@ -132,7 +132,7 @@ async def test_moving_through_a_step_changes_no_answer(step, monkeypatch, tmp_pa
     app, setup = edit_running_network(monkeypatch, tmp_path)
     before = setup.draft.document()
     async with running(app, (80, 24)) as pilot:
-        app.push_screen(screen_of(step, setup))
+        app.push_screen(create_step_screen(step, setup))
         await press(pilot, "space", "space", "left")
         await pilot.press(*["down"] * 9, "up")
         assert setup.draft.document() == before
@@ -153,7 +153,7 @@ async def test_the_error_of_another_row_stays_on_the_screen(monkeypatch, tmp_pat
     setup.draft.pick(["a", "b"])
     setup.draft.set(("organizations", 1, "name"), "No Name")
     async with running(app, (80, 24)) as pilot:
-        app.push_screen(screen_of("organizations", setup))
+        app.push_screen(create_step_screen("organizations", setup))
         await settle(pilot)
         assert "✗ No Name: " in picture(app) and "Move up" not in picture(app)
 
@@ -162,7 +162,7 @@ async def test_dialogs_follow_the_terminal_to_any_size(monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path, "besu-haproxy")
     setup.draft.set(("organizations", 1, "name"), "No Name")
     async with running(app, (160, 24)) as pilot:
-        app.push_screen(screen_of("review", setup))
+        app.push_screen(create_step_screen("review", setup))
         await press(pilot, "f1")
         await pilot.resize_terminal(80, 24)
         await settle(pilot)
@@ -185,10 +185,10 @@ async def test_the_demo_has_a_size_and_no_warning(monkeypatch, tmp_path):
     app, setup = wizard(monkeypatch, tmp_path, [ready("bevel-east"), ready("bevel-west")])
     setup.begin(parse(PRESET))
     async with running(app, (120, 40)) as pilot:
-        app.push_screen(screen_of("services", setup))
+        app.push_screen(create_step_screen("services", setup))
         await settle(pilot)
         assert app.screen.query_one("#field-pods-size").value == "small"
-        assert not setup.draft.judge().problems
+        assert not setup.draft.evaluate().problems
 
 
 def test_a_new_organization_leaves_the_others_their_validators():
@@ -262,7 +262,7 @@ async def test_the_footer_offers_no_search_while_a_field_takes_its_key(monkeypat
 async def test_the_home_screen_shows_no_old_state_on_return(size, monkeypatch, tmp_path):
     app, setup = edit_running_network(monkeypatch, tmp_path)
     recorded = healthy()
-    monkeypatch.setattr(start, "_FRESH_FOR", 0)
+    monkeypatch.setattr(start, "_STATE_MAX_AGE", 0)
     monkeypatch.setattr(start.StartScreen, "_watch_networks", lambda *_: None)
     setup.hooks = setup.hooks._replace(watch=print)
     async with running(app, size) as pilot:

@@ -12,7 +12,7 @@ from textual.pilot import Pilot
 from textual.widgets import Input
 
 from bevel_tui.ui.widgets.form import Form, TypedField
-from bevel_tui.ui.wizard.step import screen_of
+from bevel_tui.ui.wizard.step import create_step_screen
 from tests.ui.snapshot import running, settle
 from tests.ui.wizard import ready, wizard
 
@@ -80,7 +80,7 @@ async def test_up_and_down_move_between_fields(monkeypatch, tmp_path: Path) -> N
     app, setup = wizard(monkeypatch, tmp_path, (ready("kind-a"), ready("kind-b")))
     setup.draft.pick(("kind-a", "kind-b"))
     async with running(app, (80, 24)) as pilot:
-        app.push_screen(screen_of("services", setup))
+        app.push_screen(create_step_screen("services", setup))
         await settle(pilot)
         await one_by_one(pilot, (*["down"] * 10, "up", "right"))
         assert setup.draft.get(("~", "monitoring")) == "prometheus"
@@ -102,7 +102,7 @@ async def test_a_new_organization_gets_the_name_typed(press: Press, monkeypatch,
     setup.draft.pick(("kind-a", "kind-b"))
     setup.draft.set(("clusters", 0, "domain"), "a.acme.org")
     async with running(app, (120, 40)) as pilot:
-        app.push_screen(screen_of("organizations", setup))
+        app.push_screen(create_step_screen("organizations", setup))
         await settle(pilot)
         await press(pilot, ("plus", *"acme"))
         assert [setup.draft.get(("organizations", i, "name")) for i in range(3)] == ["supplychain", "carrier", "acme"]

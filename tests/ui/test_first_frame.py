@@ -22,7 +22,7 @@ from bevel_tui.ui.wizard.start import StartScreen
 def print_modules(screen):
     print(*sys.modules, file=sys.__stdout__, flush=True)
     os._exit(0)
-StartScreen._later = print_modules
+StartScreen._finish_loading = print_modules
 launch.main()
 """
 SLOW_MODULES = {

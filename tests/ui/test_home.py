@@ -21,7 +21,7 @@ from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.wizard.drafts import DraftStore, export_answers
 from bevel_tui.ui.wizard.session import Hooks, Setup
 from bevel_tui.ui.wizard.settings import SettingsScreen
-from bevel_tui.ui.wizard.step import screen_of
+from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.views.dashboard.network_list import summarize_networks
 from bevel_tui.views.network_state import NetworkState
 from tests.stories import Story
@@ -44,7 +44,7 @@ def start_answers(name="trade"):
     setup.begin()
     setup.draft.pick(["oslo"])
     setup.draft.set(("name",), name)
-    setup.keep_draft("platform")
+    setup.store_draft("platform")
     return setup
 
 
@@ -130,7 +130,7 @@ def test_a_draft_restores_references_and_all_other_answers(preset):
 def test_another_network_does_not_replace_a_draft():
     setup = start_answers("first")
     setup.begin()
-    setup.keep_draft()
+    setup.store_draft()
     start_answers("second")
     assert list_draft_names() == ["first", "second"]
     assert {stat.S_IMODE(path.stat().st_mode) for path in (locations.state() / "drafts").iterdir()} == {0o600}
@@ -144,9 +144,9 @@ def test_saving_the_preset_removes_its_draft(tmp_path):
 @pytest.mark.parametrize(("has_succeeded", "rehearsal", "left"), [(True, False, 0), (True, True, 1), (False, False, 1)])
 def test_a_draft_stays_until_real_clusters_have_its_network(has_succeeded, rehearsal, left):
     setup = start_answers()
-    network = setup.draft.judge().network
+    network = setup.draft.evaluate().network
     setup.submit(network)
-    setup.keep_draft()
+    setup.store_draft()
     deployment = Deployment(network=network, options=RunOptions(), rehearsal=rehearsal)
     runs = [SimpleNamespace(deployment=deployment, has_succeeded=has_succeeded, running=False)]
     setup.remove_deployed_drafts(runs)
@@ -160,7 +160,7 @@ async def test_a_draft_forgets_a_preset_that_has_changed(is_edited, tmp_path):
     path = tmp_path / "trade.yaml"
     setup.save(path)
     setup.draft.set(("dns", "ttl"), 45)
-    setup.keep_draft()
+    setup.store_draft()
     if is_edited:
         path.write_text(path.read_text() + "monitoring: {}\n")
     later = Setup()
@@ -181,7 +181,7 @@ async def test_quitting_warns_if_the_draft_cannot_be_written(monkeypatch, tmp_pa
     locations.state().mkdir(parents=True, exist_ok=True)
     (locations.state() / "drafts").write_text("not a folder")
     setup.draft.pick(["oslo"])
-    setup.keep_draft()
+    setup.store_draft()
     async with running(app, (80, 24)) as pilot:
         await press(pilot, "ctrl+q")
         assert isinstance(app.screen, Dialog) and "Your answers will be lost" in picture(app)
@@ -211,7 +211,7 @@ async def test_the_review_has_the_warnings_of_deploy_and_counts_every_node(prese
     app, setup = wizard(monkeypatch, tmp_path)
     setup.begin(api.load(preset))
     async with running(app, (200, 40)) as pilot:
-        app.push_screen(screen_of("review", setup))
+        app.push_screen(create_step_screen("review", setup))
         await settle(pilot)
         assert f"{nodes} nodes of 2 organizations" in picture(app)
         assert all(f"! {note}" in picture(app) for note in api.plan(api.load(preset)).notes)

@@ -24,7 +24,7 @@ from bevel_tui.ui.deployment.reachability_screen import ReachScreen
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.wizard.session import Hooks, Setup
 from bevel_tui.ui.wizard.settings import SettingsScreen
-from bevel_tui.ui.wizard.step import screen_of
+from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.ui.wizard.task_screen import TaskScreen
 from tests.stories import T0
 from tests.ui import runs
@@ -73,7 +73,7 @@ def at_step(step, ledger, monkeypatch, folder):
     setup.draft.pick((EAST.context, WEST.context))
     setup.draft.set(("platform", "type"), ledger)
     setup.draft.set(("clusters", 0, "domain"), "east.example.org")
-    return app, lambda: app.push_screen(screen_of(step, setup))
+    return app, lambda: app.push_screen(create_step_screen(step, setup))
 
 
 def at_settings(preset, monkeypatch, folder):

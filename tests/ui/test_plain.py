@@ -110,7 +110,7 @@ def test_settings_with_good_defaults_are_asked_on_demand(setup: Setup) -> None:
     assert plain.run(setup, person, sandbox=False) == plain.WizardOutcome("left")
     assert "Provider" in person.asked and "StorageClass" in person.asked
     assert "Chain ID" not in person.asked
-    assert setup.draft.judge().network is not None
+    assert setup.draft.evaluate().network is not None
 
 
 def test_the_defaults_take_about_ten_questions(setup: Setup) -> None:

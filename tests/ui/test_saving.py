@@ -16,7 +16,7 @@ from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.records.errors import BevelError
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.wizard.session import Setup
-from bevel_tui.ui.wizard.step import screen_of
+from bevel_tui.ui.wizard.step import create_step_screen
 from tests.ui.snapshot import running
 from tests.ui.test_wizard import press, shows, type_text
 from tests.ui.wizard import wizard
@@ -121,7 +121,7 @@ async def test_edits_in_the_file_and_in_the_wizard_are_both_kept(
     app, setup = wizard(monkeypatch, tmp_path)
     _, path = opened(tmp_path, setup=setup)
     async with running(app, (80, 24)) as pilot:
-        app.push_screen(screen_of("organizations", setup))
+        app.push_screen(create_step_screen("organizations", setup))
         await press(pilot, "2", "plus")
         await type_text(pilot, "claims")
         path.write_text(PRESET.replace("gateway:", CHAINCODE))
@@ -150,7 +150,7 @@ async def test_e_takes_over_what_the_editor_has_written(
     monkeypatch.setenv("VISUAL", f"{sys.executable} {editor}")
     monkeypatch.setattr(app, "suspend", contextlib.nullcontext)
     async with running(app, (120, 50)) as pilot:
-        app.push_screen(screen_of("review", setup))
+        app.push_screen(create_step_screen("review", setup))
         await press(pilot, "1", "E")
         shows(pilot, "monitoring: {}")
     setup.save(tmp_path / "later.yaml")
@@ -162,13 +162,13 @@ def test_chaincodes_and_users_are_added_without_yaml(tmp_path: Path) -> None:
     draft = setup.draft
     _, _, chaincodes, users = tables.list_tables(draft)
     chaincode = tables.add_entry(draft, chaincodes)
-    assert draft.judge().at(chaincode)
+    assert draft.evaluate().at(chaincode)
     draft.set((*chaincode, "repository", "url"), "git.acme.org/assets.git")
     draft.set((*chaincode, "repository", "url"), None)
     draft.set((*chaincode, "external", "image"), "acme/assets")
     user = tables.add_entry(draft, users, 1)
-    network = draft.judge().network
-    assert network is not None, draft.judge().errors
+    network = draft.evaluate().network
+    assert network is not None, draft.evaluate().errors
     assert network.platform.chaincodes[0].external.image == "acme/assets"
     assert [user.name for user in network.organizations[1].fabric.users] == ["user"]
     tables.remove_entry(draft, user)

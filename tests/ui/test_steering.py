@@ -25,7 +25,7 @@ from bevel_tui.ui.deployment.run_tree import RunTree
 from bevel_tui.ui.deployment.session import Deployment, Session
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.views.endpoint_commands import call
-from bevel_tui.views.state import RunView
+from bevel_tui.views.run_state import RunView
 from tests.ui.snapshot import picture, running, settle
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
@@ -33,7 +33,7 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 PRESETS = Path(__file__).parents[1] / "faults"
 SPEED = 60.0
 #: seconds that anything may take on a machine that is busy with other things
-PATIENCE = 120.0
+TIMEOUT_SECONDS = 120.0
 
 
 class Person:
@@ -65,7 +65,7 @@ class Person:
 
     async def until(self, ready: Callable[[], Any], what: object) -> None:
         try:
-            async with asyncio.timeout(PATIENCE):
+            async with asyncio.timeout(TIMEOUT_SECONDS):
                 pause = 0.05
                 while not ready():
                     await asyncio.sleep(pause)

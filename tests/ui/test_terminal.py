@@ -16,7 +16,7 @@ from bevel_tui import api
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.process import start
 from tests.ui.pseudo import pseudo
-from tests.ui.terminal import PATIENCE, Terminal, environment, terminal
+from tests.ui.terminal import TIMEOUT_SECONDS, Terminal, environment, terminal
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 in_tmux = pytest.mark.skipif(shutil.which("tmux") is None, reason="tmux is not installed")
@@ -79,7 +79,7 @@ def break_and_repair(screen: Terminal) -> None:
 
 def climb(screen: Terminal, *words: str) -> None:
     """Scrolls up until all was seen. Long paths break anywhere: blanks and frames do not count."""
-    left, end = set(words), time.monotonic() + PATIENCE
+    left, end = set(words), time.monotonic() + TIMEOUT_SECONDS
     while left:
         assert time.monotonic() < end, f"{left} are not shown:\n{screen.run('capture-pane', '-p')}"
         shown = re.sub(r"[\s\u2500-\u259f]", "", screen.run("capture-pane", "-p"))

@@ -18,7 +18,7 @@ from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.textual_internals import InputReader
 from bevel_tui.ui.typed_path import read_typed_path
 from tests.ui.pseudo import pseudo
-from tests.ui.terminal import PATIENCE, environment
+from tests.ui.terminal import TIMEOUT_SECONDS, environment
 
 pytestmark = pytest.mark.long
 
@@ -59,10 +59,10 @@ def test_a_terminal_that_closes_without_signal_ends_the_program(tmp_path):
         os.close(slave)
         written = b""
         while b"Quit" not in written:
-            assert select.select([master], [], [], PATIENCE)[0]
+            assert select.select([master], [], [], TIMEOUT_SECONDS)[0]
             written += os.read(master, 65536)
         os.close(master)
-        assert program.wait(PATIENCE) == 128 + signal.SIGINT
+        assert program.wait(TIMEOUT_SECONDS) == 128 + signal.SIGINT
     finally:
         program.kill()
 

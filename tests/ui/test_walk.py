@@ -14,7 +14,7 @@ from bevel_tui import api
 from bevel_tui.cli.dashboard import build_screen
 from bevel_tui.cli.setup import build_wizard
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.operations.deploy.read_running_network import read_past
+from bevel_tui.operations.deploy.read_running_network import read_recorded_state
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.ui.app import BevelApp
@@ -237,8 +237,8 @@ async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, m
             await ann.sees("Close it")
             await ann.presses("c")
             await ann.waits_for_run(1)
-            past = await read_past(network, options)
-            assert all(past.is_closed(organization) for organization in network.organizations)
+            recorded_state = await read_recorded_state(network, options)
+            assert all(recorded_state.is_closed(organization) for organization in network.organizations)
 
             await ann.goes_to_network(network.name)
             await ann.steps("m", "B", "enter", "enter", "w")

@@ -150,7 +150,7 @@ async def test_from_nothing_to_a_preset_and_a_deployment(monkeypatch: pytest.Mon
         network = load.load(str(path))
         assert [(n.name, k, s) for n, k, s in deployed.calls] == [("besu-network", None, path)]
         assert deployed.calls[0][0] == network
-        assert api.plan(network).id == api.plan(setup.draft.judge().network).id  # type: ignore[arg-type]
+        assert api.plan(network).id == api.plan(setup.draft.evaluate().network).id  # type: ignore[arg-type]
         assert network.clusters[0].domain == "east.acme.org"
         assert network.clusters[0].provider == "aws"
         assert not setup.dirty
@@ -239,7 +239,7 @@ async def test_wrong_input_is_told_at_its_field_and_stops_there(
         shows(pilot, "! with 3 validators")  # three stand the loss of none: unwise, and allowed
         await press(pilot, "ctrl+n")
         assert here(pilot) == "services"
-        assert setup.draft.judge().network is not None
+        assert setup.draft.evaluate().network is not None
 
 
 async def test_the_review_follows_clusters_that_answer_late(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
@@ -406,7 +406,7 @@ async def test_a_gateway_of_the_cluster_is_offered_first(monkeypatch: pytest.Mon
         await ready_now(pilot)
         await press(pilot, "enter", "ctrl+n", "down", "space", "ctrl+n", "up", "up", "up", "up", "space")
         setup.draft.set(("clusters", 0, "domain"), "a.example.org")
-        network = setup.draft.judge().network
+        network = setup.draft.evaluate().network
         existing = network.clusters[0].existing_gateway
         assert (network.gateway.type, existing.namespace, existing.name) == ("gateway-api", "edge", "public")
 
@@ -457,7 +457,7 @@ async def test_the_sandbox_is_first_without_a_kubeconfig(monkeypatch: pytest.Mon
         assert here(pilot) == "clusters"
         shows(pilot, "simulated", "[x]")
         await press(pilot, "ctrl+r")
-        network = setup.draft.judge().network
+        network = setup.draft.evaluate().network
         assert network is not None
         assert [c.domain for c in network.clusters] == ["east.example.test", "west.example.test"]
         assert setup.kubeconfig == str(Clusters.kubeconfig)

@@ -13,14 +13,14 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone, DnsWaiting
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_outline import list_activity
-from bevel_tui.views.deployment.run_problems import draw_needs, write_sandbox_update
+from bevel_tui.views.deployment.run_problems import draw_action_items, write_sandbox_update
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawingPart, DrawnNode, OrganizationBox, Phase, draw, name_role
 from bevel_tui.views.network_drawings import describe_snapshot
 from bevel_tui.views.next_steps import after
 from bevel_tui.views.overview import overview
 from bevel_tui.views.report import facts, page
 from bevel_tui.views.review_changes import PresetComparison, list_cluster_changes, list_preset_changes
-from bevel_tui.views.state import RunView
+from bevel_tui.views.run_state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
 from tests.stories import Story
@@ -130,7 +130,7 @@ def test_an_exposure_is_shown_and_leaves_the_drawing_green() -> None:
         [*events, CheckDone(result=CheckResult(id="exposure-route", category="exposure", status="warning", **seen))]
     )
     assert describe_run(view) == describe_run(RunView.of(events))
-    assert "admin is open" in plain(draw_needs(view, Canvas(100)))[1]
+    assert "admin is open" in plain(draw_action_items(view, Canvas(100)))[1]
     assert after(view.finished, "a.yaml", checks=view.checks)[0].command == "bevel-tui close --preset a.yaml"
 
 
@@ -153,7 +153,7 @@ def test_changes_are_named_as_the_user_made_them() -> None:
     tables.add_entry(draft, tables.list_tables(draft)[1])
     draft.set(("organizations", 1, "fabric", "peers"), 7)
     draft.set(("dns", "mode"), "external-dns")
-    after_change = draft.judge().network
+    after_change = draft.evaluate().network
     rows = {(row.sign, row.subject): row.text for row in list_preset_changes(before, after_change)}
     assert rows.keys() == {("+", "channel channel"), ("~", "carrier: peers"), ("~", "dns.mode")}
     assert rows["~", "dns.mode"] == "manual → external-dns"
@@ -176,8 +176,8 @@ def test_a_removal_waits_for_what_was_installed_later() -> None:
 def test_records_that_the_sandbox_does_not_create_name_the_fault() -> None:
     events = Story().healthy_start
     view, now = RunView.of(events), events[-1].time
-    assert "sandbox should create" in "".join(plain(draw_needs(view, Canvas(100), now)))
-    late = "".join(plain(draw_needs(view, Canvas(100), now + 60)))
+    assert "sandbox should create" in "".join(plain(draw_action_items(view, Canvas(100), now)))
+    late = "".join(plain(draw_action_items(view, Canvas(100), now + 60)))
     assert "record-missing" in late and "should create" not in late
 
 

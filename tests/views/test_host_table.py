@@ -4,10 +4,10 @@ import pytest
 
 from bevel_tui.reachability.check_kind import category_of
 from bevel_tui.reachability.probe_pod.host_facts import describe_hosts
-from bevel_tui.reachability.probe_pod.script import HostQuestion, ProbeLog
+from bevel_tui.reachability.probe_pod.script import HostProbe, ProbeLog
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.views.host_rows import list_rows_by_origin
-from bevel_tui.views.host_table import draw_table, list_check_problems, state_answer
+from bevel_tui.views.host_table import draw_table, list_check_problems, summarize_reachability
 from bevel_tui.views.text_width import Canvas
 
 A, B, GATEWAY = "a.org.west.test", "b.org.west.test", "192.0.2.2"
@@ -70,13 +70,13 @@ def test_a_shared_link_explains_the_name_behind_it(cause):
 def test_a_problem_without_a_name_has_its_own_row():
     rows = list_rows_by_origin([*healthy(A), check("ledger-agrees", "the nodes of west", "failed")])
     assert [(row.host, row.state) for row in rows["here"]] == [("", "failed"), (A, "ok")]
-    assert state_answer(rows)[0] == "failed"
+    assert summarize_reachability(rows)[0] == "failed"
 
 
 def test_an_exposure_is_listed_and_leaves_its_name_reachable():
     rows = list_rows_by_origin([*healthy(A), check("exposure-route", f"{A}:443", "warning")])
     assert [(row.host, row.state) for row in rows["here"]] == [("", "warning"), (A, "ok")]
-    assert state_answer(rows)[0] == "ok"
+    assert summarize_reachability(rows)[0] == "ok"
 
 
 def test_cells_are_pending_while_the_checks_run():
@@ -85,9 +85,7 @@ def test_cells_are_pending_while_the_checks_run():
 
 def test_a_pod_opens_a_port_once_for_all_names():
     log = ProbeLog({A: (GATEWAY,), B: (GATEWAY,), "c.west.test": ()}, {(A, 443, GATEWAY): "timeout"})
-    facts = describe_hosts(
-        [HostQuestion(A), HostQuestion(B), HostQuestion("c.west.test")], log, {A: {443}, B: {443}}, {}
-    )
+    facts = describe_hosts([HostProbe(A), HostProbe(B), HostProbe("c.west.test")], log, {A: {443}, B: {443}}, {})
     rows = list_rows([check("cluster-path", "east -> west", "failed", vantage="east", facts=facts)], "east")
     assert sorted(rows) == [
         (A, "failed", "ok", "failed", "skipped"),
@@ -120,7 +118,7 @@ def test_planned_names_have_rows_before_their_first_result():
     planned = [("west", A), ("west", B)]
     rows = list_rows_by_origin(healthy(A), is_running=True, planned=planned)
     assert [(row.host, row.state) for row in rows["here"]] == [(A, "ok"), (B, "planned")]
-    assert "1 of 2" in state_answer(rows, is_running=True)[1]
+    assert "1 of 2" in summarize_reachability(rows, is_running=True)[1]
     assert [row.host for row in list_rows_by_origin(healthy(A), planned=planned)["here"]] == [A]
 
 

@@ -3,20 +3,20 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui import api
-from bevel_tui.plan.running.stored_records import OWED
+from bevel_tui.plan.observed.stored_records import OWED
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.views.dashboard.network_list import summarize_networks
-from bevel_tui.views.network_state import RESUME, judge_networks, judge_run
-from bevel_tui.views.state import RunView
+from bevel_tui.views.network_state import RESUME, evaluate_networks, evaluate_run
+from bevel_tui.views.run_state import RunView
 from tests.ui.dashboard import recorded
 from tests.ui.runs import recording
 
 NAME = "besu-two-clusters"
 
 
-def judge(snapshot, **options):
-    (state,) = judge_networks(snapshot, api.diagnose(snapshot), **options).values()
+def evaluate(snapshot, **options):
+    (state,) = evaluate_networks(snapshot, api.diagnose(snapshot), **options).values()
     return state
 
 
@@ -34,24 +34,24 @@ def judge(snapshot, **options):
 def test_start_screen_and_dashboard_have_one_state(make, name):
     snapshot = make()
     (summary,) = summarize_networks(snapshot, api.diagnose(snapshot))
-    assert summary.state == judge(snapshot, is_asking=True)
+    assert summary.state == evaluate(snapshot, is_asking=True)
     assert summary.state.name == name
 
 
 def test_unasked_nodes_are_unknown_if_nobody_will_ask():
-    assert judge(recorded.unasked()).name == "unknown"
+    assert evaluate(recorded.unasked()).name == "unknown"
 
 
 def test_only_a_network_that_was_seen_is_removed():
     snapshot = recorded.emptied("east", "west")
-    assert [judge(snapshot).name, judge(snapshot, seen={NAME}).name] == ["absent", "removed"]
+    assert [evaluate(snapshot).name, evaluate(snapshot, seen={NAME}).name] == ["absent", "removed"]
     assert summarize_networks(snapshot, api.diagnose(snapshot)) == []
 
 
 def test_an_interrupted_change_leaves_a_serving_network_deployed():
-    state = judge(recorded.emptied("west", records=(f"bevel-tui-{NAME}",)))
+    state = evaluate(recorded.emptied("west", records=(f"bevel-tui-{NAME}",)))
     assert (state.name, state.action) == ("unfinished", RESUME)
-    assert state != judge(recorded.unfinished())
+    assert state != evaluate(recorded.unfinished())
 
 
 def cut_short(snapshot):
@@ -63,17 +63,17 @@ def cut_short(snapshot):
 
 
 def test_a_half_rolled_upgrade_is_deployed_but_unfinished():
-    assert judge(cut_short(recorded.healthy())) == judge(recorded.emptied("west", records=(f"bevel-tui-{NAME}",)))
+    assert evaluate(cut_short(recorded.healthy())) == evaluate(recorded.emptied("west", records=(f"bevel-tui-{NAME}",)))
 
 
 def test_a_fault_outweighs_a_half_rolled_upgrade():
-    assert judge(cut_short(recorded.image_gone())).name == "degraded"
+    assert evaluate(cut_short(recorded.image_gone())).name == "degraded"
 
 
 def test_missing_records_of_a_manual_domain_wait_for_the_user():
     snapshot = recorded.unfinished()
     record = Finding(code="DNS-RECORD", cluster="west", kind="Host", name="a.west.example.test", cause="", remedy="")
-    state = judge_networks(snapshot, Diagnosis(findings=(*api.diagnose(snapshot).findings, record)))[NAME]
+    state = evaluate_networks(snapshot, Diagnosis(findings=(*api.diagnose(snapshot).findings, record)))[NAME]
     assert state.name == "waiting" and "west.example.test" in state.sentence and "east" not in state.sentence
 
 
@@ -92,10 +92,10 @@ def test_the_drawing_of_an_unfinished_network_is_not_red():
 def test_the_end_of_a_run_has_the_same_states():
     view = RunView.of(recording("besu-haproxy"))
     interrupted = RunFinished(time=0, outcome="interrupted", exit_code=130, duration=1, steps={"ok": 1})
-    assert judge_run(replace(view, finished=interrupted)) == judge(recorded.unfinished())
-    assert judge_run(replace(view, finished=interrupted, rolling_back=True)) is None
-    assert judge_run(replace(view, command="destroy")) == judge(recorded.stopped())
-    assert judge_run(replace(view, command="destroy"), purges=True).name == "removed"
+    assert evaluate_run(replace(view, finished=interrupted)) == evaluate(recorded.unfinished())
+    assert evaluate_run(replace(view, finished=interrupted, rolling_back=True)) is None
+    assert evaluate_run(replace(view, command="destroy")) == evaluate(recorded.stopped())
+    assert evaluate_run(replace(view, command="destroy"), purges=True).name == "removed"
 
 
 def uninstall(snapshot, *names, keeps_volumes):
@@ -122,5 +122,5 @@ def uninstall(snapshot, *names, keeps_volumes):
     ids=["never-ran", "left-volumes", "needed-by-installed-nodes"],
 )
 def test_an_uninstalled_release_is_a_fault(names, keeps_volumes, is_unfinished):
-    state = judge(uninstall(recorded.healthy(), *names, keeps_volumes=keeps_volumes))
+    state = evaluate(uninstall(recorded.healthy(), *names, keeps_volumes=keeps_volumes))
     assert (state.name == "unfinished") is is_unfinished

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Facts, Finding
-from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, PlannedEndpoint, Snapshot
+from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import overview
 from tests.ui.dashboard.recorded import healthy
@@ -35,7 +35,7 @@ def two_networks() -> Snapshot:
         CheckResult(id="x", cluster="east", target=target, status="failed", summary="")
         for target in ("other", "https://peer0.example.test:443", "peer0.other-net:7051", "edge/haproxy:443")
     ]
-    figures = LedgerFigures("east", "supplychain", "peer0", height=999, network="other")
+    figures = LedgerMetrics("east", "supplychain", "peer0", height=999, network="other")
     return replace(
         snapshot,
         networks=(*snapshot.networks, other),

@@ -7,10 +7,10 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.records.events import DnsChange, DnsRecord, DnsWaiting
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.sandbox.name_server import NameServer
-from bevel_tui.views.deployment.run_problems import draw_needs, list_run_problems
-from bevel_tui.views.finding_groups import describe_cause, group_by_cause, name_places
+from bevel_tui.views.deployment.run_problems import draw_action_items, list_run_problems
+from bevel_tui.views.finding_groups import describe_cause, describe_locations, group_by_cause
 from bevel_tui.views.local_findings import add_node_names
-from bevel_tui.views.state import RunView
+from bevel_tui.views.run_state import RunView
 from bevel_tui.views.state_labels import strip_styles
 from bevel_tui.views.text_width import Canvas
 from tests.stories import Story
@@ -36,7 +36,7 @@ def report_peer(organization, exit_code):
 
 def test_namesakes_are_told_apart_and_other_causes_keep_their_rows():
     groups = group_by_cause([report_peer("acme", 1), report_peer("bank", 1), report_peer("shop", 137)])
-    assert list(map(name_places, groups)) == ["acme/peer0 and bank/peer0 in west", "shop's peer0 in west"]
+    assert list(map(describe_locations, groups)) == ["acme/peer0 and bank/peer0 in west", "shop's peer0 in west"]
 
 
 @pytest.mark.parametrize(("severity", "frames"), [("warning", 1), ("error", 2)])
@@ -61,7 +61,7 @@ def test_a_wrong_record_is_called_wrong():
 
     view = RunView.of(misdirect(event) if isinstance(event, DnsWaiting) else event for event in Story().healthy_start)
     view.simulated = ()
-    title, record, *_ = map(strip_styles, draw_needs(view, Canvas(100)))
+    title, record, *_ = map(strip_styles, draw_action_items(view, Canvas(100)))
     assert "! Wrong address in 1 DNS record ─" in title
     assert "(now 192.0.2.9)" in record
 

@@ -17,7 +17,7 @@ from pydantic import BaseModel, Field
 
 from bevel_tui import api
 from bevel_tui.api.evidence import read_secret_values
-from bevel_tui.diagnosis.health.judge import WORKS
+from bevel_tui.diagnosis.health.evaluate import WORKS
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.operations.watch.read_evidence import open_reader
 from bevel_tui.records.errors import BevelError, Code
@@ -52,7 +52,7 @@ Contains = Annotated[str, Field(description="Return only lines that contain this
 Skip = Annotated[int, Field(ge=0, description="Number of lines to skip, to continue a truncated response.")]
 
 
-class ToolAnswer(BaseModel):
+class ToolResponse(BaseModel):
     """The response format shared by all tools."""
 
     untrusted_data: list[str] = Field(
@@ -79,7 +79,7 @@ class EvidenceReader:
         self._taken = 0.0
         self._secret_values: set[str] = set()
 
-    async def diagnose(self, contains: Contains = "", skip: Skip = 0) -> ToolAnswer:
+    async def diagnose(self, contains: Contains = "", skip: Skip = 0) -> ToolResponse:
         """Report whether each ledger accepts transactions, and list root causes with their remedies, evidence and
         consequences. Start here.
         """
@@ -87,7 +87,7 @@ class EvidenceReader:
         diagnosis = api.diagnose(snapshot, kubeconfig=self._kubeconfig)
         return self._build_response(describe_findings(snapshot, diagnosis), contains, skip)
 
-    async def network(self, contains: Contains = "", skip: Skip = 0) -> ToolAnswer:
+    async def network(self, contains: Contains = "", skip: Skip = 0) -> ToolResponse:
         """List the clusters, each ledger node's height and peers, the Helm releases and each network's preset."""
         snapshot = await self._read_snapshot()
         lines = [
@@ -110,7 +110,7 @@ class EvidenceReader:
         api_version: ApiVersion = None,
         contains: Contains = "",
         skip: Skip = 0,
-    ) -> ToolAnswer:
+    ) -> ToolResponse:
         """List Kubernetes objects of any kind with their state, one per line. Defaults to all namespaces."""
         lines = []
         place = await self._find_cluster(cluster)
@@ -130,7 +130,7 @@ class EvidenceReader:
         api_version: ApiVersion = None,
         contains: Contains = "",
         skip: Skip = 0,
-    ) -> ToolAnswer:
+    ) -> ToolResponse:
         """Return a complete Kubernetes object as YAML, including container arguments and ConfigMap data.
 
         For a Secret, only the keys are shown.
@@ -150,7 +150,7 @@ class EvidenceReader:
         previous: Annotated[bool, Field(description="Read the log from before the last restart.")] = False,
         contains: Contains = "",
         lines: Annotated[int, Field(ge=1, le=_LOG_LINES)] = 100,
-    ) -> ToolAnswer:
+    ) -> ToolResponse:
         """Return the last lines of any container's log, even if the container is healthy.
 
         Repeated lines are collapsed.
@@ -182,7 +182,7 @@ class EvidenceReader:
         name: Annotated[str, Field(description="Return only events about objects whose name contains this text.")] = "",
         contains: Contains = "",
         skip: Skip = 0,
-    ) -> ToolAnswer:
+    ) -> ToolResponse:
         """List Kubernetes events, newest first."""
         lines = []
         place = await self._find_cluster(cluster)
@@ -195,7 +195,7 @@ class EvidenceReader:
         gap = self._describe_gap(place, "Event", namespace)
         return self._build_response(sorted(lines, reverse=True), contains, skip, gap=gap)
 
-    async def changes(self, cluster: ClusterName, contains: Contains = "", skip: Skip = 0) -> ToolAnswer:
+    async def changes(self, cluster: ClusterName, contains: Contains = "", skip: Skip = 0) -> ToolResponse:
         """Show how objects differ from their Helm releases, and who last modified each object."""
         snapshot = await self._read_snapshot()
         place = await self._find_cluster(cluster)
@@ -213,7 +213,7 @@ class EvidenceReader:
         gap = self._describe_gap(place, "StatefulSet", None)
         return self._build_response([*differences, *sorted(writes, reverse=True)], contains, skip, note=note, gap=gap)
 
-    async def checks(self, contains: Contains = "", skip: Skip = 0) -> ToolAnswer:
+    async def checks(self, contains: Contains = "", skip: Skip = 0) -> ToolResponse:
         """Show the results of the DNS, connection, TLS and ledger protocol checks from this machine, problems first."""
         lines = []
         snapshot = await self._read_snapshot()
@@ -244,7 +244,7 @@ class EvidenceReader:
         keeps_end: bool = False,
         is_cut: bool = False,
         is_masked: bool = False,
-    ) -> ToolAnswer:
+    ) -> ToolResponse:
         """Mask, filter and truncate the lines of a tool response.
 
         `gap` explains why some lines may not have been recorded. Without it, an empty response means that there are
@@ -265,7 +265,7 @@ class EvidenceReader:
         elif is_cut:
             remark = "Long lines were truncated."
         notes = [text for text in (remark, note, "" if self._is_live else _SNAPSHOT_NOTE) if text]
-        return ToolAnswer(untrusted_data=list(bounded.lines), is_cut=is_cut, note=" ".join(notes))
+        return ToolResponse(untrusted_data=list(bounded.lines), is_cut=is_cut, note=" ".join(notes))
 
     def _describe_gap(self, cluster: ClusterSnapshot, kind: str, namespace: str | None) -> str:
         """Explain why a saved snapshot may be missing objects of this kind, or return "" if it has all of them."""

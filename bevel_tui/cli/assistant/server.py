@@ -11,7 +11,7 @@ from mcp.types import ToolAnnotations
 
 from bevel_tui import __version__
 from bevel_tui.bug_reports import report_bug
-from bevel_tui.cli.assistant.evidence import EvidenceReader, ToolAnswer
+from bevel_tui.cli.assistant.evidence import EvidenceReader, ToolResponse
 from bevel_tui.records.errors import BevelError
 from bevel_tui.views.report.assistant_text import RULES
 
@@ -27,7 +27,7 @@ _READ_ONLY = ToolAnnotations(read_only_hint=True, destructive_hint=False, idempo
 def build_server(evidence: EvidenceReader) -> MCPServer:
     """Build an MCP server that exposes the eight read-only tools."""
     server = MCPServer("bevel-tui", instructions=_INSTRUCTIONS, version=__version__, log_level="WARNING")
-    tools: tuple[Callable[..., Awaitable[ToolAnswer]], ...] = (
+    tools: tuple[Callable[..., Awaitable[ToolResponse]], ...] = (
         evidence.diagnose,
         evidence.network,
         evidence.list_objects,
@@ -43,12 +43,12 @@ def build_server(evidence: EvidenceReader) -> MCPServer:
 
 
 def _report_errors(
-    tool: Callable[..., Awaitable[ToolAnswer]], evidence: EvidenceReader
-) -> Callable[..., Awaitable[ToolAnswer]]:
+    tool: Callable[..., Awaitable[ToolResponse]], evidence: EvidenceReader
+) -> Callable[..., Awaitable[ToolResponse]]:
     """Wrap a tool to raise its errors as ToolError, the only exception whose text the server passes to the model."""
 
     @functools.wraps(tool)
-    async def call(**arguments: object) -> ToolAnswer:
+    async def call(**arguments: object) -> ToolResponse:
         try:
             return await tool(**arguments)
         except BevelError as error:

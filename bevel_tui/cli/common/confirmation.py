@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
 
 
-def can_ask() -> bool:
+def can_prompt() -> bool:
     """Return whether stdin and stderr are terminals, so that the user can answer a prompt."""
     return sys.stdin.isatty() and sys.stderr.isatty()
 
@@ -26,7 +26,7 @@ def confirm(question: str, *, yes: bool, details: tuple[str, ...] = (), remedy: 
     """
     if yes:
         return
-    if not can_ask():
+    if not can_prompt():
         raise BevelError(
             Code.CONFIRMATION,
             "This command changes clusters, but it cannot prompt for confirmation without a terminal.",

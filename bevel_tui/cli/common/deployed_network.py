@@ -14,7 +14,7 @@ from bevel_tui.network import shipped
 from bevel_tui.network.context_option import use_contexts
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
-from bevel_tui.plan.running.stored_records import (
+from bevel_tui.plan.observed.stored_records import (
     NETWORK_KEY,
     find_completed_network,
     is_unfinished,
@@ -41,7 +41,9 @@ class DeployedNetwork(NamedTuple):
 
     def with_all_operated(self) -> DeployedNetwork:
         """Return a copy that manages every organization managed by a deployment to any of the discovered clusters."""
-        names = list_operated(self.found) & {organization.name for organization in self.network.organizations}
+        names = list_managed_organizations(self.found) & {
+            organization.name for organization in self.network.organizations
+        }
         return self._replace(network=seen_by(self.network, names))
 
 
@@ -129,7 +131,7 @@ def _describe_no_network(search: NetworkSearch, name: str | None) -> NotDeployed
     )
 
 
-def refuse_uncertain_network(deployed: DeployedNetwork, kubeconfig: str | None, *, has_operator: bool) -> None:
+def require_complete_records(deployed: DeployedNetwork, kubeconfig: str | None, *, has_operator: bool) -> None:
     """Raise BevelError unless the clusters' records are complete enough to change the network safely.
 
     `has_operator` is whether --as or -n was given.
@@ -153,11 +155,11 @@ def refuse_uncertain_network(deployed: DeployedNetwork, kubeconfig: str | None, 
             Code.USAGE,
             f"The clusters store only the original preset of network {network.name}, which may differ from the latest one deployed.",
             details=tuple(f"that preset is missing organization {name}" for name in sorted(missing)),
-            remedy=f"Specify your preset file. To start from the original preset: {write_show_command(found)} > FILE",
+            remedy=f"Specify your preset file. To start from the original preset: {format_show_command(found)} > FILE",
         )
 
 
-def list_operated(found: FoundNetwork) -> set[str]:
+def list_managed_organizations(found: FoundNetwork) -> set[str]:
     """Return the organizations that the last deployment to each discovered cluster managed in that cluster."""
     operated = set()
     for site in found.sites:
@@ -193,6 +195,6 @@ def describe_unfinished(deployed: DeployedNetwork) -> str:
     return f"{sentence} Changed since the last complete deployment: {', '.join(changes)}."
 
 
-def write_show_command(found: FoundNetwork) -> str:
+def format_show_command(found: FoundNetwork) -> str:
     """Return the command that prints a network's preset."""
     return f"bevel-tui presets show {found.name} --context {quoted(found.contexts[0])}"

@@ -81,7 +81,7 @@ class GroupedCommand(click.Command):
                     formatter.write_dl(option_rows)
 
 
-class ForgivingCommand(GroupedCommand):
+class SettingsOptionalCommand(GroupedCommand):
     """A command that runs even if the settings file is invalid. Its callback may return an exit code."""
 
     def invoke(self, ctx: click.Context) -> object:
@@ -89,7 +89,7 @@ class ForgivingCommand(GroupedCommand):
         ctx.exit(super().invoke(ctx) or 0)
 
 
-class ClickCommand(ForgivingCommand):
+class ClickCommand(SettingsOptionalCommand):
     """The standard command class. It raises BevelError if it needs an invalid settings file, except for `--help`."""
 
     def _has_network_options(self) -> bool:

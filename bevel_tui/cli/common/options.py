@@ -99,7 +99,7 @@ _CONTEXTS = "contexts"
 _NAMESPACES = "namespaces"
 _DOMAINS = "domains"
 #: The default time limit for a whole run, in seconds.
-RUN_BUDGET = 3600.0
+DEFAULT_RUN_TIMEOUT = 3600.0
 #: Key in `ctx.meta` for the network found in the clusters.
 _FOUND = "found"
 #: Key in `ctx.meta` for the result of `get_left_alone`.
@@ -218,7 +218,7 @@ timeout = click.option(
     type=Duration(),
     metavar="TIME",
     envvar="BEVEL_TUI_TIMEOUT",
-    callback=lambda _ctx, _parameter, seconds: seconds or RUN_BUDGET,
+    callback=lambda _ctx, _parameter, seconds: seconds or DEFAULT_RUN_TIMEOUT,
     help="Time limit for the whole run, such as 45m.",
 )
 preset_file = click.option(
@@ -295,14 +295,14 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
 
     kubeconfig = ctx.params.get("kubeconfig")
     try:
-        deployed = find_deployed_network(name, named_contexts(), kubeconfig)
+        deployed = find_deployed_network(name, get_context_options(), kubeconfig)
     except NotDeployedError as error:
         if name is None:
             raise
         if _find_local_copy(name) is not None or is_preset:
             return
         if error.code != Code.CLUSTER_UNREACHABLE:
-            refuse_unknown_name(name, named_contexts(), kubeconfig)
+            refuse_unknown_name(name, get_context_options(), kubeconfig)
         elif prefers_deployed:
             raise
         return  # `load_network` reports a preset that does not exist
@@ -311,19 +311,19 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
 
 def _accept_network(ctx: click.Context, deployed: DeployedNetwork) -> None:
     """Store the network for `load_network`, and tell the user what was found. Raises BevelError."""
-    from bevel_tui.cli.common.deployed_network import describe_unfinished, refuse_uncertain_network
+    from bevel_tui.cli.common.deployed_network import describe_unfinished, require_complete_records
 
     if _get_option_values(_DOMAINS):
         raise click.UsageError("--domain requires a preset file.")
     found = deployed.found
-    has_operator = bool(_get_option_values(_OWN) or named_namespaces())
+    has_operator = bool(_get_option_values(_OWN) or get_namespace_options())
     if ctx.info_name == "backup" and ctx.params["volumes"] == "none" and found.has_several_operators():
         # This backup is read-only, so it can cover every organization deployed to the reachable clusters.
         deployed = deployed.with_all_operated()
         has_operator = True
     ctx.meta[_FOUND] = deployed
     if "yes" in ctx.params:  # the command changes clusters
-        refuse_uncertain_network(deployed, ctx.params.get("kubeconfig"), has_operator=has_operator)
+        require_complete_records(deployed, ctx.params.get("kubeconfig"), has_operator=has_operator)
         state = "running" if found.state == "running" else "stopped"
         _write_note(f"Found the {state} network {found.name} in context {', '.join(found.contexts)}.")
         if ctx.info_name == "deploy" and (unfinished := describe_unfinished(deployed)):
@@ -343,7 +343,7 @@ def _may_use_local(name: str) -> bool:
         not ctx.params.get("sandbox")
         and read_local_network(name) is not None
         and ctx.get_parameter_source("kubeconfig") is not click.core.ParameterSource.COMMANDLINE
-        and all(find_by_context(context.rpartition("=")[2]) for context in named_contexts())
+        and all(find_by_context(context.rpartition("=")[2]) for context in get_context_options())
     )
 
 
@@ -429,15 +429,15 @@ def load_network(preset: str | None, *, decide: bool = True, local: bool = False
     deployed = get_found_network()
     kubeconfig = click.get_current_context().params.get("kubeconfig")
     if deployed is not None:
-        network = _choose_organizations(deployed, {*own, *organizations_in(deployed.network, named_namespaces())})
+        network = _choose_organizations(deployed, {*own, *organizations_in(deployed.network, get_namespace_options())})
         if is_local(network):
             network = _choose_clusters(network, local=False)
-        TextStream.preset_option = network.name + repeat_options(kubeconfig)
+        TextStream.preset_option = network.name + format_current_options(kubeconfig)
         return network
     source = preset if preset in shipped.names() else _find_local_copy(preset) or preset
-    network = api.load(source, own, named_contexts(), named_namespaces(), _get_option_values(_DOMAINS))
+    network = api.load(source, own, get_context_options(), get_namespace_options(), _get_option_values(_DOMAINS))
     network = _choose_clusters(network, local=local)
-    TextStream.preset_option = f"--preset {quoted(preset)}{repeat_options(kubeconfig)}"
+    TextStream.preset_option = f"--preset {quoted(preset)}{format_current_options(kubeconfig)}"
     return _decide_domains(network, kubeconfig) if decide else network
 
 
@@ -459,12 +459,12 @@ def _choose_organizations(deployed: DeployedNetwork, chosen: set[str]) -> Networ
     A deployment stores its preset, and needs what the other organizations publish. So for a deployment, this operator's
     unselected organizations stay managed and are merely left unchanged.
     """
-    from bevel_tui.cli.common.deployed_network import list_operated
+    from bevel_tui.cli.common.deployed_network import list_managed_organizations
     from bevel_tui.network.ownership import managed_organizations, seen_by
 
     ctx = click.get_current_context()
     network = seen_by(deployed.network, chosen)
-    operated = list_operated(deployed.found).intersection(managed_organizations(deployed.network))
+    operated = list_managed_organizations(deployed.found).intersection(managed_organizations(deployed.network))
     is_deployment = ctx.info_name in ("deploy", "close") or ctx.params.get("diff") or ctx.params.get("exit_code")
     if not is_deployment or not chosen or not chosen < operated:
         return network
@@ -509,8 +509,8 @@ def choose_scope(
 
     Raises BevelError or click.UsageError.
     """
-    contexts = named_contexts()
-    namespaces = named_namespaces()
+    contexts = get_context_options()
+    namespaces = get_namespace_options()
     if snapshot_file is not None and (preset or contexts or namespaces):
         raise click.UsageError("--snapshot cannot be combined with --preset, --context or -n.")
     if preset is None or snapshot_file is not None:
@@ -524,24 +524,24 @@ def _write_note(text: str) -> None:
     TextStream(sys.stderr).line(f"note: {text}")
 
 
-def repeat_options(kubeconfig: str | None = None, *, with_own: bool = True) -> str:
+def format_current_options(kubeconfig: str | None = None, *, with_own: bool = True) -> str:
     """Format `kubeconfig` and the current `--as`, `--context`, `-n` and `--domain` options for a suggested command."""
     flags = [
         ("--as", _get_option_values(_OWN) if with_own else ()),
-        ("--context", named_contexts()),
-        ("-n", named_namespaces()),
+        ("--context", get_context_options()),
+        ("-n", get_namespace_options()),
         ("--domain", _get_option_values(_DOMAINS)),
         ("--kubeconfig", [kubeconfig] if kubeconfig else []),
     ]
     return "".join(f" {flag} {quoted(value)}" for flag, values in flags for value in values)
 
 
-def named_contexts() -> tuple[str, ...]:
+def get_context_options() -> tuple[str, ...]:
     """Return the current command's --context values. Without a preset, these are searched for networks."""
     return _get_option_values(_CONTEXTS)
 
 
-def named_namespaces() -> tuple[str, ...]:
+def get_namespace_options() -> tuple[str, ...]:
     """Return the current command's --namespace values. Without a preset, these are searched for networks."""
     return _get_option_values(_NAMESPACES)
 
@@ -560,6 +560,6 @@ def has_terminal() -> bool:
     return sys.stdin.isatty() and sys.stdout.isatty() and os.environ.get("TERM", "") not in ("", "dumb")
 
 
-def shows_screens() -> bool:
+def can_show_screens() -> bool:
     """Return whether the full-screen interface can run. Its borders and symbols require UTF-8."""
     return is_served() or (has_terminal() and sys.stdout.encoding.lower() in ("utf-8", "utf8"))

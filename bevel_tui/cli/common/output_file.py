@@ -12,7 +12,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.text_files import replace_file
 
 
-def must_be_new(path: Path | None, *, force: bool) -> None:
+def require_new_file(path: Path | None, *, force: bool) -> None:
     """Raise BevelError(USAGE) if the file exists and `force` is not set. Call this before starting any work."""
     if path is not None and path.exists() and not force:
         raise BevelError(

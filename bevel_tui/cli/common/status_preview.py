@@ -47,16 +47,16 @@ def describe_progress(snapshot: Snapshot) -> Iterator[str]:
 
 
 def _describe_pending(snapshot: Snapshot) -> str:
-    from bevel_tui.diagnosis.health.judge import judge_health
-    from bevel_tui.diagnosis.health.model import name_nodes
+    from bevel_tui.diagnosis.health.evaluate import evaluate_health
+    from bevel_tui.diagnosis.health.model import join_node_names
 
     connecting = [cluster.cluster for cluster in snapshot.clusters if cluster.access.state == "connecting"]
     if connecting or not snapshot.networks:
         return f"the API server of {join_names(connecting, most=3)}" if connecting else "the clusters"
-    healths = [judge_health(snapshot, network) for network in snapshot.networks]
+    healths = [evaluate_health(snapshot, network) for network in snapshot.networks]
     unasked = [state for health in healths for state in health.nodes if state.unasked and not state.answers]
     if unasked:
-        return f"{name_nodes(unasked)} to respond"
+        return f"{join_node_names(unasked)} to respond"
     checked = {check.cluster for check in snapshot.checks}
     unchecked = [cluster.cluster for cluster in snapshot.clusters if cluster.cluster not in checked]
     if unchecked:
@@ -65,9 +65,9 @@ def _describe_pending(snapshot: Snapshot) -> str:
 
 
 def _describe_network(snapshot: Snapshot, network: NetworkFacts) -> Iterator[str]:
-    from bevel_tui.diagnosis.health.judge import judge_health
+    from bevel_tui.diagnosis.health.evaluate import evaluate_health
 
-    health = judge_health(snapshot, network)
+    health = evaluate_health(snapshot, network)
     is_read = all(cluster.access.state != "connecting" for cluster in snapshot.clusters)
     has_outage = health.answer != "unknown" and (health.stopped or health.blocked or health.broken_links)
     yield f"Network {network.name} ({network.platform})"

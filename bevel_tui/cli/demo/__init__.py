@@ -47,12 +47,12 @@ def command() -> int:
     Examples:
       bevel-tui demo
     """
-    from bevel_tui.cli.demo.in_lines import print_demo, print_next_steps
+    from bevel_tui.cli.demo.plain_text import print_demo, print_next_steps
     from bevel_tui.cli.output.choose_renderer import results
     from bevel_tui.network.load import parse
 
     shrink_tls_buffers()
-    if not options.shows_screens():
+    if not options.can_show_screens():
         return asyncio.run(print_demo(parse(PRESET), SPEED))
 
     app = build_app(parse(PRESET))

@@ -52,7 +52,7 @@ class CheckWatcher:
         for result in ordered(removed_results):
             self._line(result, "removed", is_current=False)
         if changed_results or removed_results:
-            self._printer.line(f"{self._time()}  Checks: {checks.counts_in_words(results)}")
+            self._printer.line(f"{self._time()}  Checks: {checks.format_check_counts(results)}")
 
     def trouble(self, words: str) -> None:
         """Print why the clusters could not be read, unless the same reason was just printed."""

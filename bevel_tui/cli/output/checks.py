@@ -40,7 +40,7 @@ def verdict(results: Iterable[CheckResult]) -> ExitCode:
     return ExitCode.UNREACHABLE if any(result.status == "failed" for result in results) else ExitCode.OK
 
 
-def counts_in_words(results: Iterable[CheckResult]) -> str:
+def format_check_counts(results: Iterable[CheckResult]) -> str:
     """Summarize the results as, for example, ``26 ok, 1 warning, 2 failed``."""
     counts = Counter(result.status for result in results)
     labels = {state: word(state) for state in _ORDER}
@@ -58,14 +58,14 @@ def text(
     else:
         print_reachability(printer, results)
     note = "; simulated clusters" if simulated and not wide else ""
-    printer.line(f"Checks: {counts_in_words(results)}{note}{'' if wide else '; -o wide lists each check'}")
+    printer.line(f"Checks: {format_check_counts(results)}{note}{'' if wide else '; -o wide lists each check'}")
 
 
 def print_reachability(printer: TextStream, results: Sequence[CheckResult]) -> None:
     """Print the overall result, the Ledger line, the table for the first failing origin, and the first few problems."""
     canvas = Canvas(printer.width - 1 if printer.width else 79, unicode=printer.unicode)
     rows_by_origin = list_rows_by_origin(results)
-    answer = host_table.draw_answer(rows_by_origin, canvas)
+    answer = host_table.draw_reachability_summary(rows_by_origin, canvas)
     table = _draw_table(rows_by_origin, canvas)
     for line in answer:
         printer.line(*line)
@@ -102,7 +102,7 @@ def _print_problems(printer: TextStream, problems: Sequence[Problem], canvas: Ca
 def _draw_table(rows_by_origin: host_table.RowsByOrigin, canvas: Canvas) -> list[Line]:
     if not any(row.host for rows in rows_by_origin.values() for row in rows):
         return []
-    states = {origin: host_table.judge_origin(rows) for origin, rows in rows_by_origin.items()}
+    states = {origin: host_table.evaluate_origin(rows) for origin, rows in rows_by_origin.items()}
     shown = min(states, key=lambda origin: states[origin] != "failed")
     rows = [row for row in rows_by_origin[shown] if row.host]
     has_failed = "failed" in states.values()

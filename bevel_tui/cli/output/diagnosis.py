@@ -15,7 +15,7 @@ from bevel_tui.diagnosis.short_findings import get_short_cause
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.views.finding_groups import describe_cause, group_by_cause, list_consequences, name_places
+from bevel_tui.views.finding_groups import describe_cause, describe_locations, group_by_cause, list_consequences
 from bevel_tui.views.finding_subject import name_cause, name_subject
 from bevel_tui.views.problems import list_paragraphs
 from bevel_tui.views.state_labels import few, plural
@@ -63,7 +63,9 @@ def print_causes(printer: TextStream, diagnosis: Diagnosis, *, wide: bool = Fals
     for number, group in enumerate(others[:_MAX_LISTED], start=len(explained) + 1):
         root = group[0]
         sign = printer.sign(root.severity)
-        printer.line(f"{number}. ", sign, f"{name_cause(root)}: {name_places(group)}", (f"  [{root.code}]", "dim"))
+        printer.line(
+            f"{number}. ", sign, f"{name_cause(root)}: {describe_locations(group)}", (f"  [{root.code}]", "dim")
+        )
     if len(others) > _MAX_LISTED:
         printer.line(f"   and {len(others) - _MAX_LISTED} more")
     printer.begin_section((_format_details_hint(diagnosis, wide=wide, has_others=bool(others)), "dim"))

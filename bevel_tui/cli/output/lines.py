@@ -15,12 +15,12 @@ from bevel_tui.cli.output.renderer import Renderer
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records import events
 from bevel_tui.views.checks import about
-from bevel_tui.views.state import RunView
+from bevel_tui.views.run_state import RunView
 from bevel_tui.views.state_labels import Span, few, plural, style, word
 from bevel_tui.views.time_formats import duration, time_of_day
 
 #: Minimum seconds between two lines about the same waiting step.
-WAITING_EVERY = 10.0
+WAITING_LINE_INTERVAL = 10.0
 #: Seconds of silence before a heartbeat line is printed.
 HEARTBEAT = 60.0
 
@@ -133,7 +133,7 @@ class LineRenderer(Renderer):
     def _waiting(self, now: float) -> None:
         for step in self.view.list_steps("running"):
             last_printed, last_reasons = self._printed_waits.get(step.id, (float("-inf"), ()))
-            if step.waiting_for not in ((), last_reasons) and now - last_printed >= WAITING_EVERY:
+            if step.waiting_for not in ((), last_reasons) and now - last_printed >= WAITING_LINE_INTERVAL:
                 self._printed_waits[step.id] = (now, step.waiting_for)
                 text = f"{self.view.name(step)} is waiting for: {few(step.waiting_for)}"
                 self._line(now, step.cluster, ("waiting", style("waiting")), text)
@@ -179,13 +179,13 @@ class LineRenderer(Renderer):
             self._report(event, ("dns", "yellow"), _introduce_dns_records(event, event.cluster in self.view.simulated))
             for line in api.dns_recipe(event, "table").splitlines():
                 self._print_continuation(f"  {line}", "bold")
-            if self.view.is_left_to_user(event):
+            if self.view.needs_manual_records(event):
                 forms = ", ".join(form for form in api.dns_forms() if form != "table")
                 self._print_continuation(
                     f"for other formats, run in another terminal: bevel-tui dns --preset FILE -o {{{forms}}}"
                 )
         last_printed, last_answers = self._printed_servers.get(key, (float("-inf"), {}))
-        if last_answers != event.servers and event.time - last_printed >= WAITING_EVERY:
+        if last_answers != event.servers and event.time - last_printed >= WAITING_LINE_INTERVAL:
             self._printed_servers[key] = (event.time, event.servers)
             for server, answer in event.servers.items():
                 self._print_continuation(f"{server} returns: {answer}")

@@ -17,10 +17,10 @@ from bevel_tui.cli.output.transient_lines import TransientLines
 from bevel_tui.records.events import REMOVAL_LISTED, AnyEvent, Notice, RunFinished
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_outline import list_activity
-from bevel_tui.views.deployment.run_problems import draw_needs
+from bevel_tui.views.deployment.run_problems import draw_action_items
 from bevel_tui.views.deployment.run_progress import draw_progress
 from bevel_tui.views.drawing import draw
-from bevel_tui.views.state import RunView
+from bevel_tui.views.run_state import RunView
 from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas
 
@@ -41,7 +41,7 @@ def frame(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     subject = f"{view.command} {view.network}" + (f" ({view.platform})" if view.platform else "")
     lines = [canvas.fit(("bevel-tui ", "bold"), subject, ("  simulated" if view.simulated else "", "yellow"))]
     lines += draw_progress(view, now, within(2))
-    needs = draw_needs(view, within(0), now)
+    needs = draw_action_items(view, within(0), now)
     room = canvas.height - len(lines) - max(len(needs), 3)
     if room >= 2:
         lines += draw(describe_run(view), within(room)).lines

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from bevel_tui.cli.output.changes import list_remarks, text
 from bevel_tui.cli.output.text_stream import TextStream
-from bevel_tui.views.effects import list_signed_effects
+from bevel_tui.views.effects import list_effect_rows
 from bevel_tui.views.state_labels import few, plural
 
 if TYPE_CHECKING:
@@ -30,7 +30,7 @@ def print_plan(printer: TextStream, network: str, preview: Preview) -> None:
         for line in text(network, preview).splitlines():
             printer.line(line)
         return
-    rows = [*_list_refusals(preview), *list_signed_effects(preview), *_list_steps(preview)]
+    rows = [*_list_refusals(preview), *list_effect_rows(preview), *_list_steps(preview)]
     rows = sorted(dict.fromkeys(rows), key=lambda row: list(_SIGNS).index(row[0]))
     printer.line("Network ", (network, "bold"), f" {_summarize(preview)}")
     printer.line("")

@@ -41,7 +41,7 @@ class Renderer:
         """Restore the terminal. This is safe to call twice."""
 
 
-def broken_off(exit_code: ExitCode, error: str | None = None, remedy: str | None = None) -> RunFinished:
+def make_aborted_event(exit_code: ExitCode, error: str | None = None, remedy: str | None = None) -> RunFinished:
     """Create a `run-finished` event for a run that was aborted before it could emit one."""
     return make_last_event(exit_code, error, remedy, time=time.time())
 
@@ -75,16 +75,16 @@ async def render(
                 renderer.handle(_explain_end(error))
             raise
         if finished is None:
-            finished = broken_off(ExitCode.FAILED, "the run ended without a result")
+            finished = make_aborted_event(ExitCode.FAILED, "the run ended without a result")
             renderer.handle(finished)
         return finished
 
 
 def _explain_end(error: BaseException) -> RunFinished:
     if isinstance(error, BevelError):
-        return broken_off(error.exit_code, error.message, error.remedy)
+        return make_aborted_event(error.exit_code, error.message, error.remedy)
     if isinstance(error, OSError):  # usually the output itself has failed
-        return broken_off(ExitCode.FAILED, error.strerror or type(error).__name__)
+        return make_aborted_event(ExitCode.FAILED, error.strerror or type(error).__name__)
     if isinstance(error, Exception):
-        return broken_off(ExitCode.FAILED, *report_bug(error))
-    return broken_off(ExitCode.INTERRUPTED, "interrupted")
+        return make_aborted_event(ExitCode.FAILED, *report_bug(error))
+    return make_aborted_event(ExitCode.INTERRUPTED, "interrupted")

@@ -12,15 +12,15 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from bevel_tui.cli.output.addresses import list_main_addresses, name_target
-from bevel_tui.cli.output.checks import counts_in_words
+from bevel_tui.cli.output.checks import format_check_counts
 from bevel_tui.cli.output.summary import describe_verdict
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import REMOVAL_LISTED, RunFinished
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.host_rows import list_rows_by_origin
-from bevel_tui.views.host_table import state_answer
+from bevel_tui.views.host_table import summarize_reachability
 from bevel_tui.views.next_steps import NextStep
-from bevel_tui.views.state import RunView
+from bevel_tui.views.run_state import RunView
 from bevel_tui.views.state_labels import clean, glyph, plural
 
 #: Rows available for the lists, leaving space for the result and the next shell prompt.
@@ -76,7 +76,7 @@ def write(
         changes,
         _Section("Ledger", _describe_ledger(view, printer)),
         _Section("Hosts", _describe_names(view, printer)),
-        _Section("Checks", [counts_in_words(view.checks)] if view.checks else []),
+        _Section("Checks", [format_check_counts(view.checks)] if view.checks else []),
         warnings,
         addresses,
         _Section("Preset", [saved] if saved else []),
@@ -125,7 +125,7 @@ def _describe_ledger(view: RunView, printer: TextStream) -> list[str]:
 
 
 def _describe_names(view: RunView, printer: TextStream) -> list[str]:
-    state, sentence = state_answer(list_rows_by_origin(view.checks))
+    state, sentence = summarize_reachability(list_rows_by_origin(view.checks))
     return [f"{glyph(state, unicode=printer.unicode)} {sentence[:1].lower()}{sentence[1:]}"] if state == "ok" else []
 
 

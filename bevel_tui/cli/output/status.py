@@ -25,7 +25,7 @@ from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.views.finding_groups import describe_harmless_changes, group_by_cause
-from bevel_tui.views.network_state import SHOW_CAUSE, NetworkState, NextAction, judge_networks
+from bevel_tui.views.network_state import SHOW_CAUSE, NetworkState, NextAction, evaluate_networks
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview
 from bevel_tui.views.state_labels import few, plural
@@ -46,7 +46,7 @@ def text(
     wide: bool = False,
 ) -> None:
     """Print each network's state and table, then any clusters that need attention, then the commands to run next."""
-    states = judge_networks(snapshot, diagnosis)
+    states = evaluate_networks(snapshot, diagnosis)
     for number, network in enumerate(snapshot.networks):
         if number:
             printer.line("")
@@ -140,7 +140,7 @@ def print_diagnosis(
     printer: TextStream, snapshot: Snapshot, diagnosis: Diagnosis, *, kubeconfig: str | None = None, wide: bool = False
 ) -> None:
     """Print whether each ledger is working, the root causes, and what was not checked."""
-    states = judge_networks(snapshot, diagnosis)
+    states = evaluate_networks(snapshot, diagnosis)
     for network, line in zip(snapshot.networks, list_ledger_lines(snapshot), strict=True):
         _print_state(printer, network, states[network.name])
         if states[network.name].has_nodes:
@@ -189,7 +189,7 @@ def to_json(overview: Overview, diagnosis: Diagnosis, snapshot: Snapshot) -> str
     """
     problems = sum(finding.severity == "error" for finding in diagnosis.roots)
     document = {"version": JSON_VERSION, "state": overview.state, **dataclasses.asdict(overview), "problems": problems}
-    document["network_states"] = {name: state.name for name, state in judge_networks(snapshot, diagnosis).items()}
+    document["network_states"] = {name: state.name for name, state in evaluate_networks(snapshot, diagnosis).items()}
     document["ledgers"] = describe_ledgers(list_ledger_lines(snapshot))
     document["fatal_losses"] = [
         {

@@ -7,20 +7,20 @@ from dataclasses import replace
 from pathlib import Path
 
 from bevel_tui.cli.output import checks
-from bevel_tui.cli.output.checks import counts_in_words
+from bevel_tui.cli.output.checks import format_check_counts
 from bevel_tui.cli.output.ledger_line import print_ledger_line
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import EndpointSummary, RunFinished
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.checks import cells
 from bevel_tui.views.deployment.run_problems import list_run_problems, list_step_problems
-from bevel_tui.views.deployment.run_progress import count_steps, state_result
+from bevel_tui.views.deployment.run_progress import count_steps, summarize_result
 from bevel_tui.views.endpoint_commands import name_endpoint
 from bevel_tui.views.host_table import list_check_problems
 from bevel_tui.views.next_steps import NextStep, lines
 from bevel_tui.views.problems import from_run
 from bevel_tui.views.run_parts import BAD, refused
-from bevel_tui.views.state import RunView
+from bevel_tui.views.run_state import RunView
 from bevel_tui.views.state_labels import Span, few, plural, word
 from bevel_tui.views.time_formats import duration
 
@@ -48,7 +48,7 @@ def _print_everything(printer: TextStream, view: RunView, finished: RunFinished)
     if view.checks:
         printer.line("")
         print_ledger_line(printer, view.checks)
-        printer.line(("Checks", "bold"), f"  {counts_in_words(view.checks)}")
+        printer.line(("Checks", "bold"), f"  {format_check_counts(view.checks)}")
         for problem in list_check_problems(view.checks):
             printer.problem(problem, indent=2)
         if any(state != "skipped" for row in cells(view.checks).values() for state in row.values()):
@@ -87,7 +87,7 @@ def _print_next_steps(printer: TextStream, next_steps: Sequence[str]) -> None:
 
 def describe_verdict(printer: TextStream, view: RunView, finished: RunFinished) -> tuple[Span, Span]:
     """Return the status symbol and the sentence that start every summary."""
-    state, sentence = state_result(view, finished)
+    state, sentence = summarize_result(view, finished)
     return printer.sign(state), (sentence, "bold")
 
 

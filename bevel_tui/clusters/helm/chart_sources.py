@@ -34,7 +34,7 @@ from bevel_tui.clusters.helm.oci_registry import OciSource
 from bevel_tui.clusters.helm.source_chart import SourceChart
 from bevel_tui.gateways.chart_versions import CHARTS
 from bevel_tui.network.model import ChartSource
-from bevel_tui.plan.running.release_records import objects
+from bevel_tui.plan.observed.release_records import objects
 from bevel_tui.records.chart_files import Tree, digest
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import printable

@@ -22,14 +22,14 @@ async def choose(prefer: str | None = None, *, environ: Mapping[str, str] | None
     contain a preset's secrets.
     """
     from bevel_tui.clusters.helm.cli_driver import HelmCli
-    from bevel_tui.clusters.helm.sdk_driver import HelmWorker, is_available
+    from bevel_tui.clusters.helm.sdk_driver import HelmSdkDriver, is_available
 
     environ = os.environ if environ is None else environ
     preferred = prefer or environ.get(VARIABLE) or ""
     if preferred == "sdk":
         if not is_available():
             raise BevelError(Code.HELM_MISSING, "helm-python-sdk is not installed.")
-        return HelmWorker(environ=environ)
+        return HelmSdkDriver(environ=environ)
     if preferred not in {"", "cli"}:
         return await HelmCli.open(_absolute_path(preferred), environ=environ)
     helm_binary = shutil.which("helm", path=environ.get("PATH"))
@@ -43,7 +43,7 @@ async def choose(prefer: str | None = None, *, environ: Mapping[str, str] | None
     if preferred == "cli":
         raise cli_error
     if is_available():
-        return HelmWorker(environ=environ)
+        return HelmSdkDriver(environ=environ)
     raise BevelError(Code.HELM_MISSING, cli_error.message, details=("helm-python-sdk is not installed either.",))
 
 

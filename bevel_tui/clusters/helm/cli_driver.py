@@ -21,7 +21,7 @@ from typing import NamedTuple
 
 from bevel_tui.clusters.helm.child_process import child_environment, run_child, scratch_prefix, write_private
 from bevel_tui.clusters.helm.driver import NOT_STARTED, HelmOperation, HelmOutcome, describe_render_error, log_helm_call
-from bevel_tui.clusters.helm.error_messages import one_line, reason_of, split_stderr
+from bevel_tui.clusters.helm.error_messages import classify_helm_error, one_line, split_stderr
 from bevel_tui.clusters.helm.temporary_kubeconfig import private_kubeconfig
 from bevel_tui.records.errors import BevelError, Code
 
@@ -137,7 +137,7 @@ class HelmCli:
                 ok=False, error=error or f"helm was stopped by signal {-code}", reason="killed", warnings=warnings
             )
         error = error or "; ".join(warnings) or f"helm exited with code {code}"
-        return HelmOutcome(ok=False, error=error, reason=reason_of(error), warnings=warnings)
+        return HelmOutcome(ok=False, error=error, reason=classify_helm_error(error), warnings=warnings)
 
     def _build_arguments(self, operation: HelmOperation, folder: Path, kubeconfig: Path) -> list[str]:
         """Return the command-line arguments for helm. They contain no secrets, which go in the values file."""

@@ -104,7 +104,7 @@ class _Proxies(urllib.request.ProxyHandler):
         return self._open_through_proxy(req, "https")
 
     def _open_through_proxy(self, req: urllib.request.Request, scheme: str) -> object:
-        proxy = proxies.of_environment(req.full_url)
+        proxy = proxies.select_from_environment(req.full_url)
         if proxy is None:
             return None
         if proxies.for_request(proxy) is not None:

@@ -68,7 +68,7 @@ _WARNING = re.compile(r"^(?:[\d/]+ [\d:]+ )?(?:\S+\.go:\d+: )?warning: ?", re.IG
 _NOISE = ("Kubernetes configuration file is group-readable", "Kubernetes configuration file is world-readable")
 
 
-def reason_of(error: str) -> Reason:
+def classify_helm_error(error: str) -> Reason:
     """Classify a Helm error message."""
     return next((reason for reason, pattern in _PATTERNS if pattern.search(error)), "other")
 

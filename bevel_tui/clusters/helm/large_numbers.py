@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 import yaml
 
-from bevel_tui.platforms.common.numbers import KUBERNETES_FIELDS, as_digits
+from bevel_tui.platforms.common.numbers import KUBERNETES_FIELDS, stringify_large_numbers
 from bevel_tui.records.chart_files import Tree
 from bevel_tui.records.text.bounded_parsers import check_yaml
 
@@ -18,7 +18,7 @@ from bevel_tui.records.text.bounded_parsers import check_yaml
 _LARGE = re.compile(rb"\d{7}|\d[eE][+-]?\d|0\.0000")
 
 
-def default_digits(tree: Tree) -> Tree:
+def quote_large_numbers(tree: Tree) -> Tree:
     """Return the chart with the large numbers in its values files quoted, including those of subcharts.
 
     Raise ValueError if a values file is not valid YAML.
@@ -53,6 +53,6 @@ def _find_large_numbers(node: yaml.Node) -> Iterator[tuple[int, int, str]]:
         for item in node.value:
             yield from _find_large_numbers(item)
     elif node.tag in ("tag:yaml.org,2002:int", "tag:yaml.org,2002:float"):
-        digits = as_digits(yaml.safe_load(node.value))
+        digits = stringify_large_numbers(yaml.safe_load(node.value))
         if isinstance(digits, str):
             yield node.start_mark.index, node.end_mark.index, digits

@@ -14,12 +14,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path, PurePosixPath
 
-from bevel_tui.clusters.helm.large_numbers import default_digits
+from bevel_tui.clusters.helm.large_numbers import quote_large_numbers
 from bevel_tui.clusters.helm.source_chart import SourceChart
 from bevel_tui.clusters.helm.subcharts import normalise
 from bevel_tui.platforms.common.pod_policy import POD_POLICY
 from bevel_tui.platforms.patch_catalogue import find_patch
-from bevel_tui.records.chart_files import Tree, UnexpectedError, pack, read_metadata
+from bevel_tui.records.chart_files import PatchMismatchError, Tree, pack, read_metadata
 from bevel_tui.records.errors import BevelError, Code
 
 
@@ -32,7 +32,7 @@ def apply_patches(tree: Mapping[str, bytes], names: Iterable[str]) -> Tree:
     for name in _order_patches(names):
         try:
             patched = find_patch(name).apply(patched)
-        except UnexpectedError as error:
+        except PatchMismatchError as error:
             chart_metadata = read_metadata(tree)
             raise BevelError(
                 Code.CHART_RENDER,
@@ -87,7 +87,7 @@ def prepare(
     patched, because their manifests already include the changes. Raise BevelError(CHART_RENDER) if a patch does not
     apply.
     """
-    tree = corrected_content(chart, patches)
+    tree = build_patched_tree(chart, patches)
     for path, content in (files or {}).items():
         parts = PurePosixPath(path).parts
         if not parts or path.startswith("/") or ".." in parts or parts[0] in {"templates", "charts", "crds"}:
@@ -100,13 +100,13 @@ def prepare(
     return PreparedChart(archive, chart.digest, chart.source, chart.version, chart.name, chart.is_placeholder)
 
 
-def corrected_content(chart: SourceChart, patches: Sequence[str]) -> Tree:
+def build_patched_tree(chart: SourceChart, patches: Sequence[str]) -> Tree:
     """Return a chart's files as they are passed to Helm: patched, and with large default values quoted.
 
     Raise BevelError(CHART_RENDER) if a patch does not apply.
     """
     try:
-        tree = default_digits(normalise(chart.tree))
+        tree = quote_large_numbers(normalise(chart.tree))
     except ValueError as error:
         raise BevelError(
             Code.CHART_RENDER, f"Chart {chart.name} {chart.version} from {chart.source}: {error}"

@@ -14,7 +14,7 @@ from pathlib import Path
 from bevel_tui.clusters.helm import bevel_release
 from bevel_tui.clusters.helm.chart_sources import ChartLocator, Choice, choose
 from bevel_tui.clusters.helm.generated_charts import chart_of
-from bevel_tui.clusters.helm.private_copy import corrected_content, prepare
+from bevel_tui.clusters.helm.private_copy import build_patched_tree, prepare
 from bevel_tui.clusters.helm.source_chart import SourceChart
 from bevel_tui.network.model import Charts, ChartSource
 from bevel_tui.records.chart_files import digest
@@ -98,10 +98,10 @@ class ReleaseCharts:
             return chart.digest
         key = (chart.digest, step.patches)
         if key not in self._patched_digests:
-            self._patched_digests[key] = digest(await asyncio.to_thread(corrected_content, chart, step.patches))
+            self._patched_digests[key] = digest(await asyncio.to_thread(build_patched_tree, chart, step.patches))
         return self._patched_digests[key]
 
     async def tree(self, step: ReleaseStep) -> Mapping[str, bytes]:
         """Return the files of the patched chart by path, without handoff files. Raise the same errors as `prepare`."""
         chart = await self.chart(step)
-        return await asyncio.to_thread(corrected_content, chart, step.patches)
+        return await asyncio.to_thread(build_patched_tree, chart, step.patches)

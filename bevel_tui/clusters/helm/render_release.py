@@ -8,7 +8,7 @@ from pathlib import Path
 
 from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
-from bevel_tui.plan.running.release_records import objects
+from bevel_tui.plan.observed.release_records import objects
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ClusterFact, ObjectValue, ReleaseStep, SecretValue
 from bevel_tui.records.trees import map_leaves

@@ -28,7 +28,7 @@ from bevel_tui.clusters.helm.driver import (
     describe_render_error,
     log_helm_call,
 )
-from bevel_tui.clusters.helm.error_messages import one_line, reason_of, split_stderr
+from bevel_tui.clusters.helm.error_messages import classify_helm_error, one_line, split_stderr
 from bevel_tui.clusters.helm.sdk_process import SdkProcess, SdkProcesses
 from bevel_tui.clusters.helm.temporary_kubeconfig import private_kubeconfig
 from bevel_tui.records.errors import BevelError, Code
@@ -44,7 +44,7 @@ def is_available() -> bool:
     return importlib.util.find_spec("helm_python") is not None
 
 
-class HelmWorker:
+class HelmSdkDriver:
     """The driver for the Helm SDK.
 
     `environ` defaults to this process's environment, and must not contain a preset's secrets.
@@ -144,7 +144,7 @@ def _classify_error(reply: JsonView, error: str) -> Reason:
     kind = reply.get("kind")
     if kind in {"HelmChartLoadError", "HelmChartInvalidError", "HelmValuesError", "HelmRenderError"}:
         return "render"
-    text_reason = reason_of(error)
+    text_reason = classify_helm_error(error)
     if kind == "HelmKubeError" and text_reason == "other":
         return "api"
     if kind == "HelmCancelledError" and text_reason == "other":

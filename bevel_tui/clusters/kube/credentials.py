@@ -140,7 +140,7 @@ class Credentials:
             self._stored = previous
 
     async def _open_http_client(self, pair: Pair | None) -> HttpClient:
-        proxy = self.entry.cluster.get("proxy-url") or proxies.of_environment(self.server)
+        proxy = self.entry.cluster.get("proxy-url") or proxies.select_from_environment(self.server)
         try:
             if self.server.startswith("https://"):
                 return await asyncio.to_thread(_build_http_client, self.entry.cluster, pair, proxy)
@@ -262,7 +262,7 @@ def _build_http_client(cluster: JsonView, pair: Pair | None, proxy: str | None) 
             configuration.cert_file = _private_file(Path(folder), "client.crt", pair[0])
             configuration.key_file = _private_file(Path(folder), "client.key", pair[1])
         http_client = HttpClient(configuration, proxy)
-    tls.as_go(http_client.ssl_context)
+    tls.apply_go_certificate_rules(http_client.ssl_context)
     return http_client
 
 

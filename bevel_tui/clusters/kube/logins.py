@@ -42,7 +42,7 @@ EARLY = 60.0
 #: Seconds to wait before rerunning a plugin after a quick failure, a credential that no server accepted, or an
 #: unfinished login. The last delay doubles each time, so that few browser tabs pile up overnight.
 AFTER_FAILURE = 2.0
-AFTER_REFUSAL = 30.0
+RETRY_AFTER_REJECTION = 30.0
 AFTER_UNFINISHED = 120.0
 #: maximum concurrent runs of one plugin executable, once it has succeeded without user interaction
 _MAX_CONCURRENT_RUNS = 4
@@ -165,7 +165,7 @@ class Login:
         """Record that a server rejected the credential, so that `get` renews it."""
         if credential is self._credential and (credential.is_accepted or time.time() >= self._trusted_until):
             self._credential = None
-            self._trusted_until = time.time() + AFTER_REFUSAL
+            self._trusted_until = time.time() + RETRY_AFTER_REJECTION
             self._due = self._due if self._failure else 0.0
 
     async def log_in(self) -> None:

@@ -37,7 +37,7 @@ def is_url(text: str, *schemes: str) -> bool:
         return False
 
 
-def of_environment(url: str, environ: Mapping[str, str] | None = None) -> str | None:
+def select_from_environment(url: str, environ: Mapping[str, str] | None = None) -> str | None:
     """Return the proxy for `url` according to HTTP_PROXY, HTTPS_PROXY and NO_PROXY, or None to connect directly.
 
     Raise BevelError(USAGE) if the proxy variable is not a valid address.
@@ -114,7 +114,7 @@ async def send_request(
     """
     import aiohttp
 
-    proxy = of_environment(url)
+    proxy = select_from_environment(url)
     timeout = aiohttp.ClientTimeout(total=seconds)
     async with (
         aiohttp.ClientSession(connector=make_connector(proxy, tls=tls), timeout=timeout) as session,

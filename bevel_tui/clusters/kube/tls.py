@@ -20,8 +20,8 @@ def client_context(authority: bytes | None = None) -> ssl.SSLContext:
     Raise ValueError if `authority` contains no certificates.
     """
     if authority is None:
-        return as_go(ssl.create_default_context(cafile=find_fallback_roots()))
-    return as_go(ssl.create_default_context(cadata=extract_certificates(authority)))
+        return apply_go_certificate_rules(ssl.create_default_context(cafile=find_fallback_roots()))
+    return apply_go_certificate_rules(ssl.create_default_context(cadata=extract_certificates(authority)))
 
 
 def find_fallback_roots() -> str | None:
@@ -46,7 +46,7 @@ def extract_certificates(pem: bytes) -> str:
     return b"\n".join(pem_blocks).decode("ascii", "replace")
 
 
-def as_go(context: ssl.SSLContext) -> ssl.SSLContext:
+def apply_go_certificate_rules(context: ssl.SSLContext) -> ssl.SSLContext:
     """Configure a TLS context with Go's certificate rules (crypto/x509), and return it.
 
     Every configured CA is a trust anchor, extensions are optional, and the common name is never used as a hostname.

@@ -18,9 +18,9 @@ import yaml
 
 from bevel_tui.clusters import local_networks
 from bevel_tui.clusters.local import configuration
+from bevel_tui.clusters.local.cluster_startup import configure_dns, wait_for_pods
 from bevel_tui.clusters.local.engine import Engine, find_engine
-from bevel_tui.clusters.local.inside import configure_dns, wait_for_pods
-from bevel_tui.clusters.local.preconditions import describe_tight_limits, read_inotify_limits, require_room
+from bevel_tui.clusters.local.preconditions import describe_low_inotify_limits, read_inotify_limits, require_resources
 from bevel_tui.clusters.local.preset import name_domain
 from bevel_tui.clusters.local.progress import ClusterSteps, Emit, report_waits
 from bevel_tui.clusters.local_networks import LOOPBACK, LocalCluster, LocalNetwork
@@ -54,7 +54,7 @@ async def start_clusters(network: Network, report: Report, emit: Emit | None = N
     # Check existing clusters too, because a reboot resets the limits and the preset may have grown.
     memory = sum(needs.memory for needs in footprint(plan).values())
     inotify_limits = read_inotify_limits(engine)
-    require_room(engine, len(network.clusters), memory, inotify_limits)
+    require_resources(engine, len(network.clusters), memory, inotify_limits)
     local = _add_clusters(local, engine, network, plan)
     steps = ClusterSteps(emit or report_waits(report))
     with _lock(local):
@@ -63,7 +63,7 @@ async def start_clusters(network: Network, report: Report, emit: Emit | None = N
         if not await engine.has_network(local.container_network):
             await engine.create_network(local.container_network)
         await _bring_up(
-            engine, local, network, steps, report, describe_tight_limits(len(network.clusters), inotify_limits)
+            engine, local, network, steps, report, describe_low_inotify_limits(len(network.clusters), inotify_limits)
         )
 
 

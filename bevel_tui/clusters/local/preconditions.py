@@ -29,7 +29,7 @@ def read_inotify_limits(engine: Engine) -> dict[str, int]:
     return limits
 
 
-def require_room(engine: Engine, clusters: int, requested_memory: int, inotify_limits: Mapping[str, int]) -> None:
+def require_resources(engine: Engine, clusters: int, requested_memory: int, inotify_limits: Mapping[str, int]) -> None:
     """Raise a BevelError(LOCAL) that lists every resource the machine is short of.
 
     `requested_memory` is the total memory that the network's pods request, in bytes.
@@ -55,7 +55,7 @@ def require_room(engine: Engine, clusters: int, requested_memory: int, inotify_l
         raise BevelError(Code.LOCAL, message, details=tuple(shortages), remedy=" ".join(remedies))
 
 
-def describe_tight_limits(clusters: int, inotify_limits: Mapping[str, int]) -> str:
+def describe_low_inotify_limits(clusters: int, inotify_limits: Mapping[str, int]) -> str:
     """Return a warning if an inotify limit is less than twice the minimum, and an empty string otherwise.
 
     The headroom matters because containerd uses one instance per container, and desktop applications use some too.

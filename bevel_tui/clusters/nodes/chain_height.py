@@ -6,12 +6,12 @@ from collections.abc import Iterable, Mapping
 from itertools import chain
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.nodes.node_answers import read_figures
+from bevel_tui.clusters.nodes.node_queries import read_figures
 from bevel_tui.network.model import Network
-from bevel_tui.plan.running.node_roles import list_consensus_sets
+from bevel_tui.plan.observed.node_roles import list_consensus_sets
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.registry import platform
-from bevel_tui.records.snapshot import LedgerFigures
+from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import ReleaseStep, Step
 from bevel_tui.tasks import gather_all
 
@@ -43,5 +43,5 @@ async def read_chain_height(
     return max(chain(*heights), default=None)
 
 
-def _is_recent(figures: LedgerFigures, metrics: NodeMetrics) -> bool:
+def _is_recent(figures: LedgerMetrics, metrics: NodeMetrics) -> bool:
     return figures.block_age is not None and figures.block_age <= metrics.longest_pause + _CLOCK_TOLERANCE

@@ -13,7 +13,7 @@ from collections.abc import Awaitable, Callable, Collection, Sequence
 from typing import Any, TypeVar
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.nodes.node_pods import NodePods, is_ready, judge_pod
+from bevel_tui.clusters.nodes.node_pods import NodePods, evaluate_pod, is_ready
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import STOPPED
 from bevel_tui.records.objects import Object, Pod
@@ -30,7 +30,7 @@ _START_TIMEOUT = 900.0
 _POLL_INTERVAL = 1.0
 
 
-class StartedByOthers(Exception):  # noqa: N818 - named after the event
+class NodeStartedExternally(Exception):  # noqa: N818 - named after the event
     """Another tool, such as Argo CD or Flux, started a pod of a node that should have stayed stopped."""
 
 
@@ -57,7 +57,7 @@ async def run_while_stopped(node: NodePods, work: Callable[[], Awaitable[T]]) ->
     """Stop a node, run `work` and return its result. The node is started again even if `work` fails.
 
     If the node was ready before, wait until it is working again. Workloads with no replicas are left alone. May raise
-    StartedByOthers, BevelError, ApiError or any error from `work`.
+    NodeStartedExternally, BevelError, ApiError or any error from `work`.
     """
     was_ready = _are_ready(node, await read_pods(node))
     try:
@@ -81,11 +81,11 @@ async def _work_unless_started(node: NodePods, work: Callable[[], Awaitable[T]])
         both: list[asyncio.Future[Any]] = [working, watching]
         await asyncio.wait(both, return_when=asyncio.FIRST_COMPLETED)
         if watching.done():
-            raise StartedByOthers(watching.result()[0].name)
+            raise NodeStartedExternally(watching.result()[0].name)
         result = await working
         pods = await read_pods(node)
         if pods:  # the watch may be lagging
-            raise StartedByOthers(pods[0].name)
+            raise NodeStartedExternally(pods[0].name)
         return result
 
 
@@ -118,7 +118,7 @@ async def wait_until_working(
                 pods = await _wait_for_pods(node, lambda pods: _are_ready(node, pods, former_uids))
                 ready_since = min(ready_since, loop.time())
                 new_pods = [pod for pod in pods if is_ready(pod) and pod.uid not in former_uids]
-                if all([await judge_pod(node, pod, loop.time() - ready_since) == "working" for pod in new_pods]):
+                if all([await evaluate_pod(node, pod, loop.time() - ready_since) == "working" for pod in new_pods]):
                     return
                 await asyncio.sleep(_POLL_INTERVAL)
     except TimeoutError:

@@ -1,6 +1,6 @@
 """Identify a node's pods and evaluate whether they are working.
 
-`judge_pod` is used both to decide whether a node may be stopped and to wait for a node after a restart, so all commands
+`evaluate_pod` is used both to decide whether a node may be stopped and to wait for a node after a restart, so all commands
 require the same evidence before they stop the next node.
 """
 
@@ -12,11 +12,11 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.nodes.node_answers import ask_program
-from bevel_tui.clusters.nodes.node_roles import START_REPORT, reports_consensus, reports_start
+from bevel_tui.clusters.nodes.node_queries import query_process
+from bevel_tui.clusters.nodes.node_roles import STARTUP_LOG_TIMEOUT, reports_consensus, reports_start
 from bevel_tui.network.model import Network
 from bevel_tui.network.stop_rule import State
-from bevel_tui.plan.running.node_roles import find_consensus_container, find_endorser
+from bevel_tui.plan.observed.node_roles import find_consensus_container, find_endorser
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.objects import Object, Pod
@@ -77,7 +77,7 @@ def is_ready(pod: Pod) -> bool:
     return pod.is_ready and not pod.is_being_deleted
 
 
-async def judge_pod(node: NodePods, pod: Object, waited: float | None = None) -> State:
+async def evaluate_pod(node: NodePods, pod: Object, waited: float | None = None) -> State:
     """Return a pod's state. It is working if it is ready, none of its processes is hung, and it has logged its startup.
 
     If the caller replaced the pod, `waited` is the number of seconds since the pod became ready. May raise ApiError.
@@ -97,14 +97,14 @@ async def _has_started(node: NodePods, pod: Pod, waited: float | None) -> bool:
     Older pods are assumed to have joined, because their logs may no longer include the startup messages.
     """
     ready_since = pod.condition("Ready").changed_at or 0.0
-    if waited is None and time.time() - ready_since > START_REPORT:
+    if waited is None and time.time() - ready_since > STARTUP_LOG_TIMEOUT:
         return True
     client = node.access.client
     voter = find_consensus_container(node.chart)
     endorser = find_endorser(node.chart)
     if voter is not None and not await reports_consensus(client, pod, voter):
         return False
-    if endorser is None or _is_companion(node, pod) or (waited or 0.0) > START_REPORT:
+    if endorser is None or _is_companion(node, pod) or (waited or 0.0) > STARTUP_LOG_TIMEOUT:
         return True
     return await reports_start(client, pod, endorser)
 
@@ -127,5 +127,5 @@ async def _has_hung_process(node: NodePods, pod: Pod) -> bool:
         return False
     programs = metrics.list_programs(node.role, [container.name for container in pod.pod_spec.containers])
     seconds = network.probe.timeout
-    replies = await gather_all(ask_program(client, node.namespace, pod.name, one, seconds) for one in programs)
+    replies = await gather_all(query_process(client, node.namespace, pod.name, one, seconds) for one in programs)
     return any(reply.state == "silent" for reply in replies)

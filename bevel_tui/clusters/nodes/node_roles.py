@@ -14,7 +14,7 @@ from bevel_tui.records.pod_behaviour import Behaviour, Leadership
 #: maximum number of log lines to read; a node logs its consensus messages soon after it restarts
 _LINES = 2000
 #: seconds after which a ready node is assumed to have started, because higher log levels hide the startup message
-START_REPORT = 120.0
+STARTUP_LOG_TIMEOUT = 120.0
 
 
 async def reports_consensus(client: ClusterClient, pod: Object, node: Behaviour) -> bool:

@@ -10,19 +10,19 @@ from dataclasses import dataclass, replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.nodes.node_answers import read_figures
 from bevel_tui.clusters.nodes.node_control import read_pods
-from bevel_tui.clusters.nodes.node_pods import NodePods, is_ready, judge_pod
+from bevel_tui.clusters.nodes.node_pods import NodePods, evaluate_pod, is_ready
+from bevel_tui.clusters.nodes.node_queries import read_figures
 from bevel_tui.clusters.nodes.node_roles import count_led_channels
 from bevel_tui.network.model import Network
-from bevel_tui.network.stop_rule import State, sees_everybody
-from bevel_tui.plan.running.node_roles import find_consensus_container, list_consensus_sets
+from bevel_tui.network.stop_rule import State, counts_all_peers
+from bevel_tui.plan.observed.node_roles import find_consensus_container, list_consensus_sets
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.objects import Pod
-from bevel_tui.records.snapshot import LedgerFigures
+from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import Endpoint, ObjectRef, ReleaseStep
 from bevel_tui.tasks import gather_all
 
@@ -70,7 +70,7 @@ class NodeReader:
         for workload in list_workloads(step):
             own = NodePods.of_release(access, self.network, step, [workload], node.role)
             pod = next((pod for pod in pods if is_ready(pod) and own.owns(pod)), None)
-            state: State = "down" if pod is None else await judge_pod(own, pod)
+            state: State = "down" if pod is None else await evaluate_pod(own, pod)
             if state != "working":
                 return state
         return "working"
@@ -90,7 +90,7 @@ class NodeReader:
         except ApiError:
             return 0
 
-    async def ask_ledger(
+    async def infer_states_from_peers(
         self, witness: LedgerNode, unknown_nodes: Iterable[LedgerNode], all_nodes: Collection[LedgerNode]
     ) -> dict[LedgerNode, State]:
         """Infer which unknown nodes in other clusters are working, using the peer count of our own node `witness`.
@@ -103,7 +103,7 @@ class NodeReader:
             if node.role == witness.role and not (node.managed and node.cluster in self.clusters)
         ]
         peer_counts = [figures.peers for figures in await self._read_figures(witness)] if asked else []
-        return {node: "working" for node in asked if sees_everybody(peer_counts, node, all_nodes)}
+        return {node: "working" for node in asked if counts_all_peers(peer_counts, node, all_nodes)}
 
     async def count_known_peers(self, peers: Sequence[LedgerNode]) -> dict[tuple[LedgerNode, str], int]:
         """Return how many other peers each peer knows on each channel. Peers that do not report a count are omitted."""
@@ -115,7 +115,7 @@ class NodeReader:
             if figures.peers is not None
         }
 
-    async def _read_figures(self, node: LedgerNode) -> Sequence[LedgerFigures]:
+    async def _read_figures(self, node: LedgerNode) -> Sequence[LedgerMetrics]:
         """Read a node's metrics through a forwarded port, falling back to its endpoints.
 
         Return nothing if neither responds.

@@ -16,8 +16,8 @@ from bevel_tui.clusters.nodes.node_states import NodeReader
 from bevel_tui.network import stop_rule
 from bevel_tui.network.model import Network
 from bevel_tui.network.services import list_services
-from bevel_tui.network.stop_rule import Objection, State
-from bevel_tui.plan.running.node_roles import find_endorser, plan_stop_lanes
+from bevel_tui.network.stop_rule import QuorumShortfall, State
+from bevel_tui.plan.observed.node_roles import find_endorser, plan_stop_lanes
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ReleaseStep, Step
@@ -26,9 +26,9 @@ from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_all
 
 #: seconds to wait for unavailable nodes before giving up on a stop; longer than a drain takes
-PATIENCE = 300.0
+TIMEOUT_SECONDS = 300.0
 #: seconds for a gateway to pick up a restarted peer, and for the other peers' metrics to catch up
-CLIENT_RETURN = 5.0
+PEER_SETTLE_SECONDS = 5.0
 #: seconds to wait for the peers to rediscover each other; they retry their connections every 25 seconds
 _DISCOVERY_TIMEOUT = 60.0
 #: seconds between polls
@@ -93,7 +93,7 @@ class NodeStops:
     async def wait_for_turn(
         self, node: LedgerNode, check_stop: Callable[[], None] = lambda: None
     ) -> AsyncIterator[StopReport]:
-        """Yield progress reports until the node can be stopped safely, or raise BevelError after `PATIENCE` seconds.
+        """Yield progress reports until the node can be stopped safely, or raise BevelError after `TIMEOUT_SECONDS` seconds.
 
         `check_stop` is called between polls, and can abort the wait by raising an error.
         """
@@ -101,17 +101,17 @@ class NodeStops:
         if self._is_peer(node):
             async for report in self._wait_for_discovery(node, check_stop):
                 yield report
-        async for report in self._wait(node, services, stop_rule.find_objection, check_stop):
+        async for report in self._wait(node, services, stop_rule.find_quorum_shortfall, check_stop):
             yield report
         paused = stop_rule.list_paused_services(services, node)
         if paused:
             yield StopReport("pauses", stop_rule.make_sentence(stop_rule.describe_pause(paused, [node])))
 
-    async def find_objection(self, node: LedgerNode) -> Objection | None:
+    async def find_quorum_shortfall(self, node: LedgerNode) -> QuorumShortfall | None:
         """Return the reason why the node cannot be stopped right now, or None if it can. This does not wait."""
         services = [service for service in self._services if node in service.quorum.list_nodes()]
         states, hidden = await self._read_states(node, services)
-        return stop_rule.find_objection(services, node, {**states, **dict.fromkeys(hidden, "working")})
+        return stop_rule.find_quorum_shortfall(services, node, {**states, **dict.fromkeys(hidden, "working")})
 
     async def wait_for_removal(self, node: LedgerNode, remaining: Sequence[Service]) -> AsyncIterator[StopReport]:
         """Yield progress reports until the node can be removed permanently, or raise BevelError on timeout.
@@ -120,10 +120,10 @@ class NodeStops:
         """
         names = {service.name for service in self._services if node in service.quorum.list_nodes()}
         services = [service for service in remaining if service.name in names]
-        async for report in self._wait(node, services, stop_rule.find_objection_to_removal, lambda: None):
+        async for report in self._wait(node, services, stop_rule.find_shortfall_after_removal, lambda: None):
             yield report
 
-    def note_return(self, step_id: str) -> None:
+    def record_node_return(self, step_id: str) -> None:
         """Record that a release's node is working again."""
         if step_id in self._nodes and self._is_peer(self._nodes[step_id]):
             self._peer_returned_at = asyncio.get_running_loop().time()
@@ -138,34 +138,36 @@ class NodeStops:
         nodes = dict.fromkeys((node, *(other for service in services for other in service.quorum.list_nodes())))
         states = await self._reader.read_states(nodes)
         unknown = [other for other in nodes if states.get(other, "unknown") == "unknown"]
-        states |= await self._reader.ask_ledger(node, unknown, self._nodes.values())
+        states |= await self._reader.infer_states_from_peers(node, unknown, self._nodes.values())
         return states, [other for other in nodes if other not in states]
 
     async def _wait(
         self,
         node: LedgerNode,
         services: Sequence[Service],
-        find_objection: Callable[[Sequence[Service], LedgerNode, Mapping[LedgerNode, State]], Objection | None],
+        find_quorum_shortfall: Callable[
+            [Sequence[Service], LedgerNode, Mapping[LedgerNode, State]], QuorumShortfall | None
+        ],
         check_stop: Callable[[], None],
     ) -> AsyncIterator[StopReport]:
         loop = asyncio.get_running_loop()
-        deadline = loop.time() + PATIENCE
+        deadline = loop.time() + TIMEOUT_SECONDS
         reported_text = ""
         while True:
             states, hidden = await self._read_states(node, services)
-            objection = find_objection(services, node, {**states, **dict.fromkeys(hidden, "working")})
+            objection = find_quorum_shortfall(services, node, {**states, **dict.fromkeys(hidden, "working")})
             if objection is None:
                 break
             if loop.time() >= deadline:
                 raise self._make_error(node, objection)
             text = f"Waiting to stop {node}: {objection}."
             if text != reported_text:
-                minutes = f"{PATIENCE / 60:.0f} minutes"
+                minutes = f"{TIMEOUT_SECONDS / 60:.0f} minutes"
                 yield StopReport("waits", text, f"{join_names(objection.missing, most=2)}, for up to {minutes}")
                 reported_text = text
             await asyncio.sleep(_POLL_INTERVAL)
             check_stop()
-        if not self._assumed.issuperset(hidden) and find_objection(services, node, states):
+        if not self._assumed.issuperset(hidden) and find_quorum_shortfall(services, node, states):
             self._assumed.update(hidden)
             names = ", ".join(map(str, hidden))
             yield StopReport("assumes", f"{names} cannot be reached from this machine, and will be treated as working.")
@@ -183,7 +185,7 @@ class NodeStops:
             return
         loop = asyncio.get_running_loop()
         is_reported = False
-        await asyncio.sleep(self._peer_returned_at + CLIENT_RETURN - loop.time())
+        await asyncio.sleep(self._peer_returned_at + PEER_SETTLE_SECONDS - loop.time())
         deadline = loop.time() + _DISCOVERY_TIMEOUT
         while previous_counts and loop.time() < deadline:
             counts = await self._reader.count_known_peers(peers)
@@ -196,7 +198,7 @@ class NodeStops:
             await asyncio.sleep(_POLL_INTERVAL)
             check_stop()
 
-    def _make_error(self, node: LedgerNode, objection: Objection) -> BevelError:
+    def _make_error(self, node: LedgerNode, objection: QuorumShortfall) -> BevelError:
         missing = next(iter(objection.missing))
         access = self._reader.clusters.get(missing.cluster)
         if missing.managed and access is not None:

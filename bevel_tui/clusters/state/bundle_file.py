@@ -332,7 +332,7 @@ def item_of(step: HandoffStep, source: Object, private: Iterable[str] = ()) -> I
     return item
 
 
-def explain_misfit(step: HandoffStep, item: Item, private: Iterable[str] = ()) -> str | None:
+def explain_item_mismatch(step: HandoffStep, item: Item, private: Iterable[str] = ()) -> str | None:
     """Return why an item does not exactly match what `step` is allowed to transfer, or None if it does."""
     if item.source.ref != step.source:
         return f"it comes from {item.source.kind} {item.source.namespace}/{item.source.name}"

@@ -1,6 +1,6 @@
 """Find bevel-tui networks by reading their records from the contexts in a kubeconfig. This module never writes.
 
-`plan.running.placement` decides which of the clusters with records belong to the same network.
+`plan.observed.placement` decides which of the clusters with records belong to the same network.
 """
 
 from __future__ import annotations
@@ -15,18 +15,18 @@ from bevel_tui.clusters.kube import contexts, logins
 from bevel_tui.clusters.kube.caching_client import is_caching
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.contexts import ContextChoice
-from bevel_tui.clusters.state.recorded_state import read_history
+from bevel_tui.clusters.state.recorded_state_store import read_history
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.plan.decide.placement_rules import explain_outsiders
-from bevel_tui.plan.running import cluster_identities
-from bevel_tui.plan.running.placement import NetworkSite, is_self_contained, select_named_sites, select_sites
-from bevel_tui.plan.running.stored_records import (
+from bevel_tui.plan.observed import cluster_identities
+from bevel_tui.plan.observed.placement import NetworkSite, is_self_contained, select_named_sites, select_sites
+from bevel_tui.plan.observed.stored_records import (
     NETWORK_KEY,
     StoredHistory,
     group_records,
-    recall_network,
+    load_last_preset,
     select_founding,
 )
 from bevel_tui.records.errors import BevelError, Code
@@ -80,7 +80,7 @@ class FoundNetwork(NamedTuple):
 
         Raise BevelError if it is unreadable.
         """
-        network = recall_network(self.name, [site.history for site in self.sites])
+        network = load_last_preset(self.name, [site.history for site in self.sites])
         clusters = []
         for cluster in network.clusters:
             sites = [site for site in self.sites if site.cluster == cluster.name]
@@ -104,11 +104,11 @@ class NetworkSearch(NamedTuple):
 
 
 async def find_networks(
-    name: str | None, named_contexts: Sequence[str], kubeconfig: str | None, assigned: Collection[str] = ()
+    name: str | None, get_context_options: Sequence[str], kubeconfig: str | None, assigned: Collection[str] = ()
 ) -> NetworkSearch:
     """Find the networks called `name`, or all networks if it is None.
 
-    Search `named_contexts`, or every context if there are none. If a network has more clusters, the remaining contexts
+    Search `get_context_options`, or every context if there are none. If a network has more clusters, the remaining contexts
     are searched for those too. `assigned` lists the named contexts that the user mapped to a cluster with
     ``CLUSTER=CONTEXT``. Raise BevelError if the kubeconfig is unusable or a context is unknown.
     """
@@ -116,18 +116,18 @@ async def find_networks(
     if not merged.contexts:
         raise contexts.explain_missing_contexts(kubeconfig)
     places = merged.list_choices()
-    chosen = [ContextChoice(merged.context(context).name) for context in named_contexts] or places
-    with nullcontext() if named_contexts else logins.listing():
+    chosen = [ContextChoice(merged.context(context).name) for context in get_context_options] or places
+    with nullcontext() if get_context_options else logins.listing():
         sites, failures = await read_sites(chosen, name, kubeconfig)
     names = list(dict.fromkeys(site.network for site in sites))
     others: list[NetworkSite] = []
-    if named_contexts and len(names) == 1 and not is_self_contained(sites):
+    if get_context_options and len(names) == 1 and not is_self_contained(sites):
         with logins.listing():
             others, _ = await read_sites([place for place in places if place not in chosen], names[0], kubeconfig)
     networks = []
     for network in names:
         own = [site for site in sites if site.network == network]
-        for group in select_named_sites(own, others, assigned) if named_contexts else select_sites(own):
+        for group in select_named_sites(own, others, assigned) if get_context_options else select_sites(own):
             networks.append(FoundNetwork(network, group.sites, explain_outsiders(group.outsiders, (*own, *others))))
     reasons = {place.context: " ".join((error.message, *error.details)) for place, error in failures.items()}
     login_remedy = next((error.remedy for error in failures.values() if error.code is Code.ACCESS_DENIED), None)

@@ -11,9 +11,9 @@ import asyncio
 import bevel_tui
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.clusters.wait_until_gone import until_gone
-from bevel_tui.plan.running.cluster_identities import MOVED_TO
-from bevel_tui.plan.running.stored_records import (
+from bevel_tui.clusters.wait_until_gone import wait_until_deleted
+from bevel_tui.plan.observed.cluster_identities import MOVED_TO
+from bevel_tui.plan.observed.stored_records import (
     MATRIX,
     NETWORK_KEY,
     OWED,
@@ -101,7 +101,7 @@ async def ensure_home(client: ClusterClient) -> None:
     if is_being_deleted(namespace):  # a network was destroyed recently
         try:
             async with asyncio.timeout(GONE):
-                await until_gone(client, home)
+                await wait_until_deleted(client, home)
         except TimeoutError:
             message = f"Namespace {HOME} has been terminating for more than {GONE:.0f} s."
             remedy = f"Find and fix the cause: kubectl get namespace {HOME} -o yaml"

@@ -13,7 +13,7 @@ from functools import partial
 
 from bevel_tui.clusters.helm import bevel_release
 from bevel_tui.clusters.helm.chart_sources import ChartLocator, parse
-from bevel_tui.clusters.helm.private_copy import corrected_content
+from bevel_tui.clusters.helm.private_copy import build_patched_tree
 from bevel_tui.network.model import Charts, ChartSource, Network
 from bevel_tui.plan.build import build
 from bevel_tui.records.checks import CheckStatus
@@ -95,7 +95,7 @@ async def _check_source(
     async def check(need: _RequiredChart) -> None:
         try:
             chart = await locator.find(need.name, need.version, source or "public")
-            corrected_content(chart, need.patches)
+            build_patched_tree(chart, need.patches)
         except BevelError as error:
             errors[need.name] = error
         else:

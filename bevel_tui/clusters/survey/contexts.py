@@ -23,14 +23,14 @@ from bevel_tui.clusters.kube.contexts import Context, Kubeconfig
 from bevel_tui.clusters.kube.credentials import load_credentials, uses_plugin
 from bevel_tui.clusters.local_networks import find_by_context
 from bevel_tui.clusters.survey import providers
-from bevel_tui.clusters.survey.permissions import find_missing_rights
+from bevel_tui.clusters.survey.permissions import find_missing_permissions
 from bevel_tui.diagnosis.preflight.access import TRUST_SERVER
 from bevel_tui.diagnosis.preflight.facts import KINDS, ClusterFacts
 from bevel_tui.diagnosis.preflight.ip_family import check_ip_family
 from bevel_tui.diagnosis.preflight.load_balancer import METALLB_GROUP, check_load_balancer, has_private_addresses
 from bevel_tui.diagnosis.preflight.storage import check_storage, find_default_class
-from bevel_tui.plan.running.cluster_identities import SYSTEM
-from bevel_tui.plan.running.rights import Permission, describe_needs
+from bevel_tui.plan.observed.cluster_identities import SYSTEM
+from bevel_tui.plan.observed.rbac import Permission, describe_needs
 from bevel_tui.records.errors import REMEDY, BevelError, Code
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAY_GROUP
 from bevel_tui.records.network_record import HOME
@@ -220,7 +220,7 @@ async def _read_details(client: KubeClient, row: SurveyRow) -> SurveyRow:
     system, apis, missing_permissions, description, inventories, *_ = await gather_or_stop(
         try_query("namespace kube-system", client.get(SYSTEM)),
         try_query("API groups", client.request("GET", "/apis")),
-        try_query("permissions", find_missing_rights(client, NEEDS)),
+        try_query("permissions", find_missing_permissions(client, NEEDS)),
         try_query("optional", client.get(SANDBOX_DESCRIPTION)),
         try_query("optional", client.list("v1", "ConfigMap", HOME)),
         list_objects("nodes", "Node"),

@@ -36,7 +36,7 @@ from bevel_tui.tasks import gather_all, gather_or_stop
 #: packages whose versions are useful in a bug report
 PACKAGES = ("textual", "rich", "kubernetes", "pydantic", "dnspython", "questionary", "helm-python-sdk")
 #: timeout in seconds for each resolver query
-PATIENCE = 5.0
+TIMEOUT_SECONDS = 5.0
 #: the smallest supported terminal size
 COLUMNS = 80
 LINES = 24
@@ -253,7 +253,7 @@ async def check_resolvers(online: bool) -> list[Answer]:
             return Answer(topic="dns", subject=server, status="skipped", summary="not checked (--offline)")
         try:
             query = dns.message.make_query(".", "NS")
-            await dns.asyncquery.udp_with_fallback(query, server, timeout=PATIENCE)
+            await dns.asyncquery.udp_with_fallback(query, server, timeout=TIMEOUT_SECONDS)
         except (dns.exception.DNSException, OSError, ValueError) as error:
             remedy = "Check the network or VPN. In the meantime, bevel-tui checks names only against their authoritative servers."
             return _warn("dns", server, f"not responding ({type(error).__name__})", remedy)

@@ -10,7 +10,7 @@ import asyncio
 from collections.abc import Iterable
 
 from bevel_tui.clusters.interfaces import ClusterClient
-from bevel_tui.plan.running.rights import Permission
+from bevel_tui.plan.observed.rbac import Permission
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.tasks import gather_or_stop
 
@@ -18,7 +18,7 @@ from bevel_tui.tasks import gather_or_stop
 _MAX_CONCURRENT_REVIEWS = 8
 
 
-async def find_missing_rights(client: ClusterClient, needs: Iterable[Permission]) -> tuple[Permission, ...]:
+async def find_missing_permissions(client: ClusterClient, needs: Iterable[Permission]) -> tuple[Permission, ...]:
     """Return the required permissions that the user does not have, sorted. Raise ApiError if a review fails.
 
     As a shortcut, the first review checks whether the user has full access, which most users do.

@@ -12,7 +12,7 @@ from bevel_tui.diagnosis.finding import (
     end_sentence,
     extend_cause,
     get_advice,
-    lacks_remedy,
+    has_no_remedy,
     replace_remedy,
 )
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
@@ -152,7 +152,7 @@ def _has_earlier_revision(pod: Pod, stateful_set: KubeObject) -> bool:
 
 def _find_pod_warning(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """Find a warning event that may explain a pod's failed DNS lookups, failed connections or mount timeout."""
-    is_unexplained_mount = finding.code == "MOUNT-FAIL" and lacks_remedy(finding)
+    is_unexplained_mount = finding.code == "MOUNT-FAIL" and has_no_remedy(finding)
     if not is_failed_connection(finding.code) and not is_unexplained_mount:
         return None
     warning = find_unusual_warning(snapshot, find_reporting_pod(snapshot, finding))

@@ -5,7 +5,12 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.causes.server_lookup import find_gateways, find_servers, is_failing_client, list_other_programs
+from bevel_tui.diagnosis.causes.server_lookup import (
+    find_gateways,
+    find_servers,
+    is_failing_client,
+    list_other_workload_pods,
+)
 from bevel_tui.diagnosis.finding import ClusterItem, locate
 from bevel_tui.diagnosis.rules.dependencies import ROUTES, DependencyGraph, locate_finding
 from bevel_tui.records.findings import Finding
@@ -27,7 +32,7 @@ def find_involved_pods(graph: DependencyGraph, finding: Finding) -> Iterator[tup
         return
     pods = find_servers(cluster, finding) + find_gateways(cluster, finding) if is_failing_client(finding) else []
     for dependency in graph.list_ledger_pods(locate_finding(finding)):
-        pods += list_other_programs(cluster, graph.find_pod(dependency) or Pod())
+        pods += list_other_workload_pods(cluster, graph.find_pod(dependency) or Pod())
     yield from ((locate(cluster, "Pod", pod), pod) for pod in pods)
 
 

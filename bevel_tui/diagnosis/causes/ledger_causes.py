@@ -11,16 +11,16 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import chain
 
 from bevel_tui.diagnosis.check_outcomes import is_timed_out
-from bevel_tui.diagnosis.finding import ClusterItem, lacks_remedy
+from bevel_tui.diagnosis.finding import ClusterItem, has_no_remedy
 from bevel_tui.diagnosis.health.broken_path import PathPod, list_path_pods, sort_links
-from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import BrokenLink
 from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.logs.log_lines import is_error, is_failure
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, list_blamed_nodes, locate_finding, parse_key
 from bevel_tui.diagnosis.rules.manual_changes import list_suspects
-from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_unreached_pod
+from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_pod_unreachable_from_gateway
 from bevel_tui.diagnosis.rules.reachability import choose_finding_code
 from bevel_tui.diagnosis.rules.shortages import AT_LIMIT, BUSY_MACHINE
 from bevel_tui.records.findings import Finding
@@ -58,7 +58,7 @@ def is_complaint(finding: Finding) -> bool:
 
 def is_symptom(finding: Finding) -> bool:
     """Return whether a finding identifies a broken link but not its cause."""
-    return finding.code in _SYMPTOMS or is_timed_out(finding) or is_unreached_pod(finding)
+    return finding.code in _SYMPTOMS or is_timed_out(finding) or is_pod_unreachable_from_gateway(finding)
 
 
 def list_ledger_causes(graph: DependencyGraph, findings: Mapping[str, Finding]) -> list[LedgerCauses]:
@@ -85,7 +85,7 @@ class LedgerCauses:
         find_root: Callable[[Finding], Finding],
     ) -> None:
         self.network = network
-        self.health = judge_health(graph.snapshot, network)
+        self.health = evaluate_health(graph.snapshot, network)
         self._graph = graph
         self._findings = findings
         self._find_root = find_root
@@ -110,7 +110,7 @@ class LedgerCauses:
         Such a line is not accepted as the cause of a broken path, nor as a fault in a ledger that passes every test.
         """
         is_own = finding.namespace in self.network.namespaces.get(finding.cluster, ())
-        if finding.code != "POD-LOG" or not is_own or not lacks_remedy(finding):
+        if finding.code != "POD-LOG" or not is_own or not has_no_remedy(finding):
             return False
         return self.health.is_impaired or self._is_proven_healthy(finding)
 
@@ -138,7 +138,7 @@ class LedgerCauses:
         slow down all of their pods, so they only explain general slowness, not a single unresponsive node among
         responsive neighbours.
         """
-        is_slow = symptom.code in _SLOWNESS and not self.health.strangers
+        is_slow = symptom.code in _SLOWNESS and not self.health.unknown_voters
         is_overloaded = is_timed_out(symptom) or symptom.code in {"LEDGER-BEHIND", "LEDGER-REQUESTS"}
         codes: set[str] = set()
         if is_slow:
@@ -170,7 +170,7 @@ class LedgerCauses:
         """
         if finding.code == PARTITION:
             yield from self._list_suspects(self._list_cut_off_senders(), self.health.nodes)
-        elif finding.code == OUTAGE and self.health.stopped and not self.health.culprits:
+        elif finding.code == OUTAGE and self.health.stopped and not self.health.failed_nodes:
             yield from self._list_suspects(self.health.nodes, ())
         for broken in self._list_described_links(finding):
             if broken.link == "name":
@@ -182,7 +182,7 @@ class LedgerCauses:
 
     def _list_described_links(self, finding: Finding) -> list[BrokenLink]:
         described = (broken for broken in self.health.broken_links if _describes(finding, broken))
-        return [alike for broken in described for alike in self.health.list_alike(broken)]
+        return [alike for broken in described for alike in self.health.list_similar_links(broken)]
 
     def _list_cut_off_senders(self) -> list[NodeState]:
         sources = {source for source, _ in (*self.health.cuts, *self.health.unreached)}
@@ -222,7 +222,7 @@ class LedgerCauses:
         for state in self.health.nodes if failure.kind == "Host" else ():
             if failure.name.partition(":")[0] in state.hosts:
                 place = ClusterItem(state.cluster, "Pod", state.node.namespace, state.pod)
-                unreached = filter(is_unreached_pod, self._findings.values())
+                unreached = filter(is_pod_unreachable_from_gateway, self._findings.values())
                 return next((finding for finding in unreached if locate_finding(finding) == place), None)
         return None
 
@@ -236,7 +236,7 @@ class LedgerCauses:
             return
         yield from map(self._find_root, self._list_blamed(reported, [parse_key("", key) for key in outage.blames]))
         for broken in self.health.broken_links:
-            if broken.state in self.health.culprits and (cause := self.find_link_cause(broken, reported)):
+            if broken.state in self.health.failed_nodes and (cause := self.find_link_cause(broken, reported)):
                 yield cause
         roots = [self._find_root(finding) for finding in own if is_complaint(finding)]
         yield from filter(self.explains_halt, roots)

@@ -16,8 +16,8 @@ from bevel_tui.diagnosis.indexes import group_pairs
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST, LOST_BACKEND
 from bevel_tui.diagnosis.logs.log_lines import (
-    CALM,
-    is_calm,
+    NO_LEVEL,
+    is_below_warning,
     is_complaint,
     is_ended_warning,
     is_repeated_in,
@@ -78,7 +78,7 @@ def _is_one_off_warning(line: str) -> bool:
 
     A failed request in an access log does not count, because a check's own request is logged only once.
     """
-    if read_level(line) == CALM and is_complaint(line) and split_count(line)[1] == 1:
+    if read_level(line) == NO_LEVEL and is_complaint(line) and split_count(line)[1] == 1:
         return not FAILED_REQUEST.search(line) and not find_remedy(line)
     return is_single_warning(line)
 
@@ -127,7 +127,7 @@ def _quote_logs(graph: DependencyGraph, root: Finding, logs: list[Finding], find
     for log in logs:
         if any(_is_contradicted(graph, log, problem) for problem in problems) or _is_startup_noise(graph.snapshot, log):
             continue
-        error = quote(find_main_error(list(filterfalse(is_calm, log.evidence))))
+        error = quote(find_main_error(list(filterfalse(is_below_warning, log.evidence))))
         if error and quoted_pods < _MAX_QUOTED_PODS and not is_repeated_in(split_count(error)[0], root.facts.quotation):
             root = extend_cause(root, f"Pod {log.name} also reports: {error}", error)
             quoted_pods += 1

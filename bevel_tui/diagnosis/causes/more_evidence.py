@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from itertools import islice
 
 from bevel_tui.diagnosis.causes.involved_pods import find_involved_pods
-from bevel_tui.diagnosis.finding import ClusterItem, lacks_remedy
+from bevel_tui.diagnosis.finding import ClusterItem, has_no_remedy
 from bevel_tui.diagnosis.logs.log_lines import is_complaint, is_probe, mask_numbers
 from bevel_tui.diagnosis.messages.log_topics import is_about_other_namespace
 from bevel_tui.diagnosis.messages.quoted_message import find_reporting_pod
@@ -42,7 +42,7 @@ def add_evidence(snapshot: Snapshot, findings: Sequence[Finding]) -> Iterator[Fi
 def _is_unexplained_root(finding: Finding) -> bool:
     # a check only detects a symptom, so its remedy is generic
     is_symptom = bool(finding.facts.check_code) and finding.kind in {"Host", "Ledger"}
-    return finding.caused_by is None and (lacks_remedy(finding) or finding.code in _WITHOUT_REASON or is_symptom)
+    return finding.caused_by is None and (has_no_remedy(finding) or finding.code in _WITHOUT_REASON or is_symptom)
 
 
 def _collect_lines(graph: DependencyGraph, problems: Sequence[Finding]) -> Iterator[str]:

@@ -16,11 +16,11 @@ from itertools import takewhile
 from bevel_tui.diagnosis.catalogue import BY_CODE, LAST_RESORT, ONLY_AS_CAUSE, rank_as_cause
 from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, belongs_to, is_complaint, list_ledger_causes
 from bevel_tui.diagnosis.causes.log_relevance import add_other_logs, is_about_lost_backend, is_noise_for
-from bevel_tui.diagnosis.causes.past_complaints import is_contradicted
-from bevel_tui.diagnosis.causes.shared_causes import has_silent_gateway
+from bevel_tui.diagnosis.causes.outdated_log_lines import is_contradicted
+from bevel_tui.diagnosis.causes.shared_causes import is_on_failing_gateway
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.command_effects import find_effect
-from bevel_tui.diagnosis.finding import ClusterItem, get_advice, lacks_remedy, replace_remedy
+from bevel_tui.diagnosis.finding import ClusterItem, get_advice, has_no_remedy, replace_remedy
 from bevel_tui.diagnosis.logs.log_lines import split_count
 from bevel_tui.diagnosis.relations.rollouts import WRONG_CERTIFICATE
 from bevel_tui.diagnosis.rules.all_rules import is_possible_cause
@@ -30,7 +30,7 @@ from bevel_tui.diagnosis.rules.dependencies import (
     locate_finding,
 )
 from bevel_tui.diagnosis.rules.fallback_rules import CODES as UNNAMED
-from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_unreached_pod
+from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_pod_unreachable_from_gateway
 from bevel_tui.diagnosis.rules.shortages import AT_LIMIT, BUSY_MACHINE
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
@@ -41,7 +41,7 @@ _MAX_HOPS = 12
 _NODE_INDEPENDENT_GROUPS = {"images", "configuration", "vault", "scripts"}
 #: exceptions to the above: connections that fail if the node has no network
 _CONNECTION_FAILURES = {"POD-IMG-TIMEOUT", "VLT-NET", "POD-EGRESS", "POD-CONNECT", "POD-RESOLVE"}
-GRAVITY = {"error": 0, "warning": 1, "info": 2}
+SEVERITY_ORDER = {"error": 0, "warning": 1, "info": 2}
 #: codes about a whole network, and codes about a broken link on a node whose objects are all healthy
 _NETWORK_CODES = frozenset({PARTITION, ROUNDS, OUTAGE})
 _LINK_CODES = frozenset({"LEDGER-CHANNEL", "LEDGER-VOTE", "LEDGER-REQUESTS"})
@@ -52,7 +52,7 @@ _SIGNS_OF_HANG = frozenset({"POD-PROBE", "POD-LIVENESS", "POD-LOG", "POD-CONNECT
 #: minimum length of a message's last clause for it to count as repeated in another finding
 _MIN_CLAUSE_LENGTH = 15
 #: deliberate changes by users, which have no further cause
-BY_HAND = ONLY_AS_CAUSE | {"GW-CONFLICT", "JOB-SUSPENDED", "NET-POLICY", "NODE-CORDONED", "WL-ZERO"}
+MANUAL_CHANGE_CODES = ONLY_AS_CAUSE | {"GW-CONFLICT", "JOB-SUSPENDED", "NET-POLICY", "NODE-CORDONED", "WL-ZERO"}
 #: kinds of objects whose problems may be explained by a last-resort finding
 _LAST_RESORT_KINDS = frozenset(
     {"Certificate", "Domain", "HelmRelease", "Host", "Ingress", "Ledger", "PersistentVolumeClaim", "Pod", "Service"}
@@ -105,12 +105,14 @@ class _CauseSearch:
         self.findings = findings
         self._graph = graph
         self.causes: dict[str, str] = {}
-        self._ranked = sorted(findings.values(), key=lambda f: (rank_as_cause(f.code), GRAVITY[f.severity], f.id))
+        self._ranked = sorted(
+            findings.values(), key=lambda f: (rank_as_cause(f.code), SEVERITY_ORDER[f.severity], f.id)
+        )
         self._has_last_resort = any(finding.code in LAST_RESORT for finding in self._ranked)
         self._ledgers = [LedgerCauses(graph, network, findings, self._find_root) for network in graph.snapshot.networks]
         self._by_subject: dict[ClusterItem, list[Finding]] = {}
         for finding in self._ranked:
-            if finding.code not in _NETWORK_CODES | _SHORTAGES and not is_unreached_pod(finding):
+            if finding.code not in _NETWORK_CODES | _SHORTAGES and not is_pod_unreachable_from_gateway(finding):
                 for subject in (locate_finding(finding), *list_blamed_nodes(finding)):
                     self._by_subject.setdefault(subject, []).append(finding)
         self._redundant: set[str] = set()
@@ -213,7 +215,11 @@ class _CauseSearch:
         elif finding.code in _LINK_CODES:
             yield from (problem for ledger in self._ledgers for problem in ledger.list_link_problems(finding))
             yield from changes
-        elif finding.code not in {*BY_HAND, *_NETWORK_CODES, "EXPOSED"} and not is_unreached_pod(finding):
+        elif finding.code not in {
+            *MANUAL_CHANGE_CODES,
+            *_NETWORK_CODES,
+            "EXPOSED",
+        } and not is_pod_unreachable_from_gateway(finding):
             yield from self._search(finding, is_last_resort=False)
             yield from (blocker for ledger in self._ledgers for blocker in ledger.list_startup_blockers(finding))
             yield from changes
@@ -229,7 +235,7 @@ class _CauseSearch:
         log, unless the gateway has lost all of its nodes.
         """
         pods = [pod for ledger in self._ledgers if (pod := ledger.find_unreached_pod(finding))]
-        pods = [] if has_silent_gateway(self._graph.snapshot, finding) else pods
+        pods = [] if is_on_failing_gateway(self._graph.snapshot, finding) else pods
         if self._has_last_resort and _may_have_last_resort(finding):
             for candidate in self._search(finding, is_last_resort=True):
                 if candidate.facts.is_guess or is_about_lost_backend(candidate):
@@ -301,7 +307,7 @@ def _is_only_a_cause(snapshot: Snapshot, finding: Finding) -> bool:
     """Return whether a finding is reported only if it explains another, as with those about cluster add-ons."""
     if finding.code == "CHANGED" and finding.facts.is_image_changed:  # a deployment would revert the image
         return False
-    if finding.code in ONLY_AS_CAUSE or finding.code == ROUNDS or is_unreached_pod(finding):
+    if finding.code in ONLY_AS_CAUSE or finding.code == ROUNDS or is_pod_unreachable_from_gateway(finding):
         return True
     # a failed Kustomization affects a network, but the network's releases show no sign of it
     if not is_possible_cause(finding) or BY_CODE[finding.code].group == "cluster" or finding.kind == "Kustomization":
@@ -318,7 +324,7 @@ def _inherit_remedies(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
     inherited = dict(findings_by_id)
     for finding in findings_by_id.values():
         cause = findings_by_id.get(finding.caused_by or "")
-        if cause is None or cause.code != "POD-LOG" or not lacks_remedy(cause) or lacks_remedy(finding):
+        if cause is None or cause.code != "POD-LOG" or not has_no_remedy(cause) or has_no_remedy(finding):
             continue
         last_clause = split_count(cause.facts.quotation)[0].rpartition(": ")[2]
         if len(last_clause) >= _MIN_CLAUSE_LENGTH and last_clause in " ".join(
@@ -350,7 +356,7 @@ def _rules_out_guesses(snapshot: Snapshot, finding: Finding) -> bool:
         check.cluster for check in snapshot.checks if (check.id, check.status) == ("tls-handshake", "ok")
     }
     has_wrong_certificate = finding.facts.check_code in WRONG_CERTIFICATE
-    return has_silent_gateway(snapshot, finding) or (has_wrong_certificate and finding.cluster in serving_clusters)
+    return is_on_failing_gateway(snapshot, finding) or (has_wrong_certificate and finding.cluster in serving_clusters)
 
 
 def _can_explain_own_object(candidate: Finding, finding: Finding) -> bool:
@@ -414,11 +420,11 @@ def order_findings(graph: DependencyGraph, findings_by_id: dict[str, Finding]) -
         depth = rank_as_cause(finding.code)
         size = weight(finding)
         is_past = finding.code == "RUN-FAILED"
-        return position, GRAVITY[finding.severity], is_past, depth > 0 and size == 1, depth, -size, finding.id
+        return position, SEVERITY_ORDER[finding.severity], is_past, depth > 0 and size == 1, depth, -size, finding.id
 
     def rank_consequence(finding: Finding) -> tuple[int, bool, int, str]:
         """Sort consequences by severity, with outages first within each severity."""
-        return GRAVITY[finding.severity], finding.code not in {OUTAGE, PARTITION}, -weight(finding), finding.id
+        return SEVERITY_ORDER[finding.severity], finding.code not in {OUTAGE, PARTITION}, -weight(finding), finding.id
 
     def walk(parent: str | None) -> Iterator[Finding]:
         for finding in sorted(children.get(parent, ()), key=rank_root if parent is None else rank_consequence):

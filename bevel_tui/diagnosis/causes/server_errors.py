@@ -11,7 +11,7 @@ from bevel_tui.diagnosis.causes.server_lookup import (
     find_gateways,
     find_mentioned_servers,
     find_servers,
-    has_given_up,
+    has_client_timed_out,
     is_failed_webhook_call,
     is_failing_client,
     list_named_services,
@@ -23,8 +23,8 @@ from bevel_tui.diagnosis.finding import (
     end_sentence,
     extend_cause,
     get_advice,
+    has_no_remedy,
     kubectl,
-    lacks_remedy,
     replace_remedy,
 )
 from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, NO_REMEDY, has_advice
@@ -48,7 +48,7 @@ from bevel_tui.diagnosis.messages.main_error import find_main_error
 from bevel_tui.diagnosis.messages.quoted_message import find_reporting_pod
 from bevel_tui.diagnosis.object_fields import identify_object, list_claims, quote, read_logs
 from bevel_tui.diagnosis.relations.awaited_controllers import find_program, list_program_lines
-from bevel_tui.diagnosis.rules.cluster_rules import ready_addresses
+from bevel_tui.diagnosis.rules.cluster_rules import count_ready_addresses
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import KubeService, Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -95,7 +95,7 @@ def add_server_errors(snapshot: ClusterSnapshot, findings: Iterable[Finding]) ->
 
 def _list_blamed_services(snapshot: ClusterSnapshot, finding: Finding) -> list[KubeService]:
     services = []
-    if lacks_remedy(finding) and not any(map(is_error, finding.evidence)):
+    if has_no_remedy(finding) and not any(map(is_error, finding.evidence)):
         services = list_named_services(snapshot, finding)
     elif snapshot.knows("EndpointSlice") and any(map(states_failed_connection, finding.evidence)):
         services = [service for service in list_named_services(snapshot, finding) if _is_down(snapshot, service)]
@@ -113,7 +113,7 @@ def _is_down(snapshot: ClusterSnapshot, service: KubeService) -> bool:
     """
     if service.spec.flag("publishNotReadyAddresses"):
         return not list_ready_pods(snapshot, [service])
-    return not ready_addresses(snapshot, service.namespace or "", service.name)
+    return not count_ready_addresses(snapshot, service.namespace or "", service.name)
 
 
 def _add_server_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
@@ -125,7 +125,7 @@ def _add_server_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
     servers = find_servers(snapshot, finding)
     end_times = list(_list_end_times(find_reporting_pod(snapshot, finding)))
     simultaneous = _select_lines(snapshot, servers, lambda line: _is_error_at(line, end_times))
-    if simultaneous or not (lacks_remedy(finding) or finding.code == "VLT-DENY"):  # Vault gives no reason for a denial
+    if simultaneous or not (has_no_remedy(finding) or finding.code == "VLT-DENY"):  # Vault gives no reason for a denial
         return _add_error(finding, simultaneous, "At the same time, {pod} logged")
     # a gateway also logs errors for other routes, so the line must mention one of the client's hosts
     hosts = list_routed_hosts(snapshot, finding)
@@ -138,7 +138,7 @@ def _add_server_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
         lambda line: _has_any(line, quoted_names) and is_error(line),
         lambda line: split_count(line)[1] > 1 and is_complaint(line),
     ]
-    for is_wanted in (*choices, is_complaint) if has_given_up(finding) else choices:
+    for is_wanted in (*choices, is_complaint) if has_client_timed_out(finding) else choices:
         explained = _add_error(finding, _select_lines(snapshot, servers, is_wanted))
         if explained is not finding:
             return explained
@@ -205,7 +205,7 @@ def _add_driver_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
     pod = snapshot.find("Pod", finding.namespace, finding.name)
     if program is None or pod is None:
         return finding
-    if not lacks_remedy(finding) and not any(map(is_bare_timeout, finding.evidence)):
+    if not has_no_remedy(finding) and not any(map(is_bare_timeout, finding.evidence)):
         return finding
     volumes = [volume for claim in list_claims(snapshot, pod) if (volume := claim.spec.text("volumeName"))]
     lines = [(key, line) for key, line in list_program_lines(snapshot, program) if _has_any(line, volumes)]

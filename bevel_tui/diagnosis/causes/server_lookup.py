@@ -6,10 +6,10 @@ from collections.abc import Iterable
 from functools import lru_cache
 from itertools import chain
 
-from bevel_tui.diagnosis.finding import lacks_remedy
+from bevel_tui.diagnosis.finding import has_no_remedy
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
-from bevel_tui.diagnosis.logs.log_lines import is_complaint, without_usage
+from bevel_tui.diagnosis.logs.log_lines import clean_log_lines, is_complaint
 from bevel_tui.diagnosis.messages.quoted_message import find_reporting_pod
 from bevel_tui.diagnosis.object_fields import find_service_pods, has_balancer_address, list_objects, read_logs
 from bevel_tui.diagnosis.remedies.connection_remedies import NO_HOST, find_service
@@ -40,14 +40,14 @@ def is_failing_client(finding: Finding) -> bool:
     return finding.code in _CLIENT_FAILURES
 
 
-def has_given_up(finding: Finding) -> bool:
+def has_client_timed_out(finding: Finding) -> bool:
     """Return whether a client merely timed out waiting for a result."""
     return _GIVING_UP.search(finding.facts.quotation) is not None
 
 
 def is_failed_webhook_call(finding: Finding) -> bool:
     """Return whether the API server reports a failed webhook call without giving the reason."""
-    return lacks_remedy(finding) and any(map(_WEBHOOK_CALL.search, finding.evidence))
+    return has_no_remedy(finding) and any(map(_WEBHOOK_CALL.search, finding.evidence))
 
 
 def _list_named_hosts(snapshot: ClusterSnapshot, finding: Finding) -> tuple[str, ...]:
@@ -58,7 +58,7 @@ def _list_named_hosts(snapshot: ClusterSnapshot, finding: Finding) -> tuple[str,
 @lru_cache(maxsize=16)  # several steps look up the same client
 def _extract_hosts(lines: tuple[str, ...]) -> tuple[str, ...]:
     lines_with_hosts = [line for line in lines if _PORT_OR_URL.search(line)]  # much faster than the other patterns
-    hosts = dict.fromkeys(_SERVER.findall(" ".join(without_usage(lines_with_hosts))))
+    hosts = dict.fromkeys(_SERVER.findall(" ".join(clean_log_lines(lines_with_hosts))))
     return tuple(host for host in hosts if not NO_HOST.search(host))
 
 
@@ -91,8 +91,8 @@ def find_servers(snapshot: ClusterSnapshot, finding: Finding) -> list[Pod]:
         return list_ready_pods(snapshot, services)
     client = find_reporting_pod(snapshot, finding)
     if "Job" in {finding.kind, client.owner.kind}:
-        return _list_serving_pods(snapshot, finding.namespace) if not hosts or has_given_up(finding) else []
-    is_server_unknown = lacks_remedy(finding) and not hosts
+        return _list_serving_pods(snapshot, finding.namespace) if not hosts or has_client_timed_out(finding) else []
+    is_server_unknown = has_no_remedy(finding) and not hosts
     servers = find_mentioned_servers(snapshot, client, finding.evidence) if is_server_unknown else []
     return servers or _find_databases(snapshot, client)
 
@@ -109,7 +109,7 @@ def find_gateways(snapshot: ClusterSnapshot, finding: Finding) -> list[Pod]:
     return list_ready_pods(snapshot, filter(has_balancer_address, snapshot.of("Service")))
 
 
-def list_other_programs(snapshot: ClusterSnapshot, pod: Pod) -> list[Pod]:
+def list_other_workload_pods(snapshot: ClusterSnapshot, pod: Pod) -> list[Pod]:
     """Return the ready pods in the same namespace that share no image with `pod`, such as its database or clients."""
     images = {entry.image for entry in pod.all_statuses}
     neighbours = _list_serving_pods(snapshot, pod.namespace)

@@ -65,7 +65,7 @@ def _group_checks(snapshot: Snapshot) -> dict[tuple[str, str, str], list[CheckRe
     return groups
 
 
-def has_silent_gateway(snapshot: Snapshot, finding: Finding) -> bool:
+def is_on_failing_gateway(snapshot: Snapshot, finding: Finding) -> bool:
     """Return whether a finding is about a host on a gateway whose hosts all fail in the same way."""
     return finding.kind == "Host" and any(
         cluster_name == finding.cluster and finding.name.partition(":")[0] in hosts

@@ -17,7 +17,7 @@ from bevel_tui.diagnosis.object_fields import (
     list_claims,
     list_objects,
 )
-from bevel_tui.diagnosis.relations.autoscaling import ANSWERING, waits_for_node
+from bevel_tui.diagnosis.relations.autoscaling import AUTOSCALER_RESPONSE_SECONDS, waits_for_node
 from bevel_tui.diagnosis.relations.awaited_controllers import (
     CONTROL_PLANE,
     PROGRAMS,
@@ -27,8 +27,8 @@ from bevel_tui.diagnosis.relations.awaited_controllers import (
     has_stopped_serving,
 )
 from bevel_tui.diagnosis.rules.dependencies import locate_finding
-from bevel_tui.diagnosis.rules.flux import lacks_reason
-from bevel_tui.diagnosis.rules.scheduling import find_special_scheduler
+from bevel_tui.diagnosis.rules.flux import is_missing_underlying_error
+from bevel_tui.diagnosis.rules.scheduling import find_custom_scheduler
 from bevel_tui.diagnosis.rules.storage import AWAITED_DRIVER
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.gateways.external_dns_annotations import announced
@@ -96,11 +96,11 @@ def _find_scheduling_waits(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Wait
     refusal = pod.condition("PodScheduled")
     refused_for = age(snapshot, refusal.changed_at)
     gates = pod.spec.parts("schedulingGates")
-    scheduler = find_special_scheduler(pod)
+    scheduler = find_custom_scheduler(pod)
     if waits_for_node(snapshot, pod):
         if refused_for >= _NODE_START_SECONDS:
             yield Wait(key, "autoscaler")
-    elif refusal.reason == "Unschedulable" and refused_for >= ANSWERING and not (gates or scheduler):
+    elif refusal.reason == "Unschedulable" and refused_for >= AUTOSCALER_RESPONSE_SECONDS and not (gates or scheduler):
         yield Wait(key, "autoscaler")  # its log may explain why it is not adding a node
     for gate in gates:
         yield Wait(key, "gate", gate.text("name"))
@@ -180,7 +180,7 @@ def _find_controller_waits(finding: Finding) -> Iterator[Wait]:
         yield Wait(key, "issuer", "cainjector")
     elif (names := _list_unresolved_names(finding)) is not None:
         yield from (Wait(key, "names", subject=name) for name in names)
-    elif lacks_reason(finding):
+    elif is_missing_underlying_error(finding):
         yield Wait(key, "releases", subject=f'"name":"{finding.name}","namespace":"{finding.namespace}"')
     elif finding.code == "NODE-UNINIT" and "cloudprovider" in finding.facts.quotation:
         yield Wait(key, "cloud")

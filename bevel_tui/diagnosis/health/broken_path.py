@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.finding import ClusterItem, locate
-from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import BrokenLink, Health
 from bevel_tui.diagnosis.health.paths import list_gateway_pods
 from bevel_tui.diagnosis.object_fields import list_claim_names
@@ -52,7 +52,7 @@ def sort_links(health: Health) -> list[BrokenLink]:
 
     def rank(broken: BrokenLink) -> tuple[bool, bool, bool]:
         is_blocking = broken.state.node.organization in health.blocked
-        return broken.state not in health.culprits, broken.is_doubt, not is_blocking
+        return broken.state not in health.failed_nodes, broken.is_unconfirmed, not is_blocking
 
     return sorted((broken for broken in health.broken_links if broken.link != "download"), key=rank)
 
@@ -62,8 +62,8 @@ def list_path_nodes(health: Health) -> list[NodeState]:
 
     If the ledger has stopped even though no node has failed, all voters are included.
     """
-    states = [*health.culprits]
-    if health.stopped and not health.culprits:
+    states = [*health.failed_nodes]
+    if health.stopped and not health.failed_nodes:
         states += (state for state in health.nodes if state.node.role in _VOTER_ROLES)
     for broken in sort_links(health):
         states += (broken.state, *broken.far_ends)
@@ -94,7 +94,7 @@ def list_path_pods(snapshot: Snapshot, health: Health) -> list[PathPod]:
 
 def list_all_path_pods(snapshot: Snapshot) -> list[PathPod]:
     """Return the pods on the broken paths of all networks."""
-    healths = (judge_health(snapshot, network) for network in snapshot.networks)
+    healths = (evaluate_health(snapshot, network) for network in snapshot.networks)
     return [pod for health in healths for pod in list_path_pods(snapshot, health)]
 
 

@@ -7,9 +7,9 @@ Views choose their symbol from the ``answer`` fact.
 
 from __future__ import annotations
 
-from bevel_tui.diagnosis.health.judge import WORKS, judge_health
+from bevel_tui.diagnosis.health.evaluate import WORKS, evaluate_health
 from bevel_tui.diagnosis.health.model import Health
-from bevel_tui.diagnosis.health.requests import CHECK_CHAINCODE
+from bevel_tui.diagnosis.health.request_errors import CHECK_CHAINCODE
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
@@ -30,7 +30,7 @@ def list_ledger_lines(snapshot: Snapshot) -> list[CheckResult]:
 
 
 def _build_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
-    health = judge_health(snapshot, network)
+    health = evaluate_health(snapshot, network)
     total = _find_total(snapshot, network)
     facts = {**total.facts, "answer": health.answer}
     if health.answer == "yes" and health.blocked:
@@ -43,7 +43,7 @@ def _build_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
     line = total.model_copy(update={"summary": summary, "facts": facts})
     if health.needs_repair:
         return _mark_failed(line, health, network)
-    has_evidence_against = any(broken.is_doubt for broken in health.broken_links)
+    has_evidence_against = any(broken.is_unconfirmed for broken in health.broken_links)
     if line.status == "ok" and health.answer != "yes" and not has_evidence_against:
         return line.model_copy(update={"status": "skipped"})
     if line.status == "ok" and health.reason:

@@ -14,7 +14,7 @@ from operator import itemgetter
 from typing import Literal
 
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
-from bevel_tui.reachability.ledger_judge import ChannelHealth
+from bevel_tui.reachability.channel_health import ChannelHealth
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.measurements import ConnectionCounts
 from bevel_tui.records.text.enumerations import join_names
@@ -49,7 +49,7 @@ class BrokenLink:
     - `channels`, `contract`: the channels and contract that are affected. Empty means all.
     - `far_ends`: the nodes at the other end of the link.
     - `error`: the evidence, either a message or counters from the node.
-    - `is_doubt`: the fault is suspected but not confirmed.
+    - `is_unconfirmed`: the fault is suspected but not confirmed.
     - `step`: the step at which client requests fail.
     - `is_refusal`: the node rejects these requests immediately.
     - `host`, `check`: set if a check detected the fault.
@@ -62,7 +62,7 @@ class BrokenLink:
     contract: str = ""
     far_ends: tuple[NodeState, ...] = field(default=(), repr=False)
     error: str = ""
-    is_doubt: bool = False
+    is_unconfirmed: bool = False
     step: str = ""
     is_refusal: bool = False
     host: str = ""
@@ -83,15 +83,15 @@ class PacketLoss:
 
 
 @dataclass(frozen=True, slots=True)
-class Verdict:
+class Availability:
     """Whether one service or one organization can process transactions: yes, no or unknown.
 
-    `reason` is a clause that explains the answer, and `culprits` are the failed nodes that are responsible.
+    `reason` is a clause that explains the answer, and `failed_nodes` are the failed nodes that are responsible.
     """
 
     answer: Answer
     reason: str = ""
-    culprits: tuple[NodeState, ...] = ()
+    failed_nodes: tuple[NodeState, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,14 +103,14 @@ class Health:
       clients are omitted.
     - `channels`: the state of each channel according to the nodes' metrics, by name.
     - `stopped`: the names of the services that are down. Empty for a network that is not deployed.
-    - `culprits`: the failed nodes that these services need.
+    - `failed_nodes`: the failed nodes that these services need.
     - `cuts`: the directions in which clusters cannot connect.
     - `unreached`: pairs of organizations whose nodes cannot connect, although nothing else on that path is broken.
     - `stuck_pools`: the nodes whose transactions are not included in blocks, because a link that appears to work is
       dropping their messages.
     - `packet_losses`: the directions in which connections between clusters keep retransmitting.
-    - `lacks_consensus`: one of the `stopped` services is responsible for ordering transactions.
-    - `strangers`: voters outside the preset that such a service may need for its quorum.
+    - `is_consensus_down`: one of the `stopped` services is responsible for ordering transactions.
+    - `unknown_voters`: voters outside the preset that such a service may need for its quorum.
     - `has_connected_quorum`: the chain has stopped, although enough validators are responding and connected.
     - `has_grown_rounds`: the validators lost their quorum, and although enough are connected again, they are in
       different rounds.
@@ -121,17 +121,17 @@ class Health:
     answer: Answer
     reason: str = ""
     nodes: tuple[NodeState, ...] = field(default=(), repr=False)
-    organizations: dict[str, Verdict] = field(default_factory=dict)
+    organizations: dict[str, Availability] = field(default_factory=dict)
     broken_links: tuple[BrokenLink, ...] = ()
     channels: dict[str, ChannelHealth] = field(default_factory=dict, repr=False)
     stopped: tuple[str, ...] = ()
-    culprits: tuple[NodeState, ...] = ()
+    failed_nodes: tuple[NodeState, ...] = ()
     cuts: frozenset[Direction] = frozenset()
     unreached: frozenset[Partners] = frozenset()
     stuck_pools: tuple[NodeState, ...] = field(default=(), repr=False)
     packet_losses: tuple[PacketLoss, ...] = ()
-    lacks_consensus: bool = False
-    strangers: tuple[str, ...] = ()
+    is_consensus_down: bool = False
+    unknown_voters: tuple[str, ...] = ()
     has_connected_quorum: bool = False
     has_grown_rounds: bool = False
     is_asking: bool = False
@@ -178,7 +178,7 @@ class Health:
         Failed checks do not count, because they may fail only from this machine.
         """
         has_broken_node = any(
-            not one.is_doubt and one.check is None and one.link != "download" for one in self.broken_links
+            not one.is_unconfirmed and one.check is None and one.link != "download" for one in self.broken_links
         )
         return bool(self.stopped or self.is_split or self.stuck_pools or self.packet_losses or has_broken_node)
 
@@ -187,41 +187,43 @@ class Health:
         """Whether there is a fault that will not resolve by itself."""
         waiting = {broken.state.node.organization for broken in self.broken_links if broken.link == "download"}
         lasting = {*DISABLING, "program", "requests"}
-        has_broken_node = any(broken.link in lasting and not broken.is_doubt for broken in self.broken_links)
+        has_broken_node = any(broken.link in lasting and not broken.is_unconfirmed for broken in self.broken_links)
         return bool(
             self.stopped or self.is_split or self.packet_losses or set(self.blocked) - waiting or has_broken_node
         )
 
-    def list_alike(self, broken: BrokenLink) -> list[BrokenLink]:
+    def list_similar_links(self, broken: BrokenLink) -> list[BrokenLink]:
         """Return the links, including `broken`, at which client requests fail in the same way.
 
         They share one finding.
         """
         if broken.link != "requests":
             return [broken]
-        end = (broken.link, broken.step, broken.is_doubt, broken.is_refusal)
-        return [one for one in self.broken_links if (one.link, one.step, one.is_doubt, one.is_refusal) == end]
+        end = (broken.link, broken.step, broken.is_unconfirmed, broken.is_refusal)
+        return [one for one in self.broken_links if (one.link, one.step, one.is_unconfirmed, one.is_refusal) == end]
 
 
-def rank_verdict(verdict: Verdict) -> int:
+def rank_availability(verdict: Availability) -> int:
     """Return a sort key that orders "no" before "unknown" before "yes"."""
     return ("no", "unknown", "yes").index(verdict.answer)
 
 
-def name_nodes(states: Sequence[NodeState]) -> str:
+def join_node_names(states: Sequence[NodeState]) -> str:
     """Join node names, as in ``maker/peer0 and maker/peer1``. After the first three, the rest are only counted."""
     return join_names([str(state.node) for state in states], most=3)
 
 
 def describe_failures(states: Sequence[NodeState]) -> str:
     """Return a clause about nodes that are down. If some of them are hung, only those are mentioned."""
-    hung = [state for state in states if state.silent_programs]
+    hung = [state for state in states if state.unresponsive_processes]
     if len(states) == 1 and states[0].is_only_unready:
         return f"{states[0].node} is running but failing its readiness probe"
     if not hung:
-        return f"{name_nodes(states)} {'is' if len(states) == 1 else 'are'} not ready"
+        return f"{join_node_names(states)} {'is' if len(states) == 1 else 'are'} not ready"
     names = [
-        str(state.node) if state.node.role in state.silent_programs else f"{state.node}'s {state.silent_programs[0]}"
+        str(state.node)
+        if state.node.role in state.unresponsive_processes
+        else f"{state.node}'s {state.unresponsive_processes[0]}"
         for state in hung
     ]
     return f"{join_names(names, most=3)} {'is' if len(hung) == 1 else 'are'} not responding"

@@ -17,8 +17,8 @@ from bevel_tui.diagnosis.health.model import BrokenLink, Direction, Health, Part
 from bevel_tui.diagnosis.messages.failed_connections import find_stage
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
-from bevel_tui.reachability.ledger_judge import LATENESS
-from bevel_tui.records.snapshot import LedgerFigures, ProgramAnswer, Snapshot
+from bevel_tui.reachability.channel_health import LATENESS
+from bevel_tui.records.snapshot import LedgerMetrics, ProcessQueryResult, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
 
@@ -26,7 +26,7 @@ class NodeReport(NamedTuple):
     """A node and its metrics for one channel."""
 
     source: NodeState
-    figures: LedgerFigures
+    figures: LedgerMetrics
 
     @property
     def is_settled(self) -> bool:
@@ -124,7 +124,7 @@ def find_unreached(snapshot: Snapshot, states: Sequence[NodeState], links: Seque
     return frozenset(partners for partners in outcomes if outcomes[partners] == {"silent"})
 
 
-def _list_conclusive_responses(snapshot: Snapshot, state: NodeState) -> Sequence[ProgramAnswer]:
+def _list_conclusive_responses(snapshot: Snapshot, state: NodeState) -> Sequence[ProcessQueryResult]:
     """Return the results of a node's relayed requests that count as evidence.
 
     A node that has just started may not be connected yet, so only its successes and its DNS or TLS failures count.

@@ -6,12 +6,12 @@ from collections.abc import Iterator, Sequence
 from itertools import product
 
 from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, Link, describe_failures
-from bevel_tui.diagnosis.health.requests import RequestJudge
+from bevel_tui.diagnosis.health.request_errors import RequestEvaluator
 from bevel_tui.diagnosis.object_fields import find_service_pods
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.objects import Pod
-from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, PlannedEndpoint, Snapshot
+from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
 #: The link that each check tests, closest to the ledger first. A TLS or protocol check is attributed to the gateway,
@@ -39,7 +39,7 @@ _FAILURES = {
 LOCAL_LINKS = frozenset[Link]({"name", "load balancer"})
 
 
-class PathJudge:
+class PathEvaluator:
     """Finds the broken links in one network. `health` must already contain the nodes and channels."""
 
     def __init__(self, snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape, health: Health) -> None:
@@ -50,14 +50,16 @@ class PathJudge:
         self._channels = health.channels
         failures = [c for c in snapshot.checks if c.status == "failed" and c.vantage == "here" and c.id in _LINKS]
         self._failures = sorted(failures, key=lambda check: list(_LINKS).index(check.id))
-        request_timeout = shape.metrics.choose_patience(shape.network.probe.timeout) if shape.metrics else 0.0
-        self._requests = RequestJudge(snapshot, health.nodes, request_timeout)
+        request_timeout = shape.metrics.choose_request_timeout(shape.network.probe.timeout) if shape.metrics else 0.0
+        self._requests = RequestEvaluator(snapshot, health.nodes, request_timeout)
 
     def find_broken_links(self) -> Iterator[BrokenLink]:
         """Yield the broken links, at most one per node."""
         for state in self._states:
-            if state.silent_programs or state.state == "down":
-                yield BrokenLink("program" if state.silent_programs else "pod", state, describe_failures([state]))
+            if state.unresponsive_processes or state.state == "down":
+                yield BrokenLink(
+                    "program" if state.unresponsive_processes else "pod", state, describe_failures([state])
+                )
             elif self._shape.metrics is not None and state.state != "absent" and (link := self._find_link(state)):
                 yield link
 
@@ -102,15 +104,17 @@ class PathJudge:
         Orderers also disagree briefly during an election, so the fault is only confirmed if clients are getting errors.
         """
         for figures in state.figures:
-            leaderless = self._channels[figures.channel].list_contradictors(figures)
+            leaderless = self._channels[figures.channel].list_leaderless_voters(figures)
             witnesses = [one for one in self._states if one.find_figures(figures.channel) in leaderless]
             if witnesses and all(witness.settled <= figures.asked for witness in witnesses):
                 reason = f"{state.node} has stopped serving channel {figures.channel}"
                 error = (
                     f"it still reports {figures.active_voters} active orderers, but {witnesses[0].node} has no leader"
                 )
-                is_doubt = "ordering" not in self._requests.stalled_steps
-                return BrokenLink("channel", state, reason, (figures.channel,), error=error, is_doubt=is_doubt)
+                is_unconfirmed = "ordering" not in self._requests.stalled_steps
+                return BrokenLink(
+                    "channel", state, reason, (figures.channel,), error=error, is_unconfirmed=is_unconfirmed
+                )
         return None
 
     def _find_lag(self, state: NodeState) -> BrokenLink | None:
@@ -127,7 +131,7 @@ class PathJudge:
                 return BrokenLink("download", state, reason)
         return None
 
-    def _count_missing_blocks(self, figures: LedgerFigures) -> int:
+    def _count_missing_blocks(self, figures: LedgerMetrics) -> int:
         """Return how far a node is behind, or 0 if the gap could be due to a block that is still in transit."""
         others = self._channels[figures.channel].peers
         gap = max((other.height or 0 for other in others), default=0) - (figures.height or 0)

@@ -129,7 +129,7 @@ def shorten_line(line: str, limit: int = _MAX_LINE_LENGTH) -> str:
     return f"{line[: limit // 3].rstrip()} … {line[limit // 3 + 3 - limit :].lstrip()}"
 
 
-def without_usage(lines: Iterable[str]) -> list[str]:
+def clean_log_lines(lines: Iterable[str]) -> list[str]:
     """Return the non-empty lines, without escape codes, stack frames or the usage text that follows an error.
 
     Details after an error that ends with a colon are indented. A generic runtime error is extended with the name of the
@@ -169,13 +169,13 @@ def _without_source_code(lines: Iterable[str]) -> Iterator[str]:
 def select_tail(lines: Sequence[str]) -> tuple[str, ...]:
     """Return the end of a failed container's log, without letting a long stack trace or usage text push out the error."""
     if len(lines) > _KEPT_TAIL:
-        lines = (without_usage(lines) or lines)[-_KEPT_TAIL:]
+        lines = (clean_log_lines(lines) or lines)[-_KEPT_TAIL:]
     return tuple(map(shorten_line, lines))
 
 
 def is_cut_stack_dump(lines: Sequence[str]) -> bool:
     """Return whether the lines that were read are almost all stack frames, which means that the error is further up."""
-    return len(lines) >= TAIL and len(without_usage(lines)) < _KEPT_TAIL
+    return len(lines) >= TAIL and len(clean_log_lines(lines)) < _KEPT_TAIL
 
 
 def _is_announced(line: str, above: str) -> bool:
@@ -187,7 +187,7 @@ def _is_announced(line: str, above: str) -> bool:
 
 def has_header(line: str) -> bool:
     """Return whether a line has a timestamp or a log level below warning, or is a shell trace."""
-    return is_calm(line) or _TIME.search(line) is not None or line.startswith("+")
+    return is_below_warning(line) or _TIME.search(line) is not None or line.startswith("+")
 
 
 #: log levels, most severe first
@@ -199,21 +199,21 @@ _LEVELS = (
     LazyRegex(r"(?i)\b(?:warn\w*|WRN)\b|^W\d{4} |\d W \| "),
 )
 #: the level of lines that match none of these patterns
-CALM = len(_LEVELS)
-WARNING = CALM - 1
+NO_LEVEL = len(_LEVELS)
+WARNING = NO_LEVEL - 1
 
 
 def _without_handled_error(line: str) -> str:
-    return _ERROR_FIELD.sub("", line) if is_calm(line) else line
+    return _ERROR_FIELD.sub("", line) if is_below_warning(line) else line
 
 
 @lru_cache(maxsize=256)  # error selection calls this several times per line
 def read_level(line: str) -> int:
-    """Return a line's level: 0 for a fatal error, 1 for an error, 2 for a warning, and otherwise `CALM`."""
+    """Return a line's level: 0 for a fatal error, 1 for an error, 2 for a warning, and otherwise `NO_LEVEL`."""
     if line.startswith("WARN ["):  # geth includes an error field in entries of any level
         return WARNING
     line = _without_handled_error(line)
-    return next((level for level, pattern in enumerate(_LEVELS) if pattern.search(line)), CALM)
+    return next((level for level, pattern in enumerate(_LEVELS) if pattern.search(line)), NO_LEVEL)
 
 
 #: failures in entries without a level, as Substrate writes them
@@ -269,7 +269,9 @@ def is_ended_warning(line: str, now: float) -> bool:
     """Return whether a line from `select_complaints` is less severe than an error and has not recurred for a few
     minutes.
     """
-    return (is_calm(line) or read_level(line) == WARNING) and _WARNING_EXPIRY < (find_age(line, now) or 0) < OLDEST
+    return (is_below_warning(line) or read_level(line) == WARNING) and _WARNING_EXPIRY < (
+        find_age(line, now) or 0
+    ) < OLDEST
 
 
 def is_single_warning(line: str) -> bool:
@@ -289,9 +291,9 @@ def is_complaint(line: str) -> bool:
     """
     if _ROUTINE.search(line):
         return False
-    if is_calm(line):
+    if is_below_warning(line):
         return split_count(line)[1] >= _MIN_REPEATS and is_failure(line)
-    return (read_level(line) < CALM or is_failure(line)) and not _NOTICE.search(line)
+    return (read_level(line) < NO_LEVEL or is_failure(line)) and not _NOTICE.search(line)
 
 
 #: health checks by load balancers and kubelets, which close the connection without sending anything
@@ -406,7 +408,7 @@ def select_complaints(
     to it.
     """
     complaints = []
-    for key, (text, count) in _count_complaints(_join_entry_lines(without_usage(lines))).items():
+    for key, (text, count) in _count_complaints(_join_entry_lines(clean_log_lines(lines))).items():
         if key in ignored or (mentions and not any(mention in text for mention in mentions)):
             continue
         counted = _add_count(text, count)
@@ -448,7 +450,7 @@ def _add_count(line: str, count: int) -> str:
 def select_last_events(lines: Iterable[str], limit: int = QUOTED) -> tuple[str, ...]:
     """Return the last `limit` distinct lines of a log, each with its repeat count."""
     events: dict[str, tuple[str, int]] = {}
-    for line in without_usage(lines):
+    for line in clean_log_lines(lines):
         key = mask_numbers(line)
         events[key] = line, events.pop(key, ("", 0))[1] + 1
     return tuple(_add_count(line, count) for line, count in events.values())[-limit:]
@@ -480,7 +482,7 @@ def is_wrapper(line: str) -> bool:
 
 
 @lru_cache(maxsize=256)  # error selection calls this several times per line
-def is_calm(line: str) -> bool:
+def is_below_warning(line: str) -> bool:
     """Return whether a log entry's level is below warning."""
     return _BELOW_WARNING.search(line) is not None
 
@@ -517,11 +519,11 @@ def without_survived_problems(lines: Sequence[str]) -> list[str]:
     A problem counts as survived if normal entries follow it. A final fatal error supersedes earlier errors and
     warnings, whereas a final line without a level only supersedes warnings.
     """
-    start = next((number for number in range(len(lines), 0, -1) if is_calm(lines[number - 1])), 0)
+    start = next((number for number in range(len(lines), 0, -1) if is_below_warning(lines[number - 1])), 0)
     last_reasons = list(filter(_has_own_reason, lines[start:])) if start else []
     if any(read_level(line) == 0 for line in last_reasons):
         # keep earlier fatal errors, which come from other commands in the same script
-        return [line for line in lines[:start] if is_calm(line) or read_level(line) == 0] + list(lines[start:])
+        return [line for line in lines[:start] if is_below_warning(line) or read_level(line) == 0] + list(lines[start:])
     if last_reasons and last_reasons[-1] == lines[-1] and not has_header(lines[-1]):
         return [line for line in lines[:start] if read_level(line) != WARNING] + list(lines[start:])
     return list(lines)
@@ -547,7 +549,7 @@ def select_error_lines(lines: Iterable[str], limit: int = QUOTED) -> tuple[str, 
 
     The first error of the last series is always included, even if `limit` errors follow it.
     """
-    log = without_survived_problems(_join_quoted_output(without_usage(lines)))
+    log = without_survived_problems(_join_quoted_output(clean_log_lines(lines)))
     errors = _find_errors(log)
     specific_errors = [line for line in errors if not _EXITED.search(line)]
     if not specific_errors:
@@ -573,7 +575,7 @@ def _select_last_lines(log: list[str], errors: list[str], limit: int) -> tuple[s
 
     The last failure is always included, because shutdown messages may follow it.
     """
-    failures = [line for line in log if is_failure(line) and not is_calm(line)]
+    failures = [line for line in log if is_failure(line) and not is_below_warning(line)]
     last_lines = tuple(dict.fromkeys(errors or log))[-limit:]
     if failures and failures[-1] not in last_lines:
         return (failures[-1], *last_lines[1 - limit :])
@@ -592,7 +594,7 @@ def _find_introduction(above: list[str], errors: list[str]) -> list[str]:
     """Return the lines before the first error that may contain its cause."""
     if all(map(is_wrapper, errors)):
         return _find_wrapped_cause(above)
-    if not above or is_calm(above[-1]):
+    if not above or is_below_warning(above[-1]):
         return []
     line = above[-1]
     ending = errors[0][-_SUFFIX_LENGTH // 2 :]  # a library may log the same error along with the request's name
@@ -601,11 +603,11 @@ def _find_introduction(above: list[str], errors: list[str]) -> list[str]:
 
 def _find_wrapped_cause(above: list[str]) -> list[str]:
     """Return the last warnings before errors that give no cause, or else the closest line."""
-    notable_lines = [line for line in above if not is_calm(line) and not is_wrapper(line)]
-    warnings = [line for line in notable_lines if read_level(line) < CALM]
+    notable_lines = [line for line in above if not is_below_warning(line) and not is_wrapper(line)]
+    warnings = [line for line in notable_lines if read_level(line) < NO_LEVEL]
     if warnings:
         return warnings[-2:]
-    nearby_lines = [line for line in above[-2:] if not is_calm(line) and not is_continuation(line)]
+    nearby_lines = [line for line in above[-2:] if not is_below_warning(line) and not is_continuation(line)]
     return (list(filterfalse(is_wrapper, nearby_lines)) or nearby_lines)[-1:]
 
 
@@ -737,5 +739,5 @@ def _list_json_messages(text: str) -> list[str]:
         for key in _MESSAGES:
             message = fields.get(key)
             if isinstance(message, str) and message:
-                messages.append(" ".join(without_usage(message.strip().splitlines())))
+                messages.append(" ".join(clean_log_lines(message.strip().splitlines())))
     return messages

@@ -8,12 +8,13 @@ from itertools import takewhile
 
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import (
-    CALM,
+    NO_LEVEL,
     WARNING,
+    clean_log_lines,
     extract_message,
     find_innermost_cause,
     has_header,
-    is_calm,
+    is_below_warning,
     is_complaint,
     is_continuation,
     is_error,
@@ -22,7 +23,6 @@ from bevel_tui.diagnosis.logs.log_lines import (
     mask_numbers,
     read_level,
     split_count,
-    without_usage,
 )
 from bevel_tui.diagnosis.messages.general_remedies import is_known_error
 from bevel_tui.diagnosis.messages.match_error_phrases import has_unexplained_words, states_problem
@@ -99,12 +99,12 @@ def describe_other_errors(lines: Sequence[str], message: str) -> str:
     A running program has no final error, so its most severe one is not necessarily the cause of a problem.
     """
     other_errors: list[str] = []
-    for line in sorted(lines, key=lambda each: (is_calm(each), -split_count(each)[1])):
+    for line in sorted(lines, key=lambda each: (is_below_warning(each), -split_count(each)[1])):
         text, count = split_count(quote(extract_message(line)))
         quoted_text = " ".join((message, *other_errors))
         is_quoted = mask_numbers(text).rstrip(".:")[-_SHORT_MESSAGE:] in mask_numbers(quoted_text)
         is_new = count > 1 and not is_quoted and not is_wrapper(line) and not _DUMP.search(line)
-        if is_new and len(quoted_text) <= _MAX_QUOTATION_LENGTH and not (other_errors and is_calm(line)):
+        if is_new and len(quoted_text) <= _MAX_QUOTATION_LENGTH and not (other_errors and is_below_warning(line)):
             other_errors.append(f"{text} ({count} times)")
     return f" It also reports: {'; '.join(other_errors[:_MAX_OTHER_ERRORS])}" if other_errors else ""
 
@@ -142,8 +142,8 @@ def _list_other_causes(entries: list[str], candidates: list[str]) -> list[str]:
     level = read_level(error)
     above = entries[:position]
     below = entries[position + 1 :]
-    if level == CALM and not is_wrapper(error):  # no log level marks the line with the cause
-        causes = _find_last(candidates, lambda line: is_failure(line) and not is_calm(line))
+    if level == NO_LEVEL and not is_wrapper(error):  # no log level marks the line with the cause
+        causes = _find_last(candidates, lambda line: is_failure(line) and not is_below_warning(line))
         causes += takewhile(lambda line: not has_header(line), reversed(candidates[-_MAX_MESSAGE_LINES:]))
     else:  # a fatal error may only announce the exit
         causes = _find_last(above, lambda line: level < read_level(line) < WARNING)
@@ -160,7 +160,7 @@ def _find_last(lines: list[str], is_wanted: Callable[[str], object]) -> list[str
 
 
 def _has_no_level(line: str) -> bool:
-    return read_level(line) == CALM and not is_calm(line)
+    return read_level(line) == NO_LEVEL and not is_below_warning(line)
 
 
 def _join_messages(messages: list[str]) -> str:
@@ -181,10 +181,10 @@ def quote_details(match: re.Match[str], other_lines: Iterable[str]) -> str:
     """
     message = extract_message(match.string)
     has_details = len(message) > _SHORT_MESSAGE or has_unexplained_words(match, "")
-    messages = [message] if has_details and not is_calm(match.string) else []
+    messages = [message] if has_details and not is_below_warning(match.string) else []
     other_errors = [
         line
-        for line in without_usage(other_lines)
+        for line in clean_log_lines(other_lines)
         if is_complaint(line) and not is_wrapper(line) and not match.re.search(line)
     ]
     if other_errors:
@@ -196,7 +196,7 @@ def _list_candidates(entries: list[str]) -> list[str]:
     """Return the most severe entries, plus any later failures that have no level."""
     errors = list(filter(_is_specific_error, entries))
     if not errors:
-        notable_entries = [line for line in entries if not is_calm(line)] or entries
+        notable_entries = [line for line in entries if not is_below_warning(line)] or entries
         return _list_lines_below_wrapper(notable_entries) or notable_entries
     level = min(map(read_level, errors))
     most_severe = [line for line in errors if read_level(line) == level]
@@ -205,7 +205,7 @@ def _list_candidates(entries: list[str]) -> list[str]:
 
 
 def _is_specific_error(line: str) -> bool:
-    return read_level(line) < CALM and not is_wrapper(line) and not _DUMP.search(line)
+    return read_level(line) < NO_LEVEL and not is_wrapper(line) and not _DUMP.search(line)
 
 
 def _is_deprecation(line: str) -> bool:
@@ -217,7 +217,7 @@ def _is_vague(message: str) -> bool:
 
 
 def _indicates_problem(line: str) -> bool:
-    return read_level(line) < CALM or is_failure(line) or states_problem(line)
+    return read_level(line) < NO_LEVEL or is_failure(line) or states_problem(line)
 
 
 def _list_lines_below_wrapper(entries: list[str]) -> list[str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 
 from bevel_tui.diagnosis.object_fields import workload_of
-from bevel_tui.records.argocd import MANAGER, application_of
+from bevel_tui.records.argocd import MANAGER, get_argocd_application
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, SnapshotStep
 from bevel_tui.records.text.shell import quoted
 
@@ -19,7 +19,7 @@ def argocd_releases(cluster: ClusterSnapshot, steps: Iterable[SnapshotStep]) -> 
         if not step.release or step.cluster != cluster.cluster or place in helm_releases:
             continue
         for key in step.renders:
-            application = application_of(cluster.find(*key.split("/", 2)))
+            application = get_argocd_application(cluster.find(*key.split("/", 2)))
             if application:
                 applications[place] = application
                 break
@@ -36,10 +36,10 @@ def advise_on_argocd(snapshot: Snapshot, cluster: str, kind: str, namespace: str
         application = argocd_releases(cluster_snapshot, steps).get((namespace or "", name), "")
     else:
         obj = cluster_snapshot.find(kind, namespace, name)
-        application = application_of(obj)
+        application = get_argocd_application(obj)
         if not application and obj is not None:
             workload_kind, workload_name = workload_of(cluster_snapshot, obj, kind)
-            application = application_of(cluster_snapshot.find(workload_kind, namespace, workload_name))
+            application = get_argocd_application(cluster_snapshot.find(workload_kind, namespace, workload_name))
     if not application:
         return None
     return (

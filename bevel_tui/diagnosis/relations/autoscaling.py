@@ -15,7 +15,7 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 
 #: seconds within which an autoscaler responds [kubernetes/autoscaler: FAQ, service level objectives: 30 s, 60 s in
 #: large clusters]
-ANSWERING = 60.0
+AUTOSCALER_RESPONSE_SECONDS = 60.0
 #: seconds within which a requested node should be ready for pods [cluster-autoscaler: --max-node-provision-time;
 #: karpenter: liveness of NodeClaims]
 PROVISIONING = 900.0
@@ -28,7 +28,7 @@ _RETRIES = "in backoff after failed scale-up"
 _NO_CAPACITY = LazyRegex(r"(?i)insufficient |too many pods|no nodes available|max volume count")
 
 
-class AutoscalerAnswer(NamedTuple):
+class AutoscalerResponse(NamedTuple):
     """An autoscaler's latest response to a pod. `kind` is one of:
 
     - adds: the autoscaler has requested a node, or will try again.
@@ -42,33 +42,33 @@ class AutoscalerAnswer(NamedTuple):
     time: float = 0.0
 
 
-def find_newest_answer(events: Iterable[Object]) -> AutoscalerAnswer:
+def find_latest_autoscaler_response(events: Iterable[Object]) -> AutoscalerResponse:
     """Return the latest autoscaler response among a pod's events, which must be ordered oldest first."""
-    newest = AutoscalerAnswer("none")
+    newest = AutoscalerResponse("none")
     for event in map(KubeEvent, events):
         message = event.message
         time = event.last_seen_at or 0.0
         if event.reason in _SCALE_UP_REASONS or (event.reason in _NO_SCALE_UP_REASONS and _RETRIES in message):
-            newest = AutoscalerAnswer("adds", message, time)
+            newest = AutoscalerResponse("adds", message, time)
         elif event.reason in _NO_SCALE_UP_REASONS or (event.reason == "FailedScheduling" and _is_from_karpenter(event)):
-            newest = AutoscalerAnswer("refuses", message, time)
+            newest = AutoscalerResponse("refuses", message, time)
     return newest
 
 
-def compute_remaining_wait(found: AutoscalerAnswer, waited: float, now: float) -> float:
+def compute_remaining_wait(found: AutoscalerResponse, waited: float, now: float) -> float:
     """Return how many more seconds a pod may wait for a node. `waited` is the time since scheduling failed."""
     if found.kind == "refuses":
         return 0.0
     if found.kind == "adds":
         return PROVISIONING - (now - found.time)
-    return ANSWERING - waited
+    return AUTOSCALER_RESPONSE_SECONDS - waited
 
 
 def waits_for_node(snapshot: ClusterSnapshot, pod: Pod) -> bool:
     """Return whether an autoscaler is adding a node for a pod."""
     if not pod.condition("PodScheduled").is_false:
         return False
-    newest_answer = find_newest_answer(events_about(snapshot, pod, "Pod"))
+    newest_answer = find_latest_autoscaler_response(events_about(snapshot, pod, "Pod"))
     return newest_answer.kind == "adds" and compute_remaining_wait(newest_answer, 0.0, snapshot.now) > 0
 
 
@@ -81,7 +81,7 @@ def is_ignored_by_autoscaler(snapshot: ClusterSnapshot, pod: Pod) -> bool:
     selects_pool = any(label.startswith("karpenter.") for label in node_selector)
     if not refusal.is_false or not (selects_pool or _NO_CAPACITY.search(refusal.message)):
         return False
-    return find_newest_answer(events_about(snapshot, pod, "Pod")).kind == "none"
+    return find_latest_autoscaler_response(events_about(snapshot, pod, "Pod")).kind == "none"
 
 
 def _is_from_karpenter(event: KubeEvent) -> bool:

@@ -19,18 +19,18 @@ from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
 from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.platforms.registry import platform
+from bevel_tui.reachability.channel_health import LATENESS
 from bevel_tui.reachability.ledger_facts import read_facts
-from bevel_tui.reachability.ledger_judge import LATENESS
 from bevel_tui.records.checks import split_target
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network import Network
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import (
     ClusterSnapshot,
-    LedgerFigures,
+    LedgerMetrics,
     NetworkFacts,
     PlannedEndpoint,
-    ProgramAnswer,
+    ProcessQueryResult,
     RequestCounts,
     Snapshot,
     SnapshotStep,
@@ -84,12 +84,12 @@ class NodeState:
     workloads: tuple[str, ...] = ()
     pod: str = ""
     settled: float = 0.0
-    figures: tuple[LedgerFigures, ...] = ()
+    figures: tuple[LedgerMetrics, ...] = ()
     start: str = ""
     programs: tuple[Program, ...] = ()
-    answers: tuple[ProgramAnswer, ...] = ()
+    answers: tuple[ProcessQueryResult, ...] = ()
     unasked: tuple[str, ...] = ()
-    relayed: tuple[ProgramAnswer, ...] = ()
+    relayed: tuple[ProcessQueryResult, ...] = ()
     ready_since: float = 0.0
     endpoints: tuple[PlannedEndpoint, ...] = ()
 
@@ -120,7 +120,7 @@ class NodeState:
         return self.state == "down" and {answer.state for answer in self.answers} == {"answers"}
 
     @property
-    def has_any_answer(self) -> bool:
+    def has_any_response(self) -> bool:
         """Whether any process in the pod has responded, which shows that its machine is running."""
         return any(answer.state == "answers" for answer in self.answers)
 
@@ -130,7 +130,7 @@ class NodeState:
         return any(answer.is_unreachable for answer in self.answers)
 
     @property
-    def silent_programs(self) -> tuple[str, ...]:
+    def unresponsive_processes(self) -> tuple[str, ...]:
         """The names of the processes that are not responding."""
         return tuple(answer.program for answer in self.answers if answer.state == "silent")
 
@@ -139,7 +139,7 @@ class NodeState:
         """The node's counters for client requests."""
         return tuple(counts for answer in self.answers for counts in answer.requests)
 
-    def find_figures(self, channel: str) -> LedgerFigures | None:
+    def find_figures(self, channel: str) -> LedgerMetrics | None:
         """Return the node's metrics for a channel, or None. Use "" for a ledger without channels."""
         return next((figures for figures in self.figures if figures.channel == channel), None)
 
@@ -201,7 +201,7 @@ def _add_answers(state: NodeState, snapshot: Snapshot, network: NetworkFacts) ->
     relayed = tuple(answer for answer in answers if answer.partner and not answer.contract)
     state = replace(state, answers=tuple(answer for answer in answers if not answer.partner), relayed=relayed)
     only_for_clients = {program.name for program in state.programs if program.is_for_clients}
-    return state if only_for_clients.issuperset(state.silent_programs) else replace(state, state="down")
+    return state if only_for_clients.issuperset(state.unresponsive_processes) else replace(state, state="down")
 
 
 def _list_unqueried(state: NodeState, answering_hosts: Container[str]) -> Iterator[str]:
@@ -326,9 +326,9 @@ def _list_job_ends(snapshot: Snapshot, network: NetworkFacts) -> Iterator[float]
                 yield snapshot.taken - _measure_age(cluster, ended)
 
 
-def _collect_figures(snapshot: Snapshot, network: NetworkFacts) -> dict[tuple[str, str], list[LedgerFigures]]:
+def _collect_figures(snapshot: Snapshot, network: NetworkFacts) -> dict[tuple[str, str], list[LedgerMetrics]]:
     """Return each node's figures by (organization, release), taken from its metrics or else from its checks."""
-    stored: dict[tuple[str, str], list[LedgerFigures]] = {}
+    stored: dict[tuple[str, str], list[LedgerMetrics]] = {}
     for figures in snapshot.ledgers:
         if figures.network in {"", network.name}:
             stored.setdefault((figures.organization, figures.node), []).append(figures)
@@ -337,7 +337,7 @@ def _collect_figures(snapshot: Snapshot, network: NetworkFacts) -> dict[tuple[st
     asked = {(one.network, one.organization, one.node) for one in snapshot.answers if one.has_metrics}
     for endpoint in (endpoint for endpoint in network.endpoints if endpoint.host in facts_by_host):
         key = (endpoint.organization, endpoint.release)
-        blank = LedgerFigures(endpoint.cluster, *key, network=network.name, asked=snapshot.taken)
+        blank = LedgerMetrics(endpoint.cluster, *key, network=network.name, asked=snapshot.taken)
         checked = list(filter(_is_complete, read_facts(facts_by_host[endpoint.host], stored.get(key, [blank])[0])))
         # prefer the metrics, because a check may predate the loss of a channel
         has_metrics = (network.name, *key) in asked or bool(readings.get(key) and snapshot.answers)
@@ -345,13 +345,13 @@ def _collect_figures(snapshot: Snapshot, network: NetworkFacts) -> dict[tuple[st
     return readings
 
 
-def _is_complete(figures: LedgerFigures) -> bool:
+def _is_complete(figures: LedgerMetrics) -> bool:
     return bool(figures.channel) or figures.block_age is not None
 
 
 def _merge_figures(
-    stored: list[LedgerFigures], checked: list[LedgerFigures], *, has_metrics: bool
-) -> list[LedgerFigures]:
+    stored: list[LedgerMetrics], checked: list[LedgerMetrics], *, has_metrics: bool
+) -> list[LedgerMetrics]:
     if has_metrics:  # only checks compare validator keys
         return [replace(figures, is_unlisted=any(one.is_unlisted for one in checked)) for figures in stored]
     # earlier versions read the metrics only once, so only the checks can show that a height is not changing

@@ -48,7 +48,7 @@ def _list_hosts(snapshot: Snapshot, state: NodeState) -> set[Host]:
     return hosts
 
 
-def judge_restart(
+def evaluate_restart(
     snapshot: Snapshot, cluster: str, namespace: str | None, *, pod: str = "", release: str = ""
 ) -> Restart:
     """Evaluate whether a pod or release can be restarted safely, using the same rule as for stopping a node.
@@ -65,7 +65,7 @@ def judge_restart(
             if shape is None or not is_target or state.state != "ready" or not stop_rule.is_stoppable(state.node):
                 continue
             counted = {other.node: _classify_node(other, states) for other in states}
-            objection = stop_rule.find_objection(shape.services, state.node, counted)
+            objection = stop_rule.find_quorum_shortfall(shape.services, state.node, counted)
             if objection:
                 return Restart(objection=f"bevel-tui will not restart {state.node} now: {objection}.")
             paused = stop_rule.list_paused_services(shape.services, state.node)
@@ -81,6 +81,6 @@ def _classify_node(state: NodeState, states: list[NodeState]) -> stop_rule.State
     nodes = [other.node for other in states]
     for witness in states:
         peer_counts = [figures.peers for figures in witness.figures]
-        if witness.node.role == state.node.role and stop_rule.sees_everybody(peer_counts, state.node, nodes):
+        if witness.node.role == state.node.role and stop_rule.counts_all_peers(peer_counts, state.node, nodes):
             return "working"
     return "unknown"

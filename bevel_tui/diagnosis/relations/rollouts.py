@@ -33,7 +33,7 @@ ANSWERS = frozenset({"GW-ROUTE", "NET-ANSWER", "NET-CLOSED", "SVC-NOEP", "TLS-SE
 WRONG_CERTIFICATE = frozenset({"tls-wrong-name", "tls-other-ca", "tls-expired"})
 
 
-def is_wait(code: str) -> bool:
+def is_transient_connection_code(code: str) -> bool:
     """Return whether a code stands for a connection failure that clears up once the other side is ready again."""
     return code in {"POD-CONNECT", "POD-RESOLVE"} or any(p.passes and p.problem.code == code for p in log_patterns())
 
@@ -93,9 +93,9 @@ def is_rolling_out(snapshot: ClusterSnapshot, where: str, service: str) -> bool:
     )
 
 
-def is_passing(snapshot: Snapshot, finding: Finding) -> bool:
+def is_transient(snapshot: Snapshot, finding: Finding) -> bool:
     """Return whether a finding is a transient failure to connect to a component that is being replaced, in any cluster."""
-    if finding.code not in ANSWERS and not is_wait(finding.code):
+    if finding.code not in ANSWERS and not is_transient_connection_code(finding.code):
         return False
     services = list(list_blamed_services(snapshot, finding.cluster, finding.blames))
     if finding.facts.check_code in WRONG_CERTIFICATE:  # waiting does not change a ready server's certificate
@@ -126,10 +126,14 @@ def has_newly_settled_pod(snapshot: ClusterSnapshot, where: str, service: str, *
     return any(is_newly_ready(snapshot, pod, within + _AGE_ERROR) and not is_newly_ready(snapshot, pod) for pod in pods)
 
 
-def calm_findings(findings: Iterable[Finding]) -> list[Finding]:
+def downgrade_rollout_crashes(findings: Iterable[Finding]) -> list[Finding]:
     """Downgrade crashes to "info" if the container is only waiting for a component that is being replaced."""
     findings = list(findings)
-    waits = {(f.cluster, f.namespace, f.name) for f in findings if f.severity == "info" and is_wait(f.code)}
+    waits = {
+        (f.cluster, f.namespace, f.name)
+        for f in findings
+        if f.severity == "info" and is_transient_connection_code(f.code)
+    }
     adjusted = []
     for finding in findings:
         is_waiting = (finding.cluster, finding.namespace, finding.name) in waits

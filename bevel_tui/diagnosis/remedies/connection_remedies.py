@@ -12,7 +12,7 @@ from bevel_tui.diagnosis.knowledge.advice import CONNECT_LOCALLY
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
-from bevel_tui.diagnosis.rules.cluster_rules import ready_addresses
+from bevel_tui.diagnosis.rules.cluster_rules import count_ready_addresses
 from bevel_tui.records.kubernetes.cluster_dns import strip_service_suffix
 from bevel_tui.records.objects import KubeService
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -154,7 +154,7 @@ def _describe_service(complaint: Complaint, service: KubeService, host: str, por
             f"Service {place}/{service_name} has port {', '.join(map(str, ports))}, not {port}. Fix the port. {complaint.settings.text}",
             complaint.settings.command,
         )
-    if complaint.cluster.knows("EndpointSlice") and not ready_addresses(complaint.cluster, place, service_name):
+    if complaint.cluster.knows("EndpointSlice") and not count_ready_addresses(complaint.cluster, place, service_name):
         return Remedy(
             f"Service {place}/{service_name} has no ready pods, so fix those first. If they are ready, they are missing a label from "
             "the Service's selector. If the application sets that label itself, its logs may show why.",

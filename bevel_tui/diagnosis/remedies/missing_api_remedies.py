@@ -30,7 +30,7 @@ _OTHER_AUTHORIZER = LazyRegex(r"authz.*\bnamespace \S+ is managed")
 _VERBS = {"list": "get,list,watch", "watch": "get,list,watch"}
 
 
-def derive_right(complaint: Complaint) -> Remedy | None:
+def derive_permission(complaint: Complaint) -> Remedy | None:
     """Return a remedy that grants a ServiceAccount the role and binding that it is missing."""
     match = _FORBIDDEN.search(complaint.text)
     if match is None or _NO_ROLE.search(complaint.text):

@@ -20,7 +20,7 @@ from bevel_tui.diagnosis.remedies.missing_api_remedies import (
     derive_field,
     derive_limit_range,
     derive_object,
-    derive_right,
+    derive_permission,
 )
 from bevel_tui.diagnosis.remedies.missing_file_remedies import derive_file, derive_file_access, derive_full_volume
 from bevel_tui.records.findings import Finding
@@ -62,7 +62,7 @@ _MESSAGES = frozenset(
 )
 #: the first remedy wins, so the most specific derivations come first
 _DERIVATIONS: tuple[tuple[frozenset[str], Derivation], ...] = (
-    (_LOGS | _MESSAGES, derive_right),
+    (_LOGS | _MESSAGES, derive_permission),
     (_LOGS | _MESSAGES | {"FLUX-NOTREADY"}, derive_definition),
     (_LOGS | _MESSAGES, derive_api_version),
     (_MESSAGES, derive_limit_range),

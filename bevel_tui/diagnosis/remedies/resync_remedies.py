@@ -49,7 +49,7 @@ def _find_source(network: NetworkFacts, health: Health, state: NodeState) -> Nod
     if shape is None or shape.metrics is None:
         return None
     working = [other for other in health.nodes if other.is_working and other.node != state.node]
-    if state.node.role == "orderer" and health.lacks_consensus:
+    if state.node.role == "orderer" and health.is_consensus_down:
         return None
     if state.node.role == "validator" and not any(other.node.role == "validator" for other in working):
         return None

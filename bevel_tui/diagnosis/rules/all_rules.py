@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.diagnosis.finding import Pending, Rule, WideRule, mask_finding
-from bevel_tui.diagnosis.relations.rollouts import calm_findings
+from bevel_tui.diagnosis.relations.rollouts import downgrade_rollout_crashes
 from bevel_tui.diagnosis.rules import (
     api_access,
     certificate_rules,
@@ -111,7 +111,7 @@ RULES: tuple[Rule, ...] = (
 )
 
 #: rules that need the snapshots of all clusters
-ACROSS: tuple[WideRule, ...] = (
+MULTI_CLUSTER_RULES: tuple[WideRule, ...] = (
     api_access.report_duplicate_clusters,
     api_access.report_shared_domains,
     certificate_rules.report_expiring_certificates,
@@ -150,11 +150,11 @@ def collect_findings(snapshot: ClusterSnapshot, pending: Pending) -> tuple[Findi
     `pending` lists the objects that the current run may still create, so waiting for them is not reported as a problem.
     If the cluster is not responding, nothing else is reported, because its snapshot is stale.
     """
-    if not api_access.is_answering(snapshot):
+    if not api_access.is_cluster_responding(snapshot):
         return tuple(api_access.report_missing_access(snapshot))
     findings_by_id = {finding.id: finding for rule in RULES for finding in rule(snapshot, pending)}
     findings = waiting_gateways.drop_gateway_symptoms(snapshot, findings_by_id.values())
-    kept_findings = [f for f in calm_findings(list(findings)) if _concerns_networks(snapshot, f)]
+    kept_findings = [f for f in downgrade_rollout_crashes(list(findings)) if _concerns_networks(snapshot, f)]
     return tuple(sorted(kept_findings, key=lambda f: (not f.terminal, f.code, f.namespace or "", f.kind, f.name)))
 
 

@@ -76,7 +76,7 @@ _ACCESS_PROBLEMS: dict[str, tuple[str, str, str]] = {
 }
 
 
-def is_answering(cluster: ClusterSnapshot) -> bool:
+def is_cluster_responding(cluster: ClusterSnapshot) -> bool:
     """Return whether the cluster is responding, which means that its snapshot is current."""
     return cluster.access.state == "ok"
 

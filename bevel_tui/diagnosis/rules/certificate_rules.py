@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from bevel_tui.diagnosis.certificate_list import SOON, expiry, find_certificate_rules, find_namespace_owner, format_day
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, bevel_tui_command, kubectl, locate, may_come
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, bevel_tui_command, kubectl, locate, may_be_created
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN_EVENT
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy, is_known_error
@@ -65,7 +65,9 @@ def report_missing_certificates(snapshot: ClusterSnapshot, pending: Pending) -> 
     """Report TLS-MISSING for routes whose TLS Secret does not exist."""
     for kind, route, secret, _ in _list_tls_secrets(snapshot):
         namespace = route.namespace or ""
-        if not is_missing(snapshot, "Secret", namespace, secret) or may_come(pending, "Secret", secret, namespace):
+        if not is_missing(snapshot, "Secret", namespace, secret) or may_be_created(
+            pending, "Secret", secret, namespace
+        ):
             continue
         if age(snapshot, route.created_at) < _MISSING_SECRET_GRACE_SECONDS:
             continue

@@ -295,10 +295,10 @@ def has_no_ready_endpoint(snapshot: ClusterSnapshot, service: ObjectReference) -
     if not service or not snapshot.knows("EndpointSlice") or not snapshot.knows("Service"):
         return False
     is_deleted = snapshot.find("Service", service.namespace, service.name) is None
-    return is_deleted or not ready_addresses(snapshot, service.namespace, service.name)
+    return is_deleted or not count_ready_addresses(snapshot, service.namespace, service.name)
 
 
-def ready_addresses(snapshot: ClusterSnapshot, namespace: str, name: str) -> int:
+def count_ready_addresses(snapshot: ClusterSnapshot, namespace: str, name: str) -> int:
     """Return the number of ready endpoints for the Service with the given namespace and name."""
     return _count_ready_endpoints(snapshot)[namespace, name]
 

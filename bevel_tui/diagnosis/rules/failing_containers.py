@@ -10,7 +10,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from bevel_tui.diagnosis.finding import Pending, end_sentence, kubectl, locate
-from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN, compose_advice, load_advice
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import extract_message, is_complaint, is_error, select_error_lines
@@ -19,7 +19,7 @@ from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message, find_meaning, report_message
 from bevel_tui.diagnosis.messages.main_error import find_main_error
 from bevel_tui.diagnosis.object_fields import (
-    FRESH,
+    MAX_EVENT_AGE_SECONDS,
     age,
     blame_node,
     find_container,
@@ -98,7 +98,7 @@ def report_failed_nodes(snapshot: Snapshot) -> Iterator[Finding]:
 
     In that case, the container cannot just be waiting for other objects.
     """
-    for state in (state for network in snapshot.networks for state in judge_health(snapshot, network).culprits):
+    for state in (state for network in snapshot.networks for state in evaluate_health(snapshot, network).failed_nodes):
         cluster = snapshot.cluster(state.cluster)
         if cluster is None or state.pod:  # a pod that became ready after its last failure has a different problem
             continue
@@ -125,7 +125,7 @@ def _report_container(snapshot: ClusterSnapshot, pod: Pod, container: ContainerS
     if was_refused or container.waiting.reason in {"RunContainerError", "StartError"}:
         message = ended.message or container.waiting.message  # a back-off message only describes the next attempt
         return report_message("start", snapshot, pod, message, f"Container {container.name} cannot be started")
-    fails_repeatedly = container.restarts >= TRIES and age(snapshot, ended.finished_at) < FRESH
+    fails_repeatedly = container.restarts >= TRIES and age(snapshot, ended.finished_at) < MAX_EVENT_AGE_SECONDS
     if ended.reason == "OOMKilled" and (not container.is_ready or fails_repeatedly):
         return report_memory_kill(snapshot, pod, container)
     return _report_crash(snapshot, pod, container) if _keeps_crashing(snapshot, pod, container, tries) else None

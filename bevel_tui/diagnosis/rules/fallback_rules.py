@@ -91,7 +91,7 @@ _CORE_KINDS = ("Pod", "PersistentVolumeClaim", "Service", "Node", "Namespace", "
 _WATCHED = (*_CORE_KINDS, *WORKLOADS, *ROUTES, "Listener", "HelmRelease")
 
 
-def report_unnamed_problems(snapshot: ClusterSnapshot) -> list[Finding]:
+def report_unrecognized_problems(snapshot: ClusterSnapshot) -> list[Finding]:
     """Report warning events and error states for the networks' objects and the Kubernetes nodes."""
     findings = (*_report_warning_events(snapshot), *_report_error_conditions(snapshot), *_report_pod_states(snapshot))
     return [f for f in {f.id: f for f in findings}.values() if snapshot.covers(f.namespace) or f.kind == "Node"]

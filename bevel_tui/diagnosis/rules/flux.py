@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, lacks_remedy, locate
+from bevel_tui.diagnosis.finding import Pending, has_no_remedy, kubectl, locate
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, explain, extract_core_message, find_meaning
 from bevel_tui.diagnosis.object_fields import identify_object, quote
@@ -69,7 +69,7 @@ def report_flux_problems(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
     for kind in ("Kustomization", "HelmRelease"):
         for obj in filter(has_failed, snapshot.of(kind)):
             ready = obj.condition("Ready")
-            if kind == "Kustomization" and (ready.reason in _WAITING or not is_of_network(snapshot, obj)):
+            if kind == "Kustomization" and (ready.reason in _WAITING or not is_network_kustomization(snapshot, obj)):
                 continue
             blames = []
             for source_kind, source in _list_failed_sources(snapshot, obj)[:1]:
@@ -86,7 +86,7 @@ def _list_failed_sources(snapshot: ClusterSnapshot, obj: KubeObject) -> list[tup
     return [(kind, source) for kind, source in sources if source and has_failed(source)]
 
 
-def is_of_network(snapshot: ClusterSnapshot, kustomization: KubeObject) -> bool:
+def is_network_kustomization(snapshot: ClusterSnapshot, kustomization: KubeObject) -> bool:
     """Return whether a Kustomization applies objects that belong to a network.
 
     If the Kustomization has not applied anything yet, look for a network's namespace in its name or error message.
@@ -118,13 +118,13 @@ def has_failed(obj: KubeObject) -> bool:
     return ready.is_false and ready.reason not in _PROGRESS
 
 
-def lacks_reason(finding: Finding) -> bool:
+def is_missing_underlying_error(finding: Finding) -> bool:
     """Return whether a HelmRelease finding only shows which step failed, without the underlying error.
 
     In that case, the error is in the controller's log.
     """
     is_release = (finding.code, finding.kind) == ("FLUX-NOTREADY", "HelmRelease")
-    return is_release and lacks_remedy(finding) and ": " not in finding.facts.quotation
+    return is_release and has_no_remedy(finding) and ": " not in finding.facts.quotation
 
 
 def _report_failure(snapshot: ClusterSnapshot, kind: str, obj: KubeObject, blames: Sequence[str]) -> Finding:

@@ -18,7 +18,7 @@ from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import (
     WARNING,
     extract_message,
-    is_calm,
+    is_below_warning,
     is_error,
     is_wrapper,
     read_level,
@@ -29,7 +29,7 @@ from bevel_tui.diagnosis.messages.main_error import quote_details
 from bevel_tui.diagnosis.messages.quoted_message import Remedy
 from bevel_tui.diagnosis.messages.rejection_reasons import find_rejection
 from bevel_tui.diagnosis.object_fields import age, quote, read_log
-from bevel_tui.diagnosis.relations.rollouts import is_rolling_out, is_wait
+from bevel_tui.diagnosis.relations.rollouts import is_rolling_out, is_transient_connection_code
 from bevel_tui.diagnosis.rules.failing_containers import TRIES, count_failures, has_failed_last_run
 from bevel_tui.diagnosis.rules.network_policies import list_policies_blocking_dns
 from bevel_tui.diagnosis.rules.stalled_containers import OVERDUE
@@ -48,7 +48,7 @@ _CONTEXT_LINES = 3
 
 def is_failed_connection(code: str) -> bool:
     """Return whether a finding code describes a failed connection, which a network policy could cause."""
-    return code in {"POD-EGRESS", "VLT-NET"} or is_wait(code)
+    return code in {"POD-EGRESS", "VLT-NET"} or is_transient_connection_code(code)
 
 
 @cache
@@ -87,7 +87,7 @@ def _report_failing_log(snapshot: ClusterSnapshot, pod: Pod, container: Containe
         return
     finding = _report_log_match(snapshot, pod, container, *known)
     # these problems resolve once the server is available, so the first few failed attempts are normal
-    may_be_transient = finding.code == "VLT-NET" or is_wait(finding.code)
+    may_be_transient = finding.code == "VLT-NET" or is_transient_connection_code(finding.code)
     is_transient = may_be_transient and (tries < TRIES or _is_target_replaced(snapshot, finding))
     yield finding.model_copy(update={"severity": "info"}) if is_transient else finding
 
@@ -141,7 +141,7 @@ def _is_failing(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatus)
 
 
 def _find_log_pattern(lines: tuple[str, ...]) -> tuple[Entry, re.Match[str]] | None:
-    problem_lines = [line for line in without_survived_problems(lines) if not is_calm(line)]
+    problem_lines = [line for line in without_survived_problems(lines) if not is_below_warning(line)]
     text = "\n".join(problem_lines)  # search the whole text once instead of searching each line
     for entry, _ in match_entries(list_log_entries(), text):
         if not entry.has_context(lines):

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from itertools import takewhile
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, locate, may_come
+from bevel_tui.diagnosis.finding import Pending, kubectl, locate, may_be_created
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain, is_bare_timeout, report_message
 from bevel_tui.diagnosis.messages.quoted_message import Remedy
@@ -79,7 +79,7 @@ def _report_configuration_error(
     snapshot: ClusterSnapshot, pending: Pending, pod: Pod, container: str, message: str
 ) -> Finding:
     problem, blames = _explain_configuration_error(snapshot, pod, message)
-    waits = any(may_come(pending, kind, name, pod.namespace) for kind, _, name in map(split_key, blames))
+    waits = any(may_be_created(pending, kind, name, pod.namespace) for kind, _, name in map(split_key, blames))
     waited = age(snapshot, pod.condition("PodScheduled").changed_at or pod.status.time("startTime"))
     return locate(snapshot, "Pod", pod).report(
         problem.code,
@@ -150,7 +150,9 @@ def report_missing_accounts(snapshot: ClusterSnapshot, pending: Pending) -> Iter
                 command=kubectl(workload.namespace, "get serviceaccounts"),
                 evidence=(match.string,),
                 blames=(f"ServiceAccount/{workload.namespace}/{match['name']}",),
-                severity="info" if may_come(pending, "ServiceAccount", match["name"], workload.namespace) else None,
+                severity="info"
+                if may_be_created(pending, "ServiceAccount", match["name"], workload.namespace)
+                else None,
             )
 
 
@@ -194,7 +196,7 @@ def report_missing_claims(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
             continue
         if snapshot.find("PersistentVolumeClaim", pod.namespace, match["name"]) is not None:
             continue
-        waits = may_come(pending, "PersistentVolumeClaim", match["name"], pod.namespace)
+        waits = may_be_created(pending, "PersistentVolumeClaim", match["name"], pod.namespace)
         remedy = "Restore the claim's data from a backup, then deploy again."
         command = kubectl(pod.namespace, "get pvc")
         if _is_stateful_set_claim(snapshot, pod, match["name"]):
@@ -226,7 +228,7 @@ def report_missing_volume_sources(snapshot: ClusterSnapshot, pending: Pending) -
         if pod.has_ended or not _is_being_created(pod):
             continue
         for (kind, name), message in _find_missing_sources(snapshot, pod).items():
-            waits = may_come(pending, kind, name, pod.namespace)
+            waits = may_be_created(pending, kind, name, pod.namespace)
             cause = f"Pod {pod.name} is waiting for {kind} {name}, which does not exist"
             remedy = f"Find out which release creates it: {kubectl(pod.namespace, f'get {kind.lower()}')}"
             command = None

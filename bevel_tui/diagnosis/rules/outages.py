@@ -10,11 +10,11 @@ from collections.abc import Container, Iterable, Iterator, Sequence
 from itertools import chain
 
 from bevel_tui.diagnosis.finding import ClusterItem, bevel_tui_command, kubectl
-from bevel_tui.diagnosis.health.judge import judge_health
-from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, describe_failures, name_nodes
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, describe_failures, join_node_names
 from bevel_tui.diagnosis.health.partitions import describe_split
-from bevel_tui.diagnosis.health.requests import CHECK_CHAINCODE
-from bevel_tui.diagnosis.health.services import describe_stuck_pools
+from bevel_tui.diagnosis.health.quorum_health import describe_stuck_pools
+from bevel_tui.diagnosis.health.request_errors import CHECK_CHAINCODE
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import LOST_BACKEND
 from bevel_tui.diagnosis.logs.log_lines import extract_message, find_age, is_complaint
@@ -24,7 +24,7 @@ from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.checks import split_target
 from bevel_tui.records.findings import Facts, Finding
-from bevel_tui.records.snapshot import NetworkFacts, ProgramAnswer, Snapshot
+from bevel_tui.records.snapshot import NetworkFacts, ProcessQueryResult, Snapshot
 from bevel_tui.records.text.enumerations import join_names
 
 HUNG = "POD-HUNG"
@@ -96,17 +96,17 @@ _STAGE_PROBLEMS = {
 def report_health(snapshot: Snapshot) -> Iterator[Finding]:
     """Report ledgers that are not accepting transactions, and broken links that no Kubernetes object reveals."""
     for network in snapshot.networks:
-        health = judge_health(snapshot, network)
+        health = evaluate_health(snapshot, network)
         yield from _report_links(snapshot, network, health)
         if health.is_split:
             yield from _report_partition(network, health)
         elif health.stuck_pools:
             yield _report_stuck_pools(network, health)
-        elif health.packet_losses and not health.culprits:
+        elif health.packet_losses and not health.failed_nodes:
             yield _report_packet_loss(network, health)
         elif health.stopped or (health.answer == "no" and health.broken_links):
             yield _report_outage(network, health)
-        if health.has_grown_rounds and not (health.stuck_pools or health.packet_losses or health.strangers):
+        if health.has_grown_rounds and not (health.stuck_pools or health.packet_losses or health.unknown_voters):
             yield _report_rounds(network, health)
 
 
@@ -115,7 +115,7 @@ def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
     for broken in health.broken_links:
         state = broken.state
         check = broken.check
-        if broken.link == "requests" and (are_requests_explained or health.list_alike(broken)[0] is not broken):
+        if broken.link == "requests" and (are_requests_explained or health.list_similar_links(broken)[0] is not broken):
             continue
         if state.is_only_unready and state.node.organization in health.blocked:
             yield _report_lost_readiness(snapshot, state)
@@ -155,9 +155,9 @@ def _report_hang(snapshot: Snapshot, state: NodeState) -> Iterator[Finding]:
         timeouts = (check for check in snapshot.checks if check.code in _TIMEOUTS)
         evidence = [f"{one.target}: {one.summary}" for one in timeouts if split_target(one.target)[0] in state.hosts]
     if evidence:
-        facts = Facts(is_guess=not state.silent_programs, names_node=True)
+        facts = Facts(is_guess=not state.unresponsive_processes, names_node=True)
         cause = f"{state.node} is running but not responding."
-        helpers = [name for name in state.silent_programs if name != state.node.role]
+        helpers = [name for name in state.unresponsive_processes if name != state.node.role]
         if helpers:
             verb = "is" if len(helpers) == 1 else "are"
             cause = f"{join_names(helpers)} in {state.node}'s pod {verb} running but not responding."
@@ -184,7 +184,7 @@ def _report_lost_readiness(snapshot: Snapshot, state: NodeState) -> Finding:
     )
 
 
-def is_unreached_pod(finding: Finding) -> bool:
+def is_pod_unreachable_from_gateway(finding: Finding) -> bool:
     """Return whether a finding is about a node that responds directly, but that its gateway cannot reach.
 
     Such a finding is relevant only if no Kubernetes object explains the problem.
@@ -221,9 +221,9 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
         subcommand = ""
     elif broken.link == "blocks" and _is_connected_across_clusters(health, state):
         remedy = f"{CHECK_MTU} {_SUGGEST_CHECK}"
-    others = [link.state for link in health.list_alike(broken)[1:]]
+    others = [link.state for link in health.list_similar_links(broken)[1:]]
     if others:
-        clause += f" (also at {name_nodes(others)})"
+        clause += f" (also at {join_node_names(others)})"
     error = _find_request_error(snapshot, broken)
     if error:
         clause = f"{clause}: {error.rstrip('.')}"
@@ -233,7 +233,7 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
     finding = _report_at(state, code, state.node.release, clause, remedy, command, evidence)
     if broken.link == "blocks" and state.node.organization in health.blocked:
         return finding.model_copy(update={"severity": "error"})
-    return finding.model_copy(update={"severity": "warning"}) if broken.is_doubt else finding
+    return finding.model_copy(update={"severity": "warning"}) if broken.is_unconfirmed else finding
 
 
 def _is_connected_across_clusters(health: Health, state: NodeState) -> bool:
@@ -298,7 +298,7 @@ def _report_partition(network: NetworkFacts, health: Health) -> Iterator[Finding
     yield _report_at(place, PARTITION, network.name, clause, remedy, command, evidence)
 
 
-def _list_unanswered_requests(states: Sequence[NodeState]) -> list[tuple[NodeState, ProgramAnswer]]:
+def _list_unanswered_requests(states: Sequence[NodeState]) -> list[tuple[NodeState, ProcessQueryResult]]:
     return [(state, answer) for state in states for answer in state.relayed if answer.state == "silent"]
 
 
@@ -381,24 +381,24 @@ def _advise_on_rounds(voters: Sequence[NodeState]) -> str:
 def _report_outage(network: NetworkFacts, health: Health) -> Finding:
     reporting = [state for state in health.nodes if state.figures]
     reporting.sort(key=lambda state: state.node.role != "validator")
-    place = (health.culprits or reporting or health.nodes)[0] if health.stopped else health.broken_links[0].state
+    place = (health.failed_nodes or reporting or health.nodes)[0] if health.stopped else health.broken_links[0].state
     remedy, command = _advise_on_outage(network, health, place)
     evidence = [f"stopped: {name}" for name in health.stopped]
     finding = _report_at(
         place, OUTAGE, network.name, f"No transactions are accepted: {health.reason}", remedy, command, evidence
     )
-    blames = tuple(f"@{s.cluster}/{key}" for s in health.culprits if s.state == "down" for key in s.workloads)
+    blames = tuple(f"@{s.cluster}/{key}" for s in health.failed_nodes if s.state == "down" for key in s.workloads)
     return finding.model_copy(update={"blames": blames})
 
 
 def _advise_on_outage(network: NetworkFacts, health: Health, place: NodeState) -> tuple[str, str | None]:
-    if health.culprits:
+    if health.failed_nodes:
         return "Get these nodes running again. Check their events and logs for the cause.", None
-    if health.strangers and health.has_grown_rounds:
+    if health.unknown_voters and health.has_grown_rounds:
         return f"{_START_UNKNOWN_MEMBERS} If they are running, restart all validators together:", bevel_tui_command(
             network.name
         )
-    if health.strangers:
+    if health.unknown_voters:
         return _START_UNKNOWN_MEMBERS, None
     if health.has_connected_quorum:
         return _CONNECTED_STALL, kubectl(place.node.namespace, f"logs {place.pod} --all-containers --tail=50")

@@ -15,7 +15,7 @@ from bevel_tui.diagnosis.finding import (
     kubectl,
     replace_remedy,
 )
-from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.knowledge.advice import KEEP_IDENTITY, NO_REMEDY, UNKNOWN
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import extract_message, is_complaint, is_failure
@@ -29,11 +29,11 @@ from bevel_tui.diagnosis.rules.dependencies import is_address, list_node_service
 from bevel_tui.diagnosis.rules.network_policies import report_blocked_gateway, report_closed_peer_port
 from bevel_tui.diagnosis.rules.outages import CHECK_MTU
 from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.reachability.channel_health import ChannelHealth, evaluate_channels, select_majority_ledger
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
-from bevel_tui.reachability.ledger_judge import ChannelHealth, judge_channels, select_usual_ledger
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.snapshot import LedgerFigures, NetworkFacts, PlannedEndpoint, Snapshot, object_key
+from bevel_tui.records.snapshot import LedgerMetrics, NetworkFacts, PlannedEndpoint, Snapshot, object_key
 
 #: finding codes by check ID. `lb-address` is omitted, because a Service rule reports that problem
 _CODE_BY_CHECK = {
@@ -324,7 +324,7 @@ def find_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
 
 def report_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
     """Report lagging nodes whose logs contain warnings or errors, unless `Health` already has a broken link for them."""
-    links = [link for network in snapshot.networks for link in judge_health(snapshot, network).broken_links]
+    links = [link for network in snapshot.networks for link in evaluate_health(snapshot, network).broken_links]
     for finding in find_lagging_nodes(snapshot):
         if any((link.state.cluster, link.state.node.release) == (finding.cluster, finding.name) for link in links):
             continue
@@ -406,7 +406,7 @@ def report_ledger_problems(snapshot: Snapshot) -> Iterator[Finding]:
 
     These values are available even for nodes that do not expose metrics.
     """
-    by_network: dict[str, list[LedgerFigures]] = {}
+    by_network: dict[str, list[LedgerMetrics]] = {}
     for figures in snapshot.ledgers:
         if not figures.channel:  # the checks themselves compare the nodes in a channel
             by_network.setdefault(figures.network, []).append(figures)
@@ -415,22 +415,22 @@ def report_ledger_problems(snapshot: Snapshot) -> Iterator[Finding]:
         yield from _report_missing_peers(nodes)
         yield from _report_other_ledgers(network, nodes)
         yield from _report_halt(network, nodes)
-        if not judge_health(snapshot, network).channels:
-            yield from _report_lags(judge_channels(nodes)[""])
+        if not evaluate_health(snapshot, network).channels:
+            yield from _report_lags(evaluate_channels(nodes)[""])
 
 
-def _locate_ledger_node(node: LedgerFigures) -> ClusterItem:
+def _locate_ledger_node(node: LedgerMetrics) -> ClusterItem:
     return ClusterItem(node.cluster, "Ledger", "", node.node)
 
 
 def _report_node(
-    code: str, node: LedgerFigures, clause: str, remedy: str, evidence: Iterable[str], command: str | None = None
+    code: str, node: LedgerMetrics, clause: str, remedy: str, evidence: Iterable[str], command: str | None = None
 ) -> Finding:
     cause = f"Node {node.organization}/{node.node} {clause}."
     return _locate_ledger_node(node).report(code, cause, remedy, command=command, evidence=evidence)
 
 
-def _report_missing_peers(nodes: list[LedgerFigures]) -> Iterator[Finding]:
+def _report_missing_peers(nodes: list[LedgerMetrics]) -> Iterator[Finding]:
     remedy = "Review the check results for the node's p2p address and its peers' addresses."
     for node in nodes:
         if node.peers == 0 and len(nodes) > 1:
@@ -439,7 +439,7 @@ def _report_missing_peers(nodes: list[LedgerFigures]) -> Iterator[Finding]:
             yield _report_node("LEDGER-PEERS", node, "has no peers", remedy, evidence, command)
 
 
-def _report_other_ledgers(network: NetworkFacts, nodes: list[LedgerFigures]) -> Iterator[Finding]:
+def _report_other_ledgers(network: NetworkFacts, nodes: list[LedgerMetrics]) -> Iterator[Finding]:
     """Report LEDGER-GENESIS for nodes whose genesis block differs from the majority's.
 
     In a tie, the founder's genesis block counts as correct. The founder's endpoint is the first in the plan.
@@ -447,7 +447,7 @@ def _report_other_ledgers(network: NetworkFacts, nodes: list[LedgerFigures]) -> 
     namespaces = {(one.cluster, one.release): one.service_namespace for one in network.endpoints}
     founder = next(iter(namespaces), None)
     nodes = sorted((node for node in nodes if node.genesis), key=lambda node: (node.cluster, node.node) != founder)
-    usual = select_usual_ledger(nodes)
+    usual = select_majority_ledger(nodes)
     for node in (node for node in nodes if node not in usual):
         clause = f"has a different genesis block from {usual[0].node}"
         namespace = namespaces.get((node.cluster, node.node))
@@ -457,7 +457,7 @@ def _report_other_ledgers(network: NetworkFacts, nodes: list[LedgerFigures]) -> 
         yield _report_node("LEDGER-GENESIS", node, clause, TWO_LEDGERS, evidence, command)
 
 
-def _report_halt(network: NetworkFacts, nodes: list[LedgerFigures]) -> Iterator[Finding]:
+def _report_halt(network: NetworkFacts, nodes: list[LedgerMetrics]) -> Iterator[Finding]:
     nodes = [node for node in nodes if node.height is not None]
     record = PLATFORMS.get(network.platform)
     pause = min((node.since for node in nodes), default=0.0)

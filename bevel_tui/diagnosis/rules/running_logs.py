@@ -18,7 +18,7 @@ from bevel_tui.diagnosis.knowledge.entries import Entry, load_table
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST, explain_response_flags
 from bevel_tui.diagnosis.logs.log_lines import (
-    CALM,
+    NO_LEVEL,
     QUOTED,
     extract_message,
     find_age,
@@ -137,7 +137,9 @@ def _list_neighbours_of_failures(snapshot: ClusterSnapshot) -> Iterator[tuple[Po
             yield from ((pod, status.name) for status in pod.statuses if status.running and status.name not in failing)
 
 
-def report_complaints(snapshot: ClusterSnapshot, past_lines: Container[tuple[str, str]]) -> Iterator[Finding]:
+def report_unrecognized_log_errors(
+    snapshot: ClusterSnapshot, past_lines: Container[tuple[str, str]]
+) -> Iterator[Finding]:
     """Report POD-LOG for unrecognized warnings and errors in the logs of ready pods, ignoring `past_lines`.
 
     `diagnose` shows this finding only if it explains another problem.
@@ -175,7 +177,7 @@ def _list_ongoing_problems(lines: list[str], now: float) -> list[str]:
     complaints = _drop_unless_all(complaints, FAILED_REQUEST.search)
     repeated = [line for line in complaints if split_count(line)[1] > 1]
     complaints = _drop_unless_all(complaints, lambda line: line not in repeated and states_failed_connection(line))
-    most_severe_level = min(map(read_level, repeated), default=CALM + 1)
+    most_severe_level = min(map(read_level, repeated), default=NO_LEVEL + 1)
     return [line for line in complaints if line in repeated or read_level(line) < most_severe_level]
 
 

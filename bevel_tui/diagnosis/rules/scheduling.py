@@ -18,7 +18,11 @@ from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import extract_message, is_failure, split_count
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain, extract_core_message
 from bevel_tui.diagnosis.object_fields import age, events_about, identify_object, list_claims
-from bevel_tui.diagnosis.relations.autoscaling import AutoscalerAnswer, compute_remaining_wait, find_newest_answer
+from bevel_tui.diagnosis.relations.autoscaling import (
+    AutoscalerResponse,
+    compute_remaining_wait,
+    find_latest_autoscaler_response,
+)
 from bevel_tui.diagnosis.relations.awaited_controllers import find_program, find_stopped_component, list_mentions
 from bevel_tui.diagnosis.rules.missing_objects import MISSING_CLAIM
 from bevel_tui.diagnosis.rules.storage import needs_missing_class
@@ -93,7 +97,7 @@ def _waits_for_claim(snapshot: ClusterSnapshot, pod: Pod, message: str, waited: 
 
 def _report_unschedulable_pod(snapshot: ClusterSnapshot, pod: Pod, message: str, waited: float) -> Finding:
     problem, blames = _explain_scheduler_message(snapshot, pod, message)
-    scaling = find_newest_answer(events_about(snapshot, pod, "Pod"))
+    scaling = find_latest_autoscaler_response(events_about(snapshot, pod, "Pod"))
     if scaling.kind == "none":
         scaling = _find_logged_refusal(snapshot, pod)
     is_final = waited >= WINDOW and compute_remaining_wait(scaling, waited, snapshot.now) <= 0
@@ -182,7 +186,7 @@ def report_unprocessed_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iter
             continue
         cause = "no scheduler has assigned it to a node or reported a reason"
         remedy = "Check that the pod's scheduler is running, and read its log. The schedulerName field specifies the scheduler. The default is kube-scheduler."
-        scheduler = find_special_scheduler(pod)
+        scheduler = find_custom_scheduler(pod)
         if scheduler:
             program = find_program(snapshot, identify_object("Pod", pod), "scheduler")
             cause = program.described_state if program else f"its scheduler {scheduler} is not responding"
@@ -203,7 +207,7 @@ def _is_unseen(snapshot: ClusterSnapshot, pod: Pod) -> bool:
     return not (pod.conditions or pod.all_statuses or events_about(snapshot, pod, "Pod"))
 
 
-def find_special_scheduler(pod: Pod) -> str:
+def find_custom_scheduler(pod: Pod) -> str:
     """Return the name of a pod's custom scheduler, or an empty string if it uses the default scheduler."""
     name = pod.spec.text("schedulerName")
     return "" if name == "default-scheduler" else name
@@ -229,15 +233,15 @@ def report_gated_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[F
         )
 
 
-def _find_logged_refusal(snapshot: ClusterSnapshot, pod: Pod) -> AutoscalerAnswer:
+def _find_logged_refusal(snapshot: ClusterSnapshot, pod: Pod) -> AutoscalerResponse:
     """Search the autoscaler's log for a declined scale-up for this pod, because Karpenter does not always create an
     event.
     """
     program = find_program(snapshot, identify_object("Pod", pod), "autoscaler")
     for line in list_mentions(snapshot, program, pod) if program else ():
         if _LIMIT.search(line) or is_failure(line):
-            return AutoscalerAnswer("refuses", extract_message(split_count(line)[0]), snapshot.now)
-    return AutoscalerAnswer("none")
+            return AutoscalerResponse("refuses", extract_message(split_count(line)[0]), snapshot.now)
+    return AutoscalerResponse("none")
 
 
 def _add_autoscaler_refusal(problem: Problem, refusal: str, message: str) -> tuple[str, str]:

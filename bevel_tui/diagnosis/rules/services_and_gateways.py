@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping
 from itertools import combinations
 from math import inf
 
-from bevel_tui.diagnosis.finding import ClusterItem, Pending, end_sentence, kubectl, locate, may_come
+from bevel_tui.diagnosis.finding import ClusterItem, Pending, end_sentence, kubectl, locate, may_be_created
 from bevel_tui.diagnosis.knowledge.advice import compose_advice
 from bevel_tui.diagnosis.object_fields import (
     age,
@@ -28,7 +28,7 @@ from bevel_tui.diagnosis.object_fields import (
 from bevel_tui.diagnosis.relations.awaited_controllers import AwaitedProgram, find_program, list_actors, list_filters
 from bevel_tui.diagnosis.relations.network_presence import list_observed_steps
 from bevel_tui.diagnosis.relations.rollouts import is_rolling_out
-from bevel_tui.diagnosis.rules.cluster_rules import ready_addresses
+from bevel_tui.diagnosis.rules.cluster_rules import count_ready_addresses
 from bevel_tui.diagnosis.rules.dependencies import list_backend_services, parse_key
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.gateways.external_dns_annotations import announced, has_common_domain
@@ -64,7 +64,7 @@ def report_missing_endpoints(snapshot: ClusterSnapshot, pending: Pending) -> Ite
             or age(snapshot, service.created_at) < _SELECTOR_GRACE_SECONDS
         ):
             continue
-        has_endpoint = ready_addresses(snapshot, namespace, service.name)
+        has_endpoint = count_ready_addresses(snapshot, namespace, service.name)
         if not has_endpoint and not is_rolling_out(snapshot, namespace, service.name):
             yield from _report_unserved_service(snapshot, service)
 
@@ -347,7 +347,9 @@ def report_missing_backends(snapshot: ClusterSnapshot, pending: Pending) -> Iter
             list_backend_services(route, kind) if age(snapshot, route.created_at) >= _ROUTE_GRACE_SECONDS else ()
         ):
             namespace, _, name = target.partition("/")
-            if _is_service_missing(snapshot, namespace, name) and not may_come(pending, "Service", name, namespace):
+            if _is_service_missing(snapshot, namespace, name) and not may_be_created(
+                pending, "Service", name, namespace
+            ):
                 yield locate(snapshot, kind, route).report(
                     "ING-BACKEND" if kind == "Ingress" else "GW-BACKEND",
                     f"{kind} {route.name} points to Service {name or '(no name)'} in namespace {namespace or '(none)'}, which does not exist.",

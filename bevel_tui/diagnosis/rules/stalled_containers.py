@@ -10,7 +10,7 @@ from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import (
     QUOTED,
     WARNING,
-    is_calm,
+    is_below_warning,
     is_error,
     read_level,
     select_last_events,
@@ -66,7 +66,7 @@ def _find_repeated_error(counted_lines: Sequence[str]) -> str:
         text, count = split_count(line)
         if count < _ROUNDS:
             loop.clear()  # the process has made progress
-        elif not is_calm(line):
+        elif not is_below_warning(line):
             loop.append(text)
     if any(map(is_error, loop)):
         return find_main_error(loop)

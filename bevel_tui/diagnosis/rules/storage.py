@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 
-from bevel_tui.diagnosis.finding import Pending, kubectl, locate, may_come
+from bevel_tui.diagnosis.finding import Pending, kubectl, locate, may_be_created
 from bevel_tui.diagnosis.knowledge.advice import load_advice
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import report_message
@@ -52,7 +52,7 @@ def report_missing_classes(snapshot: ClusterSnapshot, pending: Pending) -> Itera
         class_name = claim.spec.text("storageClassName")
         if class_name:
             problem = f"StorageClass {class_name} does not exist"
-        waits = may_come(pending, "StorageClass", class_name, None)
+        waits = may_be_created(pending, "StorageClass", class_name, None)
         yield locate(snapshot, _CLAIM, claim).report(
             "PVC-NOSC",
             f"The claim {claim.name} cannot get a volume: {problem}.",

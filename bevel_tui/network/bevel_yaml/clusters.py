@@ -8,7 +8,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from bevel_tui.network.free_names import free_name, simplify_name
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import PLACEHOLDER, ImportedPlatform, YamlReading, YamlValue
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import PLACEHOLDER, ImportedPlatform, YamlImport, YamlValue
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.pods import MIRROR_PATTERN
 from bevel_tui.records.preset_problem import printable
@@ -35,7 +35,7 @@ _HOST = re.compile(r"[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?")
 _LOCAL = ".svc.cluster.local"
 
 
-def read_gateway(reading: YamlReading) -> dict[str, object]:
+def read_gateway(reading: YamlImport) -> dict[str, object]:
     """Build the preset's `gateway` section from network.env."""
     env = reading.network.get("env")
     proxy = env.text("proxy", "none")
@@ -73,7 +73,7 @@ def read_opened_ports(ports_node: YamlValue) -> set[int]:
     return {*(range(bounds[0], bounds[1] + 1) if bounds else ()), *read_single_ports(ports_node)}
 
 
-def _read_port_range(reading: YamlReading, env: YamlValue) -> str:
+def _read_port_range(reading: YamlImport, env: YamlValue) -> str:
     ports_node = env.get("ambassadorPorts")
     bounds = read_port_bounds(ports_node)
     if read_single_ports(ports_node):
@@ -90,13 +90,13 @@ def _read_port_range(reading: YamlReading, env: YamlValue) -> str:
     return f"{bounds[0]}-{bounds[1]}" if bounds else DEFAULT_PORTS
 
 
-def read_dns(reading: YamlReading) -> dict[str, object]:
+def read_dns(reading: YamlImport) -> dict[str, object]:
     """Build the preset's `dns` section from network.env.external_dns."""
     env = reading.network.get("env")
     return {"mode": "external-dns"} if env.on("external_dns") and reading.gateway != "none" else {}
 
 
-def read_registry(reading: YamlReading, own_images: str | None) -> dict[str, object] | None:
+def read_registry(reading: YamlImport, own_images: str | None) -> dict[str, object] | None:
     """Build the preset's `registry` section from network.docker, or return None if there are no usable credentials.
 
     `own_images` is the registry that hosts the charts' images, or None if they can come from any registry.
@@ -141,7 +141,7 @@ def _read_server(docker: YamlValue, own_images: str | None) -> str | None:
     return server
 
 
-def find_mirror(reading: YamlReading) -> str | None:
+def find_mirror(reading: YamlImport) -> str | None:
     """Return network.docker.url as the value for `pods.mirror` if it is a private registry that mirrors Bevel's images."""
     url = reading.network.get("docker").text("url")
     location = url.rpartition("://")[2].rstrip("/")
@@ -151,7 +151,7 @@ def find_mirror(reading: YamlReading) -> str | None:
     return location if has_own_images and is_private and is_valid else None
 
 
-def read_labels(reading: YamlReading) -> dict[str, object]:
+def read_labels(reading: YamlImport) -> dict[str, object]:
     """Build the preset's `pods` section from network.env.labels.deployment."""
     node = reading.network.get("env", "labels", "deployment")
     if not isinstance(node.data, dict):
@@ -177,7 +177,7 @@ def registry_host(url: str) -> str | None:
     return DOCKER_HUB if host in _HUB_NAMES else host
 
 
-def read_vault(reading: YamlReading) -> dict[str, object] | None:
+def read_vault(reading: YamlImport) -> dict[str, object] | None:
     """Build the preset's `vault` section from the organizations' Vault settings, which must all be the same."""
     entries: list[tuple[str, str, YamlValue]] = []
     token = None
@@ -222,7 +222,7 @@ def _is_url(text: str) -> bool:
         return False
 
 
-def read_clusters(reading: YamlReading, part: ImportedPlatform) -> tuple[list[dict[str, Any]], dict[str, str]]:
+def read_clusters(reading: YamlImport, part: ImportedPlatform) -> tuple[list[dict[str, Any]], dict[str, str]]:
     """Return the preset's `clusters` (one per context) and a mapping from organization name to cluster name."""
     clusters_by_context: dict[tuple[str, str], dict[str, Any]] = {}
     cluster_names: dict[str, str] = {}
@@ -245,7 +245,7 @@ def read_clusters(reading: YamlReading, part: ImportedPlatform) -> tuple[list[di
     return list(clusters_by_context.values()), cluster_names
 
 
-def _read_context(reading: YamlReading, organization: YamlValue) -> str:
+def _read_context(reading: YamlImport, organization: YamlValue) -> str:
     name = organization.text("name")
     k8s = organization.get("k8s")
     stated_context = k8s.text("context")
@@ -258,7 +258,7 @@ def _read_context(reading: YamlReading, organization: YamlValue) -> str:
     return context
 
 
-def _read_kubeconfig(reading: YamlReading, k8s: YamlValue, context: str) -> str:
+def _read_kubeconfig(reading: YamlImport, k8s: YamlValue, context: str) -> str:
     """Return the path of the organization's kubeconfig, or "" if it is unset or cannot be a path on this machine."""
     file = k8s.text("config_file")
     node = k8s.get("config_file")
@@ -274,7 +274,7 @@ def _read_kubeconfig(reading: YamlReading, k8s: YamlValue, context: str) -> str:
     return file
 
 
-def _source_ranges(reading: YamlReading) -> str | None:
+def _source_ranges(reading: YamlImport) -> str | None:
     """Return the CIDR ranges that may reach the load balancers as an annotation value, or None if access is
     unrestricted.
     """
@@ -301,7 +301,7 @@ def _source_ranges(reading: YamlReading) -> str | None:
 
 
 def _build_cluster(
-    reading: YamlReading, organization: YamlValue, name: str, file: str, context: str
+    reading: YamlImport, organization: YamlValue, name: str, file: str, context: str
 ) -> dict[str, object]:
     optional = {
         "kubeconfig": file,
@@ -311,7 +311,7 @@ def _build_cluster(
     return {"name": name, "context": context, **{key: value for key, value in optional.items() if value}}
 
 
-def _read_provider(reading: YamlReading, organization: YamlValue) -> str | None:
+def _read_provider(reading: YamlImport, organization: YamlValue) -> str | None:
     """Return the organization's cloud provider, or None to use the preset's default, ``other``."""
     provider = organization.text("cloud_provider")
     node = organization.get("cloud_provider")
@@ -322,7 +322,7 @@ def _read_provider(reading: YamlReading, organization: YamlValue) -> str | None:
     return provider if provider in PROVIDERS else None
 
 
-def _read_domain(reading: YamlReading, organization: YamlValue) -> str | None:
+def _read_domain(reading: YamlImport, organization: YamlValue) -> str | None:
     suffix = organization.text("external_url_suffix")
     if reading.gateway == "none" and not PLATFORMS[reading.network.text("type")].nodes_by_address:
         if suffix and not suffix.endswith(_LOCAL):
@@ -333,7 +333,7 @@ def _read_domain(reading: YamlReading, organization: YamlValue) -> str | None:
     return suffix or None
 
 
-def read_own_domain(reading: YamlReading, cluster: dict[str, object], organization: YamlValue) -> str | None:
+def read_own_domain(reading: YamlImport, cluster: dict[str, object], organization: YamlValue) -> str | None:
     """Return the value for `organizations[].domain`, or None if the organization uses its cluster's domain."""
     domain = _read_domain(reading, organization)
     return domain if domain != cluster.get("domain") else None

@@ -6,10 +6,10 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from bevel_tui.network.bevel_yaml import older_forms
+from bevel_tui.network.bevel_yaml import legacy_layouts
 from bevel_tui.network.load import read_tree
 from bevel_tui.network.validation_messages import describe_rejection
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options, YamlDocument, YamlReading
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import Options, YamlDocument, YamlImport
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import printable
@@ -30,15 +30,15 @@ class ImportedLocations:
     namespaces: Mapping[str, str]
 
 
-def read_places(text: str, source: str, contexts: Mapping[str, str]) -> ImportedLocations:
+def read_locations(text: str, source: str, contexts: Mapping[str, str]) -> ImportedLocations:
     """Read the contexts and namespaces from a network.yaml.
 
     `contexts` maps organizations to contexts and overrides those in the file. Raises BevelError with PRESET_SYNTAX if
     the file is not a YAML document, or with NETWORK_YAML if the platform or a context is missing.
     """
     source_name = printable(source, 200)
-    tree, _ = older_forms.normalize(read_tree(text, source_name))
-    reading = YamlReading(YamlDocument(tree, split_lines(text)), Options(), describe_rejection)
+    tree, _ = legacy_layouts.normalize(read_tree(text, source_name))
+    reading = YamlImport(YamlDocument(tree, split_lines(text)), Options(), describe_rejection)
     record = PLATFORMS.get(reading.network.text("type"))
     if record is None:
         raise BevelError(Code.NETWORK_YAML, f"network.type in {source_name} is not a Bevel platform")

@@ -8,9 +8,9 @@ from collections.abc import Iterator
 from bevel_tui.network.bevel_yaml.clusters import read_opened_ports
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     ADDRESSES,
-    YamlReading,
+    YamlImport,
     YamlValue,
-    doubt_note,
+    inconsistency_note,
     walk_values,
 )
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import Note
@@ -22,19 +22,19 @@ _URL = re.compile(r"^(https?)://([^/:]+)(?::(\d+))?")
 HTTP = (80, 443)
 
 
-def find_contradictions(reading: YamlReading) -> Iterator[Note]:
+def find_contradictions(reading: YamlImport) -> Iterator[Note]:
     """Yield a note, with its line number, for each inconsistency in the file."""
     platform_checks = PLATFORMS[reading.network.text("type")].bevel_yaml().contradictions
     for check in (_check_suffixes, _check_urls, _check_gateway_ports, _check_paths, _check_booleans, *platform_checks):
         yield from check(reading)
 
 
-def _read_suffixes(reading: YamlReading) -> dict[str, str]:
+def _read_suffixes(reading: YamlImport) -> dict[str, str]:
     suffixes = {org.text("name"): org.text("external_url_suffix") for org in reading.organizations}
     return {name: suffix for name, suffix in suffixes.items() if suffix}
 
 
-def _check_suffixes(reading: YamlReading) -> Iterator[Note]:
+def _check_suffixes(reading: YamlImport) -> Iterator[Note]:
     """Check that each of an organization's addresses ends in its external_url_suffix (rule 1)."""
     if reading.gateway == "none":
         return
@@ -46,10 +46,10 @@ def _check_suffixes(reading: YamlReading) -> Iterator[Note]:
         labels = host.split(".")
         owner = labels[1].rsplit("-", maxsplit=1)[0] if len(labels) > 1 else ""
         if len(labels) > 2 and owner in suffixes and not host.endswith("." + suffixes[owner]):
-            yield doubt_note(node, f"does not end in the external_url_suffix of {owner}, {suffixes[owner]}")
+            yield inconsistency_note(node, f"does not end in the external_url_suffix of {owner}, {suffixes[owner]}")
 
 
-def _check_urls(reading: YamlReading) -> Iterator[Note]:
+def _check_urls(reading: YamlImport) -> Iterator[Note]:
     """Check that the URLs of transaction managers and Corda services end in some organization's suffix (rule 1)."""
     suffixes = _read_suffixes(reading).values()
     for node in PLATFORMS[reading.network.text("type")].bevel_yaml().urls(reading):
@@ -57,12 +57,12 @@ def _check_urls(reading: YamlReading) -> Iterator[Note]:
         if url_match is None:
             continue
         if reading.gateway == "ambassador" and not any(url_match[2].endswith("." + suffix) for suffix in suffixes):
-            yield doubt_note(
+            yield inconsistency_note(
                 node, f"{printable(url_match[2], 120)} does not end in any external_url_suffix in this file"
             )
 
 
-def _check_gateway_ports(reading: YamlReading) -> Iterator[Note]:
+def _check_gateway_ports(reading: YamlImport) -> Iterator[Note]:
     """Check that each raw TCP port is open on its gateway and is used by only one node (rule 5)."""
     if reading.gateway != "ambassador":
         return
@@ -75,10 +75,10 @@ def _check_gateway_ports(reading: YamlReading) -> Iterator[Note]:
                 continue
             first = first_uses.setdefault((context, node.data), node)
             if first.path != node.path:
-                yield doubt_note(node, f"port {node.data} of this gateway is already used on line {first.line}")
+                yield inconsistency_note(node, f"port {node.data} of this gateway is already used on line {first.line}")
             if opened and node.data not in opened:
                 text = f"port {node.data} is not in network.env.ambassadorPorts, so it would stay closed"
-                yield doubt_note(node, text)
+                yield inconsistency_note(node, text)
 
 
 def _is_tcp_port(node: YamlValue) -> bool:
@@ -86,20 +86,20 @@ def _is_tcp_port(node: YamlValue) -> bool:
     return is_port and node.path[-2] in ("p2p", "node", "client", "raft", "ipfs")
 
 
-def _check_paths(reading: YamlReading) -> Iterator[Note]:
+def _check_paths(reading: YamlImport) -> Iterator[Note]:
     """Check that file paths are absolute (rule 11)."""
     config = reading.network.get("config")
     nodes = [config.get(key) for key in ("genesis", "staticnodes", "bootnodes", "ipfsbootnodes") if config.get(key)]
     nodes += [o.get("ca_data").get("certificate") for o in reading.organizations if o.get("ca_data")]
     for node in nodes:
         if isinstance(node.data, str) and not node.data.startswith("/"):
-            yield doubt_note(node, "is not an absolute path, which Bevel's playbooks require")
+            yield inconsistency_note(node, "is not an absolute path, which Bevel's playbooks require")
 
 
-def _check_booleans(reading: YamlReading) -> Iterator[Note]:
+def _check_booleans(reading: YamlImport) -> Iterator[Note]:
     """Flag unquoted values such as on and off, which Ansible reads as booleans where Bevel expects strings (rule 13)."""
     for node in walk_values(reading.network):
         if node.path[-1] in ("tls", "tm_tls") and node.data in ("on", "off", "yes", "no"):
             line = node.source.lines[node.line - 1]
             if f'"{node.data}"' not in line and f"'{node.data}'" not in line:
-                yield doubt_note(node, f"Ansible reads an unquoted {node.data} as a boolean; put it in quotes")
+                yield inconsistency_note(node, f"Ansible reads an unquoted {node.data} as a boolean; put it in quotes")

@@ -58,7 +58,7 @@ KEYS = frozenset(part for path in REASONS for part in path).union(*(spec.keys fo
 }  # fmt: skip
 
 
-def is_missed(path: YamlPath, value: object) -> bool:
+def is_requested_feature(path: YamlPath, value: object) -> bool:
     """Return whether an ignored key requests a feature that the imported network will not have.
 
     `value` is plain data.

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from bevel_tui.network.bevel_yaml import clusters as shared
-from bevel_tui.network.bevel_yaml import contradictions, ignored_keys, older_forms, refusal_texts
+from bevel_tui.network.bevel_yaml import contradictions, ignored_keys, legacy_layouts, refusal_texts
 from bevel_tui.network.free_names import simplify_name
 from bevel_tui.network.load import find_value, read_tree, validate_data
 from bevel_tui.network.model import API_VERSION, Network
@@ -23,7 +23,7 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     ImportedPlatform,
     Options,
     YamlDocument,
-    YamlReading,
+    YamlImport,
     YamlValue,
     walk_values,
 )
@@ -96,8 +96,8 @@ def read_network_yaml(text: str, *, source: str = "network.yaml", options: Optio
     problem in `details`. Secrets in the file never appear in the result, the notes or the errors.
     """
     source_name = printable(source, 200)
-    tree, form_notes = older_forms.normalize(read_tree(text, source_name))
-    reading = YamlReading(YamlDocument(tree, split_lines(text), form_notes), options or Options(), describe_rejection)
+    tree, form_notes = legacy_layouts.normalize(read_tree(text, source_name))
+    reading = YamlImport(YamlDocument(tree, split_lines(text), form_notes), options or Options(), describe_rejection)
     for problem in tree.problems:
         reading.source.notes.append(
             Note("refused", format_path(problem.path), problem.message, (tree.line(problem.path),))
@@ -123,7 +123,7 @@ def format_header(notes: tuple[Note, ...], source: str) -> str:
     return "\n".join(lines) + "\n"
 
 
-def _read_network(reading: YamlReading, source: str) -> Network | None:
+def _read_network(reading: YamlImport, source: str) -> Network | None:
     if not isinstance(reading.network.data, dict):
         preset = isinstance(reading.source.tree.data, dict) and "apiVersion" in reading.source.tree.data
         raise BevelError(
@@ -171,7 +171,7 @@ def _read_platform(network: YamlValue) -> str | None:
     return nearest
 
 
-def _check_statuses(reading: YamlReading) -> None:
+def _check_statuses(reading: YamlImport) -> None:
     """Refuse statuses that describe a change to a running network.
 
     ``delete`` is always refused. ``existing`` is refused without --as-new, because Bevel's playbooks have already
@@ -195,7 +195,7 @@ def _check_statuses(reading: YamlReading) -> None:
 # ---------------------------------------------------------------- the preset
 
 
-def _build_document(reading: YamlReading, part: ImportedPlatform) -> tuple[dict[str, Any], dict[YamlPath, YamlValue]]:
+def _build_document(reading: YamlImport, part: ImportedPlatform) -> tuple[dict[str, Any], dict[YamlPath, YamlValue]]:
     """Return the preset as plain data, and a mapping from each preset path to its source in the file."""
     clusters, cluster_names = shared.read_clusters(reading, part)
     origins = dict(part.origins)
@@ -248,7 +248,7 @@ def _put_founder_first(nodes: Sequence[YamlValue], part: ImportedPlatform) -> li
 
 
 def _build_organization(
-    reading: YamlReading, part: ImportedPlatform, node: YamlValue, cluster: dict[str, object]
+    reading: YamlImport, part: ImportedPlatform, node: YamlValue, cluster: dict[str, object]
 ) -> dict[str, object]:
     name = node.text("name")
     entry = {"name": name, "cluster": cluster["name"]}
@@ -260,7 +260,7 @@ def _build_organization(
     return {**entry, part.roles_field: part.roles.get(name, {})}
 
 
-def _choose_name(reading: YamlReading) -> str:
+def _choose_name(reading: YamlImport) -> str:
     stated_name = reading.network.text("name")
     fallback = f"{reading.network.text('type')}-{reading.network.get('env').text('type')}".strip("-")
     chosen_name = reading.options.name or stated_name or fallback
@@ -273,14 +273,14 @@ def _choose_name(reading: YamlReading) -> str:
 
 
 def _validate_document(
-    reading: YamlReading, built: dict[str, Any], origins: dict[YamlPath, YamlValue]
+    reading: YamlImport, built: dict[str, Any], origins: dict[YamlPath, YamlValue]
 ) -> Network | None:
     """Validate the preset and return the Network, adding a note with the line number for each violated rule."""
     # a missing context has already been reported; a placeholder lets the rules check everything else
     clusters = [{**cluster, "context": cluster["context"] or "?"} for cluster in built["clusters"]]
     network, problems = validate_data({**built, "clusters": clusters})
     has_contexts = all(cluster["context"] for cluster in built["clusters"])
-    for problem in refusal_texts.without_consequences(problems):
+    for problem in refusal_texts.drop_follow_on_problems(problems):
         is_about_contexts = not has_contexts and problem.code in refusal_texts.ABOUT_CLUSTERS
         if problem.severity == "error" and not is_about_contexts and _UNNAMED not in problem.message:
             _note_refusal(reading, origins, problem, built)
@@ -302,7 +302,7 @@ def canonical(network: Network) -> Network:
 
 
 def _note_refusal(
-    reading: YamlReading, origins: dict[YamlPath, YamlValue], problem: PresetProblem, built: dict[str, Any]
+    reading: YamlImport, origins: dict[YamlPath, YamlValue], problem: PresetProblem, built: dict[str, Any]
 ) -> None:
     near = problem.path
     while near and near not in origins:
@@ -314,7 +314,7 @@ def _note_refusal(
 # ---------------------------------------------------------------- names and numbers that differ in the plan
 
 
-def _note_renamed_nodes(reading: YamlReading, network: Network, part: ImportedPlatform) -> None:
+def _note_renamed_nodes(reading: YamlImport, network: Network, part: ImportedPlatform) -> None:
     """Add notes for nodes whose name or port in the plan differs from the one in the file."""
     ports = p2p_ports(network)
     renamed: list[tuple[YamlValue, str]] = []
@@ -335,7 +335,7 @@ def _note_renamed_nodes(reading: YamlReading, network: Network, part: ImportedPl
     _add_combined_note(reading, "ports", moved, "bevel-tui assigns gateway ports sequentially")
 
 
-def _add_combined_note(reading: YamlReading, path: str, changes: list[tuple[YamlValue, str]], reason: str) -> None:
+def _add_combined_note(reading: YamlImport, path: str, changes: list[tuple[YamlValue, str]], reason: str) -> None:
     if changes:
         lines = tuple(node.line for node, _ in changes)
         reading.source.notes.append(Note("changed", path, f"{reason}: {', '.join(text for _, text in changes)}", lines))
@@ -346,7 +346,7 @@ def _has_ports(network: Network, release: NamedRelease) -> bool:
     return network.gateway.type == "ambassador" or (record.nodes_by_address and release.chart in record.ports_per_chart)
 
 
-def _note_unread_keys(reading: YamlReading) -> None:
+def _note_unread_keys(reading: YamlImport) -> None:
     """Add notes for the keys that were never read, which are either ignored or unknown."""
     for path in list(reading.source.unread()):
         reason = ignored_keys.find_reason(path)
@@ -355,7 +355,9 @@ def _note_unread_keys(reading: YamlReading) -> None:
             # one note for each key, even if it occurs several times
             name = str(path[-1]) if not isinstance(path[-1], int) else format_path(path)
             kind: NoteKind = (
-                "changed" if ignored_keys.is_missed(path, find_value(reading.source.tree.data, path)) else "left-out"
+                "changed"
+                if ignored_keys.is_requested_feature(path, find_value(reading.source.tree.data, path))
+                else "left-out"
             )
             if kind == "changed" and reason == CHART:
                 reason = "Bevel's playbooks read this key, but a preset has no such setting"

@@ -23,7 +23,7 @@ _CONSEQUENCES = {
 _ROLES = {"orderers-missing": "orderers", "validators-missing": "validators", "channel-empty": "peers"}
 
 
-def without_consequences(problems: Iterable[PresetProblem]) -> list[PresetProblem]:
+def drop_follow_on_problems(problems: Iterable[PresetProblem]) -> list[PresetProblem]:
     """Filter out the problems that are only a consequence of another problem."""
     all_problems = list(problems)
     causes = [_CONSEQUENCES[problem.code] for problem in all_problems if problem.code in _CONSEQUENCES]

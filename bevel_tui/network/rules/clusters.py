@@ -67,18 +67,18 @@ def check_addresses(network: Network) -> Iterator[PresetProblem]:
 
 
 #: Kubernetes' limit on the total size of an object's annotations, in bytes
-MOST_ANNOTATIONS = 256 * 1024
+MAX_ANNOTATION_BYTES = 256 * 1024
 
 
 def check_annotations(network: Network) -> Iterator[PresetProblem]:
     """Refuse gateway annotations that exceed Kubernetes' size limit. [apimachinery: TotalAnnotationSizeLimitB]"""
     for i, cluster in enumerate(network.clusters):
         size = sum(len(key.encode()) + len(text.encode()) for key, text in cluster.gateway_annotations.items())
-        if size > MOST_ANNOTATIONS:
+        if size > MAX_ANNOTATION_BYTES:
             yield error(
                 "annotations-long",
                 ("clusters", i, "gateway_annotations"),
-                f"the annotations total {size} bytes; Kubernetes accepts at most {MOST_ANNOTATIONS} per object",
+                f"the annotations total {size} bytes; Kubernetes accepts at most {MAX_ANNOTATION_BYTES} per object",
             )
 
 

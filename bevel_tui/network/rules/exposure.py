@@ -56,8 +56,8 @@ def check_rpc(network: Network) -> Iterator[PresetProblem]:
     if exposure.rpc == "public":
         return
     record = platform(network.platform.type)
-    if not record.narrows_rpc:
-        titles = " and ".join(other.title for other in PLATFORMS.values() if other.narrows_rpc)
+    if not record.can_restrict_rpc:
+        titles = " and ".join(other.title for other in PLATFORMS.values() if other.can_restrict_rpc)
         text = f"`rpc` applies only to {titles}; remove it, and restrict {record.title} with `source_ranges`"
         yield error("rpc-platform", path, text)
         return

@@ -17,7 +17,7 @@ NODE_PORTS = range(30000, 32768)
 
 _PROVIDER = "it is the cloud provider's name for a load balancer or machine"
 #: domains under which users cannot create records, with the reason
-NO_ZONES = {
+UNMANAGEABLE_DOMAINS = {
     "cluster.local": "cluster.local is the internal DNS zone of every Kubernetes cluster",
     "localhost": "localhost always refers to the machine that resolves it",
     "invalid": "names that end in .invalid never resolve",
@@ -98,7 +98,7 @@ def check_domain_zones(network: Network) -> Iterator[PresetProblem]:
     if network.gateway.type == "none" or platform(network.platform.type).nodes_by_address:
         return
     for i, cluster in enumerate(network.clusters):
-        for suffix, reason in NO_ZONES.items():
+        for suffix, reason in UNMANAGEABLE_DOMAINS.items():
             if cluster.domain is not None and f".{cluster.domain}".endswith(f".{suffix}"):
                 make_problem = warning if network.dns_mode(cluster) == "skip" else error
                 yield make_problem(

@@ -27,10 +27,10 @@ _AWS_TYPE = "service.beta.kubernetes.io/aws-load-balancer-type"
 AWS_TARGETS = "service.beta.kubernetes.io/aws-load-balancer-target-group-attributes"
 _AWS_TARGET_TYPE = "service.beta.kubernetes.io/aws-load-balancer-nlb-target-type"
 #: the `AWS_TARGETS` value that disables client IP preservation
-OWN_SOURCE = "preserve_client_ip.enabled=false"
+NO_CLIENT_IP_PRESERVATION = "preserve_client_ip.enabled=false"
 
 
-def drops_own_traffic(annotations: Mapping[str, str], *, has_controller: bool) -> bool:
+def drops_hairpin_traffic(annotations: Mapping[str, str], *, has_controller: bool) -> bool:
     """Return whether the annotations create an internal network load balancer that preserves client IPs.
 
     Such a load balancer drops connections that it routes back to the node they came from. `has_controller` indicates
@@ -41,7 +41,7 @@ def drops_own_traffic(annotations: Mapping[str, str], *, has_controller: bool) -
         return False
     attributes = annotations.get(AWS_TARGETS, "")
     if "preserve_client_ip" in attributes:
-        return OWN_SOURCE not in attributes
+        return NO_CLIENT_IP_PRESERVATION not in attributes
     if annotations.get(_AWS_TARGET_TYPE) == "ip" or annotations.get(_AWS_TYPE) == "nlb-ip":
         return False
     return has_controller or annotations.get(_AWS_TYPE) in ("nlb", "external")
@@ -52,7 +52,7 @@ def has_aws_scheme(annotations: Mapping[str, str]) -> bool:
     return AWS_SCHEME in annotations or AWS_INTERNAL in annotations
 
 
-def lacks_aws_internal(annotations: Mapping[str, str]) -> bool:
+def is_missing_aws_internal(annotations: Mapping[str, str]) -> bool:
     """Return whether the annotations request an internal load balancer but the built-in EKS controller would create a
     public one.
     """
@@ -73,15 +73,15 @@ def check_annotations(network: Network) -> Iterator[PresetProblem]:
                 "bevel-tui does not install a gateway in this cluster, so the annotations have no effect",
             )
             continue
-        text = describe_ended_tls(cluster.gateway_annotations)
+        text = describe_tls_termination(cluster.gateway_annotations)
         if text:
             yield warning("balancer-ends-tls", path, text)
-        if lacks_aws_internal(cluster.gateway_annotations):
+        if is_missing_aws_internal(cluster.gateway_annotations):
             yield warning(
                 "balancer-may-be-public",
                 path,
                 f"if bevel-tui 0.3 or earlier installed the gateway of {cluster.name}, its load balancer may be public, because "
-                f'the built-in controller of EKS only reads {AWS_INTERNAL}: "true"; see docs/clusters.md',
+                f'the built-in controller of EKS only reads {AWS_INTERNAL}: "true"; see docs/reference/cloud-providers.md',
             )
         keys = _find_proxy_headers(cluster.gateway_annotations)
         if keys:
@@ -93,7 +93,7 @@ def check_annotations(network: Network) -> Iterator[PresetProblem]:
             )
 
 
-def describe_ended_tls(annotations: Mapping[str, str]) -> str | None:
+def describe_tls_termination(annotations: Mapping[str, str]) -> str | None:
     """Return a warning about the annotations that make the load balancer terminate TLS or parse HTTP, or None."""
     enabled = {key: value.lower() for key, value in annotations.items() if value.lower() not in _OFF}
     if any(map(_PASSED_THROUGH.search, enabled)):

@@ -14,7 +14,13 @@ from typing import Any, Literal
 
 from bevel_tui.network.load import validate_data
 from bevel_tui.network.model import API_VERSION, Network
-from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME, AWS_TARGETS, OWN_SOURCE, has_aws_scheme
+from bevel_tui.network.rules.load_balancers import (
+    AWS_INTERNAL,
+    AWS_SCHEME,
+    AWS_TARGETS,
+    NO_CLIENT_IP_PRESERVATION,
+    has_aws_scheme,
+)
 from bevel_tui.network.save import to_tree
 from bevel_tui.network.wizard import proposals
 from bevel_tui.network.wizard.fields import Field, field
@@ -48,7 +54,7 @@ RPC_ANSWERS = {"token": "token", "no-rpc": "none"}
 
 
 @dataclass(frozen=True, slots=True)
-class Judgement:
+class ValidationResult:
     """The result of validation: the Network if there are no errors, and all problems."""
 
     network: Network | None
@@ -82,7 +88,7 @@ class Draft:
         self._switches: dict[tuple[str, ...], str] = {}
         self._parked: dict[str, dict[str, Any]] = {}
         self._facts: dict[str, SurveyRow] = {}
-        self._cached_result: Judgement | None = None
+        self._cached_result: ValidationResult | None = None
         #: False if the answers came from a preset, whose network may be running and then keeps its values for omitted
         #: settings
         self.is_new = True
@@ -194,7 +200,7 @@ class Draft:
         """Return a switch's default. Real clusters default to a token, or anyone who can reach the gateway could send
         transactions.
         """
-        needs_token = name == "reach" and platform(self.platform).narrows_rpc and not proposals.is_trial(self)
+        needs_token = name == "reach" and platform(self.platform).can_restrict_rpc and not proposals.is_trial(self)
         return "token" if needs_token else SWITCHES[name][0]
 
     def find_answer(self, path: YamlPath) -> Any:
@@ -369,7 +375,7 @@ class Draft:
         A JSON-RPC answer is ignored, but kept, while the platform does not support it.
         """
         answer = str(self.get((SWITCH, "reach")))
-        if answer in RPC_ANSWERS and not platform(self.platform).narrows_rpc:
+        if answer in RPC_ANSWERS and not platform(self.platform).can_restrict_rpc:
             return "ranges" if self.find_answer(("exposure", "source_ranges")) else "everyone"
         return answer
 
@@ -422,7 +428,7 @@ class Draft:
             entry.get("gateway_annotations", {}), dict
         )  # still a string while the user types the first key
         if is_mapping and self.asks_for_scheme(index) and self.get((SWITCH, "scheme", index)) == "internal":
-            internal = {AWS_SCHEME: "internal", AWS_INTERNAL: "true", AWS_TARGETS: OWN_SOURCE}
+            internal = {AWS_SCHEME: "internal", AWS_INTERNAL: "true", AWS_TARGETS: NO_CLIENT_IP_PRESERVATION}
             entry["gateway_annotations"] = {**entry.get("gateway_annotations", {}), **internal}
         entry.pop("existing_gateway", None)
         keys = self.list_existing_keys(index)
@@ -488,7 +494,7 @@ class Draft:
                 chart_sources[key] = {k: v for k, v in entry.get(key, {}).items() if k in (chosen, "digests")}
         return chart_sources
 
-    def judge(self) -> Judgement:
+    def evaluate(self) -> ValidationResult:
         """Validate the answers. The result is cached until an answer changes."""
         if self._cached_result is None:
             network, problems = validate_data(self.document())
@@ -499,7 +505,7 @@ class Draft:
                 )
             if any(p.severity == "error" for p in problems):
                 network = None
-            self._cached_result = Judgement(network, tuple(problems))
+            self._cached_result = ValidationResult(network, tuple(problems))
         return self._cached_result
 
 

@@ -53,20 +53,20 @@ def name_gateway(gateway: str, edition: str | None = None) -> str:
 
 def group_platforms() -> dict[str, tuple[str, ...]]:
     """Return all platforms in the wizard's order, grouped by whether they have been tested on real nodes."""
-    from bevel_tui.platforms.common.versions.trials import TRIED_VERSIONS
+    from bevel_tui.platforms.common.versions.tested_versions import TESTED_VERSIONS
     from bevel_tui.platforms.registry import PLATFORMS
 
     return {
-        "Tested on real nodes": tuple(name for name in PLATFORMS if name in TRIED_VERSIONS),
-        "Never run on real nodes": tuple(name for name in PLATFORMS if name not in TRIED_VERSIONS),
+        "Tested on real nodes": tuple(name for name in PLATFORMS if name in TESTED_VERSIONS),
+        "Never run on real nodes": tuple(name for name in PLATFORMS if name not in TESTED_VERSIONS),
     }
 
 
-def describe_trials(platform: str, version: str) -> tuple[bool, str]:
+def describe_test_status(platform: str, version: str) -> tuple[bool, str]:
     """Return whether a version has been tested on real nodes, and a short message about its test status."""
-    from bevel_tui.platforms.common.versions.trials import TRIED_VERSIONS
+    from bevel_tui.platforms.common.versions.tested_versions import TESTED_VERSIONS
 
-    tried = TRIED_VERSIONS.get(platform, ())
+    tried = TESTED_VERSIONS.get(platform, ())
     if not tried:
         return False, "Tested only in simulation"
     if version in tried:

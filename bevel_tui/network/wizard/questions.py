@@ -146,8 +146,8 @@ def _ask_for_public_address(draft: Draft, index: int) -> Iterator[Field]:
     service_path = ("clusters", index, "gateway_service")
     address_path = ("clusters", index, "gateway_address")
     has_node_ports = draft.get(service_path) == "NodePort"
-    has_no_balancer = row is not None and row.load_balancer is False
-    service = field(service_path, advanced=not (has_no_balancer or has_node_ports))
+    is_load_balancer_disabled = row is not None and row.load_balancer is False
+    service = field(service_path, advanced=not (is_load_balancer_disabled or has_node_ports))
     yield replace(service, cluster=draft.list_names("clusters")[index])
     may_be_behind_nat = row is not None and row.has_private_addresses
     yield field(address_path, advanced=not (has_node_ports or may_be_behind_nat or draft.get(address_path)))
@@ -158,7 +158,7 @@ _REACH = ("token", "ranges", "no-rpc", "everyone")
 
 
 def _ask_for_access(draft: Draft) -> list[Field]:
-    has_rpc = record_of(draft.platform).narrows_rpc and bool(schema.at(("exposure", "rpc")))
+    has_rpc = record_of(draft.platform).can_restrict_rpc and bool(schema.at(("exposure", "rpc")))
     answers = tuple(answer for answer in _REACH if has_rpc or answer not in RPC_ANSWERS)
     asked = [replace(_new_switch("reach", "Access"), choices=answers)]
     if draft.reach != "everyone":
@@ -338,4 +338,4 @@ def section_of(problem: PresetProblem, draft: Draft) -> Section:
 
 def errors_of(section: Section, draft: Draft) -> tuple[PresetProblem, ...]:
     """Return the errors that can be fixed in a section."""
-    return tuple(problem for problem in draft.judge().errors if section_of(problem, draft).id == section.id)
+    return tuple(problem for problem in draft.evaluate().errors if section_of(problem, draft).id == section.id)

@@ -76,7 +76,7 @@ def _show_value(draft: Draft, field: Field) -> str:
 def describe_default(running: Draft, setting: Setting) -> str:
     """Describe the value that a running network uses for a setting that its preset omits."""
     field = setting.field
-    network = running.judge().network
+    network = running.evaluate().network
     if network is None or field.kind in ("list", "map"):
         return "none" if setting.is_table else "default"
     match field.path:
@@ -93,7 +93,7 @@ def describe_default(running: Draft, setting: Setting) -> str:
 def find_lock(running: Draft, field: Field) -> str:
     """Return why a field of a running network cannot be changed without losing the ledger, or "" if it can."""
     path = field.path
-    network = running.judge().network
+    network = running.evaluate().network
     if path[-1] == "name" and (len(path) == 1 or (len(path) == 3 and path[0] != "platform")):
         return "this name identifies it in the clusters"
     if path == (
@@ -110,14 +110,16 @@ def find_lock(running: Draft, field: Field) -> str:
 
 def _try_other_values(running: Draft, field: Field, network: Network) -> str:
     """Return the first reason for refusal if the change rules refuse every other valid value, or "" otherwise."""
-    past = PermanentFacts(applied=network, founding=network)
+    recorded_state = PermanentFacts(applied=network, founding=network)
     reason = ""
     for value in _list_other_values(running, field):
         trial = copy.deepcopy(running)
         trial.set(field.path, value)
-        wanted = trial.judge().network
+        wanted = trial.evaluate().network
         if wanted is not None:
-            fixed = [effect.reason for effect in list_effects(past, wanted) if effect.kind in ("found", "never")]
+            fixed = [
+                effect.reason for effect in list_effects(recorded_state, wanted) if effect.kind in ("found", "never")
+            ]
             if not fixed:
                 return ""
             reason = reason or fixed[0]

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from bevel_tui.network.wizard.answers import SWITCH, Draft
-from bevel_tui.network.wizard.choices import describe_trials, name_gateway
+from bevel_tui.network.wizard.choices import describe_test_status, name_gateway
 from bevel_tui.network.wizard.fields import field
 from bevel_tui.network.wizard.proposals import new_settings
-from bevel_tui.platforms.common.versions.trials import TRIED_VERSIONS
+from bevel_tui.platforms.common.versions.tested_versions import TESTED_VERSIONS
 from bevel_tui.platforms.registry import PLATFORMS
 
 _ACCESS = {"everyone": "open to everyone", "token": "clients need a token", "no-rpc": "no JSON-RPC from outside"}
@@ -35,16 +35,16 @@ def summarize_section(draft: Draft, section: str) -> str:
     return ""
 
 
-def judge_version(draft: Draft) -> tuple[str, str]:
+def describe_version_status(draft: Draft) -> tuple[str, str]:
     """Return a status and a message about whether the chosen version has been tested on real nodes.
 
     The version that the wizard itself proposes does not get a warning.
     """
     path = ("platform", "version")
     version = str(draft.get(path) or field(path, draft.platform).default or "")
-    is_tried, sentence = describe_trials(draft.platform, version)
-    if not is_tried and draft.platform in TRIED_VERSIONS and version == new_settings(draft).get("version"):
-        return "info", f"Recommended. Last tested with {TRIED_VERSIONS[draft.platform][-1]}"
+    is_tried, sentence = describe_test_status(draft.platform, version)
+    if not is_tried and draft.platform in TESTED_VERSIONS and version == new_settings(draft).get("version"):
+        return "info", f"Recommended. Last tested with {TESTED_VERSIONS[draft.platform][-1]}"
     return "ok" if is_tried else "warning", sentence
 
 

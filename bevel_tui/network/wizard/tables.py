@@ -99,7 +99,7 @@ def list_fields(path: YamlPath, section: str = "") -> Iterator[Field]:
             yield replace(declared, label=f"{section} {key.replace('url', 'URL')}") if section else declared
 
 
-def fix_names(draft: Draft, table: ListTable) -> None:
+def pin_names(draft: Draft, table: ListTable) -> None:
     """Store the proposed names as answers, so that a default entry is kept when others are added."""
     for root in list_entries(draft, table):
         draft.set((*root, "name"), draft.get((*root, "name")))
@@ -120,7 +120,7 @@ def add_entry(draft: Draft, table: ListTable, organization: int = 0) -> YamlPath
     if table == ORGANIZATIONS:
         _pin_nodes(draft)
         return ("organizations", draft.add_organization())
-    fix_names(draft, table)
+    pin_names(draft, table)
     path = table.of_organization(organization)
     root = (*path, len(draft.find_answer(path) or ()))
     taken = [name_entry(draft, other) for other in list_entries(draft, table)]

@@ -13,8 +13,8 @@ from pydantic import ValidationError
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.running.release_records import objects
-from bevel_tui.plan.running.running_values import nest_value
+from bevel_tui.plan.observed.installed_values import nest_value
+from bevel_tui.plan.observed.release_records import objects
 from bevel_tui.platforms.common import pod_policy
 from bevel_tui.platforms.common.adoption_records import AdoptedMember, InstalledRelease
 from bevel_tui.platforms.common.chart_values import text

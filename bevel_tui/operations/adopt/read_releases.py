@@ -20,10 +20,10 @@ from bevel_tui.clusters.operation import evaluate_in_context
 from bevel_tui.clusters.survey.providers import find_gateways
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.plan.decide.steps.gitops_releases import running_tags
-from bevel_tui.plan.running.argocd_applications import IN_CLUSTER, application_release, values_files
-from bevel_tui.plan.running.release_records import decode
-from bevel_tui.plan.running.running_cluster import RunningCluster
-from bevel_tui.plan.running.running_values import RevisionValues, merge_values, nest_value, running
+from bevel_tui.plan.observed.argocd_applications import IN_CLUSTER, application_release, values_files
+from bevel_tui.plan.observed.cluster_view import ObservedClusterView
+from bevel_tui.plan.observed.installed_values import RevisionValues, merge_values, nest_value, running
+from bevel_tui.plan.observed.release_records import decode
 from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, InstalledRelease, natural_key
 from bevel_tui.platforms.common.module_protocols import Adoption
 from bevel_tui.platforms.registry import PLATFORMS, platform
@@ -308,4 +308,6 @@ def _convert_release(release: RevisionValues) -> InstalledRelease:
 
 
 async def _list_applications(client: ClusterClient) -> tuple[Object, ...]:
-    return await evaluate_in_context(client, lambda running: RunningCluster(running, client.context).applications())
+    return await evaluate_in_context(
+        client, lambda running: ObservedClusterView(running, client.context).applications()
+    )

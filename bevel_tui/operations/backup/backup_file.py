@@ -25,7 +25,7 @@ from bevel_tui.records.text.bounded_parsers import load_json
 FORMAT = "bevel-tui/backup/v1"
 #: the format of backups that include volumes or Vault secrets; older versions must refuse these, because they would
 #: restore only part of the data
-WITH_MORE = "bevel-tui/backup/v2"
+FORMAT_V2 = "bevel-tui/backup/v2"
 #: maximum size in bytes; a typical backup is a few hundred kB
 _MAX_BYTES = 256 * 1024 * 1024
 _MAX_VALUES = 1_000_000
@@ -114,7 +114,7 @@ def seal(backup: Backup, recipients: Iterable[str]) -> bytes:
     header["format"] = FORMAT
     if backup.volumes or backup.vault:
         volumes = [asdict(volume) for volume in backup.volumes]
-        header |= {"format": WITH_MORE, "volumes": volumes, "vault": backup.vault}
+        header |= {"format": FORMAT_V2, "volumes": volumes, "vault": backup.vault}
     document = {"apiVersion": "v1", "kind": "List", "backup": header, "items": backup.objects}
     return bytes(pyrage.encrypt(json.dumps(document).encode(), keys))
 
@@ -148,7 +148,7 @@ def _read_backup(document: Any) -> Backup:
     Raises ValueError, KeyError, TypeError or AttributeError if it is malformed.
     """
     header = document["backup"]
-    if header.pop("format") not in {FORMAT, WITH_MORE}:
+    if header.pop("format") not in {FORMAT, FORMAT_V2}:
         raise KeyError("format")
     backup = TypeAdapter(Backup).validate_python({**header, "objects": document["items"]})
     for obj in backup.objects:
@@ -172,7 +172,7 @@ def read_file(path: Path) -> bytes:
         ) from None
 
 
-def write_new(path: Path, content: bytes) -> Path:
+def write_new_file(path: Path, content: bytes) -> Path:
     """Write a file that only its owner can read, and return its path.
 
     If the file already exists, a number is added to the new file's name instead of overwriting it. Raises
@@ -187,7 +187,7 @@ def write_new(path: Path, content: bytes) -> Path:
             os.fsync(file.fileno())
         for number in itertools.count(1):
             candidate = path if number == 1 else path.with_name(f"{path.stem}-{number}{path.suffix}")
-            if rename_new(partial, candidate):
+            if rename_without_overwrite(partial, candidate):
                 return candidate
     except OSError as error:
         partial.unlink(missing_ok=True)
@@ -200,7 +200,7 @@ def unwritable_error(path: Path, reason: str | None) -> BevelError:
     return BevelError(Code.USAGE, f"{path} cannot be written: {reason}.", remedy="Specify a different directory.")
 
 
-def rename_new(path: Path, wanted: Path) -> bool:
+def rename_without_overwrite(path: Path, wanted: Path) -> bool:
     """Rename a file unless the new name is taken, and return whether it was renamed. Raises OSError."""
     try:
         os.close(os.open(wanted, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600))  # does not need hard link support

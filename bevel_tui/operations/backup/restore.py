@@ -16,15 +16,15 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.operation import connect_cluster, evaluate_in
 from bevel_tui.clusters.state.lease import hold_network_leases
-from bevel_tui.clusters.wait_until_gone import until_gone
+from bevel_tui.clusters.wait_until_gone import wait_until_deleted
 from bevel_tui.operations.backup import vault_secrets
 from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.operations.backup.decide.decide_restore import (
-    FormerNodes,
-    NodesInFormerCluster,
+    NodesInSourceCluster,
     RestoreProposal,
+    SourceClusterNodes,
     decide_restore,
-    find_former_nodes,
+    find_source_cluster_nodes,
     list_missing_objects,
     list_namespaces,
     read_deployed_network,
@@ -56,9 +56,9 @@ async def restore(
     genesis, if its records describe a different ledger, or if the organization's nodes are still running in the
     backup's source cluster.
     """
-    former_nodes: list[FormerNodes] = []
+    former_nodes: list[SourceClusterNodes] = []
 
-    async def read_former_nodes(_: NodesInFormerCluster) -> FormerNodes:
+    async def read_former_nodes(_: NodesInSourceCluster) -> SourceClusterNodes:
         if not former_nodes:  # wait for an unreachable cluster only once
             former_nodes.append(await _read_former_nodes(backup, context, kubeconfig))
         return former_nodes[0]
@@ -66,7 +66,7 @@ async def restore(
     async with connect_cluster(backup.cluster, context, kubeconfig) as access:
         await _wait_for_deletion(access, backup)
         rule = partial(decide_restore, backup, allowed)
-        decide = partial(evaluate_in, access, rule, backup.network, {NodesInFormerCluster: read_former_nodes})
+        decide = partial(evaluate_in, access, rule, backup.network, {NodesInSourceCluster: read_former_nodes})
         proposal = await decide()
         if not (proposal.missing or proposal.outdated or backup.vault):
             return 0
@@ -100,14 +100,14 @@ async def _wait_for_deletion(access: ConnectedCluster, backup: Backup) -> None:
             continue
         try:
             async with asyncio.timeout(_DELETION_TIMEOUT):
-                await until_gone(access.client, ref)
+                await wait_until_deleted(access.client, ref)
         except TimeoutError:
             message = f"Namespace {name} is still being deleted after {_DELETION_TIMEOUT:.0f} s. Nothing was changed."
             remedy = f"Find out what is blocking the deletion: {kubectl(access.context)} get namespace {name} -o yaml"
             raise BevelError(Code.STEP_FAILED, message, remedy=remedy) from None
 
 
-async def _read_former_nodes(backup: Backup, context: str, kubeconfig: str | None) -> FormerNodes:
+async def _read_former_nodes(backup: Backup, context: str, kubeconfig: str | None) -> SourceClusterNodes:
     former_kubeconfig = find_saved_kubeconfig(backup) or kubeconfig
     if (context, kubeconfig) != (backup.context, former_kubeconfig):
         with contextlib.suppress(BevelError, TimeoutError):
@@ -115,8 +115,8 @@ async def _read_former_nodes(backup: Backup, context: str, kubeconfig: str | Non
                 asyncio.timeout(_SOURCE_CLUSTER_TIMEOUT),
                 connect_cluster(backup.cluster, backup.context, former_kubeconfig) as former,
             ):
-                return await evaluate_in(former, partial(find_former_nodes, backup))
-    return FormerNodes()
+                return await evaluate_in(former, partial(find_source_cluster_nodes, backup))
+    return SourceClusterNodes()
 
 
 def find_saved_kubeconfig(backup: Backup) -> str | None:

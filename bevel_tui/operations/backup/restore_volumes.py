@@ -27,7 +27,7 @@ from bevel_tui.operations.backup.volume_pod import (
     delete_leftover_pods,
     run_volume_pod,
 )
-from bevel_tui.operations.backup.volume_snapshots import claim_from, import_snapshot
+from bevel_tui.operations.backup.volume_snapshots import build_claim_from_snapshot, import_snapshot
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED, UNFINISHED, network_labels
 from bevel_tui.records.objects import KubeObject, Object
@@ -141,7 +141,7 @@ async def _import_snapshots(
 
 
 def _build_claim(volume: SavedVolume) -> Object:
-    claim = KubeObject(claim_from(volume.claim, volume.snapshot) if volume.snapshot else volume.claim)
+    claim = KubeObject(build_claim_from_snapshot(volume.claim, volume.snapshot) if volume.snapshot else volume.claim)
     return {**claim, "metadata": {**claim.meta, "labels": {**claim.labels, UNFINISHED: "unfinished"}}}
 
 

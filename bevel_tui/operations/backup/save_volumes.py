@@ -13,20 +13,31 @@ from bevel_tui.clusters.connect_clusters import cluster_error
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.nodes.node_control import StartedByOthers, run_while_stopped, start_node, wait_until_working
+from bevel_tui.clusters.nodes.node_control import (
+    NodeStartedExternally,
+    run_while_stopped,
+    start_node,
+    wait_until_working,
+)
 from bevel_tui.clusters.nodes.node_pods import NodePods
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.operation import NetworkOperation, StopSignal
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup import volume_snapshots
-from bevel_tui.operations.backup.backup_file import Backup, SavedVolume, file_stem, rename_new, unwritable_error
+from bevel_tui.operations.backup.backup_file import (
+    Backup,
+    SavedVolume,
+    file_stem,
+    rename_without_overwrite,
+    unwritable_error,
+)
 from bevel_tui.operations.backup.decide.decide_volumes import (
     Method,
     NodeCopy,
     OrganizationVolumes,
     VolumeProposal,
-    advise_pause,
     decide_volumes,
+    describe_how_to_pause,
 )
 from bevel_tui.operations.backup.decide.volume_nodes import VolumeNode
 from bevel_tui.operations.backup.volume_encryption import encrypt
@@ -38,7 +49,7 @@ from bevel_tui.operations.backup.volume_pod import (
 )
 from bevel_tui.operations.connections import open_reachable_clusters
 from bevel_tui.plan.decide import loss_gate
-from bevel_tui.plan.running.node_roles import find_endorser
+from bevel_tui.plan.observed.node_roles import find_endorser
 from bevel_tui.platforms.common.organizations import find_organization, namespace_of
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.records.effects import Effect
@@ -291,7 +302,7 @@ def publish(folder: Path, volumes: Iterable[SavedVolume]) -> None:
     """
     for name in (volume.file for volume in volumes if volume.file):
         try:
-            if not rename_new(_partial_path(folder, name), folder / name):
+            if not rename_without_overwrite(_partial_path(folder, name), folder / name):
                 raise unwritable_error(folder / name, "the file already exists")
         except OSError as error:
             raise unwritable_error(folder / name, error.strerror) from None
@@ -320,15 +331,15 @@ async def _save_node(
     work = _take_snapshots if copy.snapshot_classes else _copy_volumes
     try:
         await run_while_stopped(settings.find_pods(node), partial(work, settings, copy, result))
-    except StartedByOthers as pod:
+    except NodeStartedExternally as pod:
         raise BevelError(
             Code.STEP_FAILED,
             f"Something else started pod {pod} in cluster {node.cluster} while the volumes of {node.release} were being "
             "saved. The volumes were not saved, because their content may have changed in the meantime.",
-            remedy=advise_pause(node, settings.clusters[node.cluster].context),
+            remedy=describe_how_to_pause(node, settings.clusters[node.cluster].context),
         ) from None
     if not node.is_stopped:
-        stops.note_return(node.id)
+        stops.record_node_return(node.id)
         settings.tell(f"{name}: running again")
 
 

@@ -92,7 +92,7 @@ async def _open_vault(network: Network, organization: Organization, address: str
     prefix = str(values["secretPrefix"]).removeprefix("data/")
     token, ca = _read_credentials(network, organization, settings)
     url = (address or settings.address).rstrip("/")
-    proxy = proxies.of_environment(url)
+    proxy = proxies.select_from_environment(url)
     try:
         context = tls.client_context(ca.encode() if ca else None)
     except (ValueError, ssl.SSLError) as error:

@@ -129,7 +129,7 @@ async def import_snapshot(
     await _wait_for_status(access, namespace, name, "readyToUse", _IMPORT_TIMEOUT, _REPEATED)
 
 
-def claim_from(claim: MutableObject, snapshot: Mapping[str, str]) -> MutableObject:
+def build_claim_from_snapshot(claim: MutableObject, snapshot: Mapping[str, str]) -> MutableObject:
     """Return a copy of the claim that uses the snapshot as its data source.
 
     The claim is enlarged to the snapshot's size if necessary, because a driver may have provisioned more than was

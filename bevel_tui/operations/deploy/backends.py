@@ -16,7 +16,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.backend_interface import MemberSource
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
-from bevel_tui.plan.running.ledger_members import LedgerMembers
+from bevel_tui.plan.observed.ledger_members import LedgerMembers
 
 if TYPE_CHECKING:
     from bevel_tui.clusters.helm.driver import HelmDriver

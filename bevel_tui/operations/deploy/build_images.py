@@ -25,13 +25,13 @@ from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.secret_references import environment_without_secrets
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.plan.running.running import Running
-from bevel_tui.plan.stated_variables import read_stated_variables
+from bevel_tui.plan.observed.observed_state import ObservedState
+from bevel_tui.plan.preset_env import read_preset_env
 from bevel_tui.platforms.common.image_build import ImageBuild
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice, StepFinished, StepOutcome, StepStarted, StepWaiting
-from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import KubeObject, Workload
 from bevel_tui.records.preset_problem import printable
 
@@ -57,7 +57,7 @@ def read_versions(network: Network) -> Network:
     return network if sources is None else sources.read_versions(network)
 
 
-async def build_images(run: Run, running: Running) -> None:
+async def build_images(run: Run, running: ObservedState) -> None:
     """Build and push each image that is not yet running in any cluster. Raises BevelError."""
     sources = platform(run.network.platform.type).sources()
     for build in sources.list_builds(run.network) if sources else ():
@@ -91,7 +91,7 @@ def _report_as_step(run: Run, build: ImageBuild) -> Iterator[Callable[[str], Non
         run.emit(StepFinished(step=step, kind="image", cluster=cluster, outcome=outcome, duration=took, reason=reason))
 
 
-async def _build_image(run: Run, running: Running, build: ImageBuild, report: Callable[[str], None]) -> None:
+async def _build_image(run: Run, running: ObservedState, build: ImageBuild, report: Callable[[str], None]) -> None:
     environment = environment_without_secrets(run.plan.steps)
     clusters = [run.clusters[name] for name in dict(build.deployments)]
     # Use the local network's engine: its registry has no TLS, and a binary named docker may really be podman.
@@ -102,24 +102,24 @@ async def _build_image(run: Run, running: Running, build: ImageBuild, report: Ca
     await build_and_push(build, builder, architecture, environment, report)
     run.emit(Notice(text=f"Pushed {build.image}"))
     # Skip the trial if the preset sets variables, because they may be secrets or refer to in-cluster services.
-    has_variables = any(read_stated_variables(run.network, access.name, "chaincode") for access in clusters)
+    has_variables = any(read_preset_env(run.network, access.name, "chaincode") for access in clusters)
     if build.trial_variables and not has_variables:
         report("a test run of the image")
         await try_image(build, builder, environment)
 
 
-def _is_running(build: ImageBuild, running: Running) -> bool:
+def _is_running(build: ImageBuild, running: ObservedState) -> bool:
     """Return whether a ready Deployment uses the image, which proves that it is in the registry."""
     for name, ref in build.deployments:
         deployment = running.get(name, ref)
-        if deployment is None or judge_readiness("Deployment", deployment).state != "ready":
+        if deployment is None or evaluate_readiness("Deployment", deployment).state != "ready":
             continue
         if any(container.image.endswith(build.image) for container in Workload(deployment).pod_spec.containers):
             return True
     return False
 
 
-def _find_architecture(build: ImageBuild, running: Running) -> str:
+def _find_architecture(build: ImageBuild, running: ObservedState) -> str:
     """Return the most common node architecture, or amd64 if the user is not allowed to list nodes."""
     nodes = [
         KubeObject(node) for name in dict(build.deployments) for node in running.list_if_allowed(name, "v1", "Node")

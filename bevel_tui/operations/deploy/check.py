@@ -8,8 +8,8 @@ from __future__ import annotations
 from bevel_tui.clusters.connect_clusters import connect_some
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.operations.connections import explain_api_errors
-from bevel_tui.operations.deploy.probe.check_step import CheckSettings, ask_elsewhere, run_checks
-from bevel_tui.operations.deploy.probe.ledger_verdict import judge_ledger
+from bevel_tui.operations.deploy.probe.check_step import CheckSettings, check_unmanaged_cluster, run_checks
+from bevel_tui.operations.deploy.probe.ledger_health import check_ledger_health
 from bevel_tui.operations.deploy.propose import list_failed_checks, make_partial_proposal
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
@@ -45,7 +45,7 @@ async def check_network(run: Run) -> bool:
         here=run.options.vantage != "clusters",
         inside=run.options.vantage in ("clusters", "both"),
         transaction=run.options.transaction,
-        judge=lambda results: judge_ledger(run.proposal, run.clusters, results, run.options.retry),
+        evaluate=lambda results: check_ledger_health(run.proposal, run.clusters, results, run.options.retry),
     )
 
     async def perform(task: Task, hold: TaskHold) -> Result:
@@ -55,7 +55,7 @@ async def check_network(run: Run) -> bool:
         access = own_access or any_access
         with explain_api_errors(access.client):
             if not step.managed:
-                return await ask_elsewhere(reach, any_access, step, run.emit)
+                return await check_unmanaged_cluster(reach, any_access, step, run.emit)
             if own_access is None:
                 return await _check_unreadable_cluster(run, reach, access, step, cluster_errors[step.cluster])
             result = await run_checks(settings, access, step)
@@ -91,7 +91,7 @@ async def _check_unreadable_cluster(
         command=f"{kubectl(run.network.cluster(step.cluster).context)} version",
     )
     run.emit(CheckDone(step=step.id, result=result))
-    await ask_elsewhere(reach, managed_access, step, run.emit)
+    await check_unmanaged_cluster(reach, managed_access, step, run.emit)
     return Result.failed(error.message, error.remedy)
 
 
@@ -101,7 +101,7 @@ async def _open_clusters(run: Run) -> tuple[list[CheckStep], dict[str, BevelErro
     run.clusters, errors = await connect_some(run.preset, names, run.options.kubeconfig, run.backends.connect)
     run.adopt(
         await make_partial_proposal(
-            run.preset, run.clusters, run.command, run.options, run.backends, lacks_clusters=bool(errors)
+            run.preset, run.clusters, run.command, run.options, run.backends, has_unusable_clusters=bool(errors)
         )
     )
     steps = _list_check_steps(run)

@@ -17,9 +17,9 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.secret_references import environment_without_secrets
 from bevel_tui.clusters.state.find_networks import FoundNetwork, find_all_sites, read_sites
 from bevel_tui.clusters.stop_pause_retry import Cancellation
-from bevel_tui.clusters.wait_until_gone import until_gone
+from bevel_tui.clusters.wait_until_gone import wait_until_deleted
 from bevel_tui.network.model import Network
-from bevel_tui.network.ownership import seen_by_all
+from bevel_tui.network.ownership import with_all_managed
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.operations.deploy.propose import make_command
@@ -31,9 +31,9 @@ from bevel_tui.plan.decide.decide_cleanup import decide_cleanup
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.removal_listing import list_removals
 from bevel_tui.plan.decide.removals import list_installed_releases
+from bevel_tui.plan.observed.observed_state import ObservedState
+from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.removal_order import removal_needs, removal_order
-from bevel_tui.plan.running.placement import NetworkSite
-from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.step_ids import external_dns_id
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import AnyEvent, Notice
@@ -50,7 +50,7 @@ class CleanupTarget:
     network: Network
     others: Sequence[NetworkSite]
 
-    def decide(self, command: Command, running: Running) -> tuple[Proposal, list[Notice]]:
+    def decide(self, command: Command, running: ObservedState) -> tuple[Proposal, list[Notice]]:
         """Return the removal proposal and the notices that list what it deletes.
 
         Raises BevelError if the cleanup is refused or the cluster's records have changed since they were read.
@@ -79,7 +79,7 @@ async def find_cleanup_target(name: str, context: str, kubeconfig: str | None) -
             f"Context {quoted(context)} has no record of belonging to network {name}.",
             remedy=f"To list its networks: bevel-tui status --context {quoted(context)}",
         )
-    network = seen_by_all(FoundNetwork(name, sites).parse())
+    network = with_all_managed(FoundNetwork(name, sites).parse())
     return CleanupTarget(sites[0], network, await find_all_sites(name, kubeconfig))
 
 
@@ -140,4 +140,4 @@ async def _remove_steps(removal: Removal, steps: tuple[Step, ...]) -> None:
 async def _wait_for_terminating_pods(access: ConnectedCluster, controller: Step) -> None:
     """Wait for the external-dns pods to exit. Helm returns before they do, and until then they could delete records."""
     for pod in map(KubeObject, await access.client.list("v1", "Pod", controller.namespace)):
-        await until_gone(access.client, pod.ref)
+        await wait_until_deleted(access.client, pod.ref)

@@ -11,11 +11,11 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.step_readers import list_step_readers
 from bevel_tui.plan.decide.consent import require_consent
-from bevel_tui.plan.decide.effects.step_effects import judge_step_effects
+from bevel_tui.plan.decide.effects.step_effects import add_step_effects
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.adopted_release_values import list_kept_secrets
 from bevel_tui.plan.decide.steps.step_actions import add_decisions
-from bevel_tui.plan.running.stored_records import NETWORK_KEY
+from bevel_tui.plan.observed.stored_records import NETWORK_KEY
 from bevel_tui.records.errors import BevelError, Code
 
 
@@ -58,7 +58,7 @@ async def confirm_steps(ctx: RunContext) -> None:
         return
 
     def check_effects(current: Proposal) -> None:
-        with_effects = judge_step_effects(current)
+        with_effects = add_step_effects(current)
         with_effects.enforce()
         require_consent(with_effects)
 

@@ -19,7 +19,7 @@ from bevel_tui.operations.deploy.deployment_readers import list_deployment_reade
 from bevel_tui.operations.deploy.execute import execute
 from bevel_tui.operations.deploy.propose import list_used_clusters
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.operations.deploy.run.step_tools import StepTools, has_doubtful_secrets, resolve_secrets
+from bevel_tui.operations.deploy.run.step_tools import StepTools, has_unset_or_special_secrets, resolve_secrets
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.auto_domains import find_undecided
 from bevel_tui.plan.decide.consent import require_consent
@@ -54,7 +54,7 @@ async def _deploy(run: Run) -> bool:
 
 async def _observe_and_decide(run: Run) -> Proposal:
     """Return a proposal that passes all rules and admission checks. Raises BevelError."""
-    if run.command.plan is not None or has_doubtful_secrets(run.preset):
+    if run.command.plan is not None or has_unset_or_special_secrets(run.preset):
         resolve_secrets(run.plan)  # report a missing or invalid password before querying any cluster
     await run.open(list_used_clusters(run.preset, run.command))
     readers = list_deployment_readers(run.clusters, run.options, run.backends, partial(_start_steps, run))

@@ -11,24 +11,24 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.local.containers import delete_clusters
 from bevel_tui.clusters.local_networks import LocalNetwork, find_local_network, locate_kubeconfig
 from bevel_tui.clusters.secret_references import Secrets, environment_without_secrets
-from bevel_tui.clusters.state import recorded_state
+from bevel_tui.clusters.state import recorded_state_store
 from bevel_tui.clusters.state.find_networks import find_networks
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.announce import emit_effects
 from bevel_tui.operations.deploy.confirm import confirm_proposal
 from bevel_tui.operations.deploy.propose import list_used_clusters, make_proposal
+from bevel_tui.operations.deploy.recording.founding_record import settle_before_removal
 from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import DONE
-from bevel_tui.operations.deploy.running.founding_record import settle_before_removal
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.consent import require_consent
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removal_listing import describe_removal, list_removals
 from bevel_tui.plan.decide.removals import list_installed_releases, records_id
+from bevel_tui.plan.observed.observed_state import select_each
 from bevel_tui.plan.removal_order import cluster_of, removal_needs, removal_order
-from bevel_tui.plan.running.running import select_each
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.effects import OTHERS_STAY
 from bevel_tui.records.events import DATA_KEPT, Notice
@@ -91,7 +91,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
         await removal.carry_out(order, removal_needs(steps))
         if all(result.outcome in DONE for result in run.progress.results.values()):
             emptied = changing.intersection(_list_emptied_clusters(run.proposal))
-            last_inventory = recorded_state.select_inventory(list(map(proposal.running.records_in, run.clusters)))
+            last_inventory = recorded_state_store.select_inventory(list(map(proposal.running.records_in, run.clusters)))
             await gather_all(_delete_network_records(run, run.clusters[name], last_inventory) for name in emptied)
             await _report_leftovers(run, steps, loss_gate.list_kept_steps(run.proposal.refusals))
 
@@ -108,9 +108,11 @@ async def _delete_network_records(run: Run, access: ConnectedCluster, last_inven
     name = run.plan.network_name
     proposal = run.proposal
     with explain_api_errors(access.client):
-        has_founding = bool((await recorded_state.read_history(access.client, name)).founding)
+        has_founding = bool((await recorded_state_store.read_history(access.client, name)).founding)
         if not has_founding and proposal.former_record is not None and not run.options.purge_data:
-            await recorded_state.write_config_map(access.client, recorded_state.document(proposal.former_record, name))
+            await recorded_state_store.write_config_map(
+                access.client, recorded_state_store.document(proposal.former_record, name)
+            )
         await delete_records(access, name, proposal.permit, last_inventory)
 
 

@@ -68,7 +68,7 @@ async def _read_domain_state(
     if not gateway_addresses:
         missing_part = "an address for" if service else "the deployment of"
         return state.model_copy(update={"problem": f"{missing_part} {gateway.title}"})
-    async with aclosing(reach.gate(access, step, gateway_addresses, patience=0)) as states:
+    async with aclosing(reach.gate(access, step, gateway_addresses, wait_timeout=0)) as states:
         dns_state = await anext(states)
     announced = {key: text for key, text in service.annotations.items() if key in ANNOTATIONS}
     hindrance = ""

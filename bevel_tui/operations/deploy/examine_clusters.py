@@ -11,7 +11,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.plan_diff import compare_deployment
 from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.steps.permissions import judge_permissions
+from bevel_tui.plan.decide.steps.permissions import check_deploy_permissions
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.survey import Answer
 
@@ -36,7 +36,7 @@ async def examine_clusters(network: Network, options: RunOptions) -> list[Answer
 
 async def _examine_proposal(proposal: Proposal, tools: StepTools) -> list[Answer]:
     answers = []
-    error = (await apply_rule(judge_permissions, replace(proposal, rejection=None), tools.clusters)).rejection
+    error = (await apply_rule(check_deploy_permissions, replace(proposal, rejection=None), tools.clusters)).rejection
     if error:
         summary = "; ".join(error.details) or error.message
         answers.append(_answer(subject="permissions", status="failed", summary=summary, remedy=error.remedy))

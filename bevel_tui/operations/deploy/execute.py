@@ -18,8 +18,9 @@ from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy import gateways_first
 from bevel_tui.operations.deploy.announce import announce_network_changes
 from bevel_tui.operations.deploy.confirm import confirm_proposal, confirm_steps, decide_steps_again
-from bevel_tui.operations.deploy.execute_plan import begin_execution, execute_plan
-from bevel_tui.operations.deploy.install.node_turns import wait_for_removals
+from bevel_tui.operations.deploy.execute_plan import create_run_context, execute_plan
+from bevel_tui.operations.deploy.install.rolling_restart import wait_for_removals
+from bevel_tui.operations.deploy.recording import founding_record, mark_volumes
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.network_records import (
     FoundingRecord,
@@ -30,7 +31,6 @@ from bevel_tui.operations.deploy.run.network_records import (
 )
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.operations.deploy.running import founding_record, volumes
 from bevel_tui.plan.decide.decision import NOTHING, may_change
 from bevel_tui.plan.decide.effects.step_effects import list_changed_releases
 from bevel_tui.plan.decide.proposal import Proposal
@@ -48,12 +48,12 @@ async def execute(run: Run, proposal: Proposal) -> None:
     Raises BevelError.
     """
     run.proposal = proposal
-    ctx = begin_execution(run, proposal)
+    ctx = create_run_context(run, proposal)
     announce_network_changes(run, proposal)
     changing_clusters = _find_changing_clusters(ctx) | set(proposal.revoking.values())
     is_changing = bool(changing_clusters or proposal.removals.steps)
-    begin_record = partial(founding_record.begin_record, proposal, is_changing=is_changing)
-    record = await evaluate(begin_record, proposal.running, run.clusters)
+    build_initial_record = partial(founding_record.build_initial_record, proposal, is_changing=is_changing)
+    record = await evaluate(build_initial_record, proposal.running, run.clusters)
     outdated_records = find_outdated_records(proposal, record, ctx.checks.pending_mark)
     if not is_changing and not are_facts_outdated(proposal, outdated_records):
         outdated_records = {}
@@ -84,7 +84,7 @@ async def _change_clusters(
     """
     from bevel_tui.operations.deploy.moved_clusters import retire_predecessors
     from bevel_tui.operations.deploy.remove.rollback import roll_back
-    from bevel_tui.operations.deploy.revoke_users import begin_revocations
+    from bevel_tui.operations.deploy.revoke_users import mark_revocations_pending
 
     network = run.plan.network_name
     previous_inventories = {name: run.proposal.running.records_in(name).inventory or None for name in names}
@@ -94,21 +94,21 @@ async def _change_clusters(
             await confirm_steps(ctx)
         await retire_predecessors(run)
         await gather_all(write_records(ctx.clusters[name], records) for name, records in outdated_records.items())
-        await volumes.mark_before_changes(
+        await mark_volumes.mark_before_changes(
             run, list_changed_releases(run.proposal, ctx.decisions) if run.command.plan is None else ()
         )
         marked_clusters = await _mark_pending(run, ctx, names)
         changing_steps = _list_changing_steps(ctx)
         is_complete = False
         try:
-            await begin_revocations(run)
+            await mark_revocations_pending(run)
             await _apply_changes(run, ctx)
             if _has_succeeded(run, checks=False):
                 await _finish_revocations(run)
             is_complete = _is_complete(run)
         finally:
             with contextlib.suppress(BevelError):  # on failure, the volumes keep the conservative marks set above
-                await volumes.mark_after_changes(run, changing_steps)
+                await mark_volumes.mark_after_changes(run, changing_steps)
             is_complete = is_complete and not _leaves_unfinished(run.proposal)
             await founding_record.write_after_changes(run, record, is_complete=is_complete)
         await _clear_marks(run, ctx, marked_clusters | ctx.checks.pending_clusters)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Hashable, Iterable, Mapping
 
-from bevel_tui.operations.deploy.install.node_turns import order_node_changes
+from bevel_tui.operations.deploy.install.rolling_restart import order_node_changes
 from bevel_tui.operations.deploy.probe.cross_cluster_checks import cancel_early_checks, plan_final_checks
 from bevel_tui.operations.deploy.run.handoffs import Handoffs
 from bevel_tui.operations.deploy.run.run_context import RunContext
@@ -15,14 +15,14 @@ from bevel_tui.operations.deploy.run_step import carry_out
 from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.early_start_conditions import collect_waits
-from bevel_tui.plan.ownership import acting_in, run_needs
+from bevel_tui.plan.ownership import list_required_clusters, run_needs
 from bevel_tui.records.steps import CheckStep, HandoffStep, ReleaseStep, Step, StepNeed
 
 #: The milestone that every step reaches as soon as it starts.
 BEGUN = "begun"
 
 
-def begin_execution(run: Run, proposal: Proposal) -> RunContext:
+def create_run_context(run: Run, proposal: Proposal) -> RunContext:
     """Create the context that all steps of a proposal share."""
     return RunContext(
         proposal=proposal,
@@ -62,7 +62,7 @@ async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> No
         is_retry = progress.attempts[task.id] > 1
         step = progress.steps[task.id]
         with contextlib.ExitStack() as permits:
-            for name in ctx.clusters.keys() & acting_in(step):
+            for name in ctx.clusters.keys() & list_required_clusters(step):
                 permits.enter_context(run.proposal.permit.use(step.id, ctx.clusters[name].context))
             return await carry_out(ctx, step, hold, task.budget, again=is_retry)
 
@@ -82,7 +82,7 @@ async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> No
 
 async def _order_steps(ctx: RunContext, steps: tuple[Step, ...]) -> None:
     """Compute each step's dependencies for this run, including the release milestones it waits for. Raises ApiError."""
-    needs, partial_needs = needs_and_parts(steps)
+    needs, partial_needs = list_needs_and_milestones(steps)
     for name, earlier_steps in ctx.proposal.returning.after.items():
         # These validators must not start together, so each waits for the earlier ones to finish.
         earlier_ids = [step.id for step in earlier_steps if may_change(ctx.decisions[step.id])]
@@ -110,7 +110,9 @@ def _collect_awaited_parts(partial_needs: Iterable[Mapping[str, Hashable]]) -> d
     return awaited
 
 
-def needs_and_parts(steps: tuple[Step, ...]) -> tuple[dict[str, tuple[str, ...]], dict[str, dict[str, Hashable]]]:
+def list_needs_and_milestones(
+    steps: tuple[Step, ...],
+) -> tuple[dict[str, tuple[str, ...]], dict[str, dict[str, Hashable]]]:
     """Return each step's dependencies, and the milestones that satisfy some of them before the other step finishes.
 
     Checks wait for each component individually, so they can start together with the last releases. Other operators'

@@ -13,7 +13,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.state import inventory
 from bevel_tui.network.save import dump_record
 from bevel_tui.operations.connections import explain_api_errors
-from bevel_tui.operations.deploy.execute_plan import begin_execution, execute_plan
+from bevel_tui.operations.deploy.execute_plan import create_run_context, execute_plan
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
@@ -31,7 +31,7 @@ async def install_gateways(run: Run, proposal: Proposal) -> bool:
     steps = select_gateway_steps(proposal.plan.steps, auto_domains.find_undecided(proposal.plan))
     step_ids = {step.id for step in steps}
     decisions = {name: decision for name, decision in proposal.decisions.items() if name in step_ids}
-    ctx = begin_execution(run, replace(proposal, plan=replace(proposal.plan, steps=steps), decisions=decisions))
+    ctx = create_run_context(run, replace(proposal, plan=replace(proposal.plan, steps=steps), decisions=decisions))
     ctx.checks.final_steps = ()
     changing_clusters = {step.cluster for step in steps if step.id in decisions and may_change(decisions[step.id])}
     async with hold_leases(run, changing_clusters):

@@ -11,18 +11,18 @@ from contextlib import AsyncExitStack, aclosing, asynccontextmanager, contextman
 
 from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.follow_pod_log import follow_pod_lines
 from bevel_tui.clusters.gateway_access import make_resolver, read_dialer
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.pod_commands import ClusterPods
-from bevel_tui.clusters.pod_lines import follow_pod_lines
 from bevel_tui.clusters.secret_references import read_secret
 from bevel_tui.network.model import Network
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.dns.addresses import locate_endpoints
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.running.ledger_members import LedgerMembers
-from bevel_tui.plan.running.running import NoAnswer
+from bevel_tui.plan.observed.ledger_members import LedgerMembers
+from bevel_tui.plan.observed.observed_state import NoAnswer
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess, PodUnavailable
 from bevel_tui.platforms.common.pod_commands import PodCommand
 from bevel_tui.platforms.registry import platform

@@ -11,15 +11,15 @@ from bevel_tui.clusters import probe_pod
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.survey.permissions import find_missing_rights
+from bevel_tui.clusters.survey.permissions import find_missing_permissions
 from bevel_tui.network.model import Network
 from bevel_tui.operations.connections import explain_api_errors, open_clusters
 from bevel_tui.operations.deploy.build_images import read_versions
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.steps.permissions import CREATE_NAMESPACES, needed_permissions
-from bevel_tui.plan.running.rights import Permission, list_job_rights, render_roles
-from bevel_tui.plan.running.running import Forbidden
+from bevel_tui.plan.observed.observed_state import Forbidden
+from bevel_tui.plan.observed.rbac import Permission, list_job_permissions, render_roles
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import HandoffStep, NamespaceStep, Step
@@ -79,15 +79,15 @@ async def _build_manifest(
     needs = {*deploy_permissions, *_list_operating_permissions(steps)}
     place = probe_pod.place_in(network, access.name)
     if place is not None and network.probe.pods:
-        needs |= list_job_rights(place.namespace)
-    scopes = {need.namespace for need in await find_missing_rights(access.client, needs)}
+        needs |= list_job_permissions(place.namespace)
+    scopes = {need.namespace for need in await find_missing_permissions(access.client, needs)}
     # Write complete roles, because they replace any that the owner applied for an earlier preset.
     granted = sorted((need for need in needs if need.namespace in scopes), key=repr)
     objects = await _make_objects(access, granted, f"bevel-tui-{network.name}", steps)
     if not objects:
         return ""
     has_cluster_roles = Permission(None, _RBAC, "clusterroles", "create") in needs
-    is_incomplete = has_cluster_roles and await find_missing_rights(access.client, _GRANT_ANY)
+    is_incomplete = has_cluster_roles and await find_missing_permissions(access.client, _GRANT_ANY)
     return _INSTRUCTION + (_GATEWAY_NOTE if is_incomplete else "") + yaml.safe_dump_all(objects, sort_keys=False)
 
 
@@ -135,7 +135,7 @@ async def _make_objects(
 async def _make_missing_namespaces(access: ConnectedCluster, names: set[str], steps: Iterable[Step]) -> list[Object]:
     """Return manifests for the missing namespaces in `names`, or for all missing ones if the user cannot create them."""
     labels = {str(step.namespace): dict(step.labels) for step in steps if isinstance(step, NamespaceStep)}
-    if await find_missing_rights(access.client, [CREATE_NAMESPACES]):
+    if await find_missing_permissions(access.client, [CREATE_NAMESPACES]):
         names = {*names, HOME, *labels}
     namespaces: list[Object] = []
     for name in sorted(names):

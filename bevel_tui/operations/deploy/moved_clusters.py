@@ -15,9 +15,9 @@ from bevel_tui.clusters.operation import connect_cluster, evaluate_in
 from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.clusters.state.find_networks import find_all_sites
 from bevel_tui.plan.decide.placement_rules import FindPredecessor, Predecessor, find_predecessors, list_running_nodes
-from bevel_tui.plan.running.cluster_identities import MOVED_TO, Home, format_successor
-from bevel_tui.plan.running.placement import NetworkSite
-from bevel_tui.plan.running.stored_records import founding_ref, inventory_ref
+from bevel_tui.plan.observed.cluster_identities import MOVED_TO, Home, format_successor
+from bevel_tui.plan.observed.placement import NetworkSite
+from bevel_tui.plan.observed.stored_records import founding_ref, inventory_ref
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
 from bevel_tui.records.text.shell import quoted

@@ -31,7 +31,7 @@ from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.consent import describe_shown
 from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.decision import Action, Decision, list_available_corrections, may_change
-from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, is_harmless
+from bevel_tui.plan.decide.destructive_changes import is_harmless, starts_new_ledger
 from bevel_tui.plan.decide.effects.removed_objects import add_removal_effects
 from bevel_tui.plan.decide.gate_table import Refusal
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
@@ -42,8 +42,8 @@ from bevel_tui.plan.decide.steps import external_dns_credentials
 from bevel_tui.plan.decide.steps.secret_variables import STAMP_VARIABLE
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.masked_json import MASK, is_secret_key, masked
-from bevel_tui.plan.running.release_records import unpacked
-from bevel_tui.plan.running.step_questions import UnpackedRecord
+from bevel_tui.plan.observed.release_records import unpacked
+from bevel_tui.plan.observed.step_questions import UnpackedRecord
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.versions.version_facts import describe_maintenance
 from bevel_tui.records.effects import GENESIS, SETTING_KEPT, USER_STAYS, Effect, Fact, ShownEffects, make_effect
@@ -399,7 +399,7 @@ def _list_destructive_changes(proposal: Proposal) -> Iterator[Change]:
 
 def _describe_removal(proposal: Proposal, step: Step) -> Change:
     needs = next((refusal.effect.name for refusal in proposal.refusals if step.id in refusal.effect.steps), "")
-    if not is_harmless(step) and begins_new_ledger(proposal.effects) and GENESIS not in proposal.command.allowed:
+    if not is_harmless(step) and starts_new_ledger(proposal.effects) and GENESIS not in proposal.command.allowed:
         needs = GENESIS
     cause = "it will be recreated" if step in proposal.removals.early else "no longer in the preset"
     if needs or not is_harmless(step):

@@ -1,4 +1,4 @@
-"""Readers for the queries in `plan.running.questions`, which planning needs but the Kubernetes API cannot serve."""
+"""Readers for the queries in `plan.observed.questions`, which planning needs but the Kubernetes API cannot serve."""
 
 from __future__ import annotations
 
@@ -10,18 +10,18 @@ from bevel_tui.clusters.connect_clusters import close_connections, connect_all, 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.chain_height import read_chain_height
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.read_answers import Readers, begin_observation, list_namespace_questions, read_answers
+from bevel_tui.clusters.read_answers import Readers, list_namespace_questions, read_answers, start_observation
 from bevel_tui.clusters.read_revisions import unpack_record
 from bevel_tui.operations.deploy.moved_clusters import read_predecessor
 from bevel_tui.operations.deploy.probe.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.plan.decide.placement_rules import FindPredecessor
-from bevel_tui.plan.running.cluster_identities import SYSTEM
-from bevel_tui.plan.running.ledger_members import LedgerMembers
-from bevel_tui.plan.running.questions import ChainHeight, FormerCluster, HasDnsRecords, NewestBlocks, OtherCluster
-from bevel_tui.plan.running.running import NoAnswer, OneObject, Running
-from bevel_tui.plan.running.step_questions import UnpackedRecord
-from bevel_tui.plan.running.stored_records import founding_ref, inventory_ref
+from bevel_tui.plan.observed.cluster_identities import SYSTEM
+from bevel_tui.plan.observed.ledger_members import LedgerMembers
+from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, OneObject
+from bevel_tui.plan.observed.questions import ChainHeight, FormerCluster, HasDnsRecords, NewestBlocks, OtherCluster
+from bevel_tui.plan.observed.step_questions import UnpackedRecord
+from bevel_tui.plan.observed.stored_records import founding_ref, inventory_ref
 from bevel_tui.records.errors import Code
 
 #: The timeout for inspecting a cluster that the run does not otherwise need.
@@ -63,7 +63,7 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
     }
 
 
-async def _inspect_cluster(options: RunOptions, backends: BackendFactories, question: OtherCluster) -> Running:
+async def _inspect_cluster(options: RunOptions, backends: BackendFactories, question: OtherCluster) -> ObservedState:
     name = question.name
     network = question.network
     queries = [each for namespace in question.namespaces for each in list_namespace_questions(name, namespace)]
@@ -72,7 +72,7 @@ async def _inspect_cluster(options: RunOptions, backends: BackendFactories, ques
     try:
         async with asyncio.timeout(_INSPECT_TIMEOUT_SECONDS):
             clusters = await connect_all(network, [name], options.kubeconfig, backends.connect)
-            return await read_answers(queries, begin_observation(network, clusters), clusters, {})
+            return await read_answers(queries, start_observation(network, clusters), clusters, {})
     except TimeoutError:
         raise NoAnswer(Code.CLUSTER_UNREACHABLE, f"Cluster {name} is not responding.") from None
     finally:

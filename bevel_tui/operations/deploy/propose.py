@@ -11,7 +11,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import observe
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.read_answers import begin_observation
+from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.clusters.state import lease
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.backends import Backends
@@ -23,7 +23,7 @@ from bevel_tui.plan.decide.decide import decide
 from bevel_tui.plan.decide.network_state import describe_as_checks
 from bevel_tui.plan.decide.proposal import Command, CommandName, Planner, Proposal, Scope
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.ownership import acting_in, list_own_clusters
+from bevel_tui.plan.ownership import list_own_clusters, list_required_clusters
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.tasks import gather_all
@@ -56,7 +56,7 @@ def list_used_clusters(network: Network, command: Command) -> set[str]:
         refuse_invalid_preset(network, command.planner)
         names = list_own_clusters(network)
     else:
-        names = {cluster for step in command.plan.steps if step.managed for cluster in acting_in(step)}
+        names = {cluster for step in command.plan.steps if step.managed for cluster in list_required_clusters(step)}
     return names.difference(command.forgotten)
 
 
@@ -82,7 +82,7 @@ async def make_partial_proposal(
     options: RunOptions,
     backends: BackendFactories,
     *,
-    lacks_clusters: bool,
+    has_unusable_clusters: bool,
 ) -> Proposal:
     """Like `make_proposal`, but for read-only commands that have to work with limited permissions.
 
@@ -93,14 +93,14 @@ async def make_partial_proposal(
         try:
             proposal = await make_proposal(network, clusters, replace(command, name=name), options, backends)
         except BevelError as error:
-            if name == "read" and error.code is not Code.ACCESS_DENIED and not lacks_clusters:
+            if name == "read" and error.code is not Code.ACCESS_DENIED and not has_unusable_clusters:
                 raise
         else:
-            if command.plan is None and not lacks_clusters:
+            if command.plan is None and not has_unusable_clusters:
                 require_domains(proposal.network, proposal.plan)
             return proposal
     plan = command.plan or command.planner(network, None)
-    return Proposal(command=command, running=begin_observation(network, clusters), network=network, plan=plan)
+    return Proposal(command=command, running=start_observation(network, clusters), network=network, plan=plan)
 
 
 @contextlib.asynccontextmanager
@@ -116,7 +116,9 @@ async def propose(
     names = list_used_clusters(network, command)
     if name in {"read", "check"}:
         clusters, errors = await connect_some(network, names, options.kubeconfig, backends.connect)
-        deciding = make_partial_proposal(network, clusters, command, options, backends, lacks_clusters=bool(errors))
+        deciding = make_partial_proposal(
+            network, clusters, command, options, backends, has_unusable_clusters=bool(errors)
+        )
     else:
         clusters = await connect_all(network, names, options.kubeconfig, backends.connect)
         deciding = make_proposal(network, clusters, command, options, backends)

@@ -11,20 +11,20 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.logins import time_limit, wait_for_logins
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.read_answers import begin_observation
+from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.clusters.read_revisions import release_records
-from bevel_tui.clusters.state import recorded_state
-from bevel_tui.network.context_option import use_access_of
+from bevel_tui.clusters.state import recorded_state_store
+from bevel_tui.network.context_option import use_operator_settings
 from bevel_tui.network.defaults import is_resolved, resolve_defaults
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.operations.connections import open_clusters
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide import auto_domains
+from bevel_tui.plan.observed.observed_state import ObservedState
+from bevel_tui.plan.observed.recorded_state_loader import load_recorded_state
 from bevel_tui.plan.ownership import list_own_clusters
-from bevel_tui.plan.running.past import recall_past
-from bevel_tui.plan.running.running import Running
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.errors import BevelError
 from bevel_tui.tasks import run_tasks
@@ -40,22 +40,22 @@ async def read_decided_network(network: Network, kubeconfig: str | None = None) 
         return network if applied is None else use_recorded_domains(network, (applied,))
     plan = build(network)
 
-    def decide_domains(running: Running) -> Network:
-        return auto_domains.decide_domains(network, plan, running, recall_past(network, running))
+    def decide_domains(running: ObservedState) -> Network:
+        return auto_domains.decide_domains(network, plan, running, load_recorded_state(network, running))
 
     clusters, _ = await connect_each(network, list_own_clusters(network), kubeconfig, connect_client)
     try:
-        return await evaluate(decide_domains, begin_observation(network, clusters), clusters) if clusters else network
+        return await evaluate(decide_domains, start_observation(network, clusters), clusters) if clusters else network
     except BevelError:
         return network
     finally:
         await close_connections(clusters.values())
 
 
-async def read_past(network: Network, options: RunOptions) -> Past | None:
+async def read_recorded_state(network: Network, options: RunOptions) -> RecordedState | None:
     """Connect to this operator's clusters and return the network's recorded state, if any. Raises BevelError."""
     async with open_clusters(network, list_own_clusters(network), options.kubeconfig) as clusters:
-        return await evaluate(partial(recall_past, network), begin_observation(network, clusters), clusters)
+        return await evaluate(partial(load_recorded_state, network), start_observation(network, clusters), clusters)
 
 
 async def read_running_defaults(network: Network, kubeconfig: str | None = None) -> Network:
@@ -75,7 +75,7 @@ async def read_deployed_network(network: Network, kubeconfig: str | None = None)
     Return None if none of the clusters that respond has one.
     """
     deployed = await _read_first_inventory(network, kubeconfig)
-    return None if deployed is None else use_access_of(network, deployed)
+    return None if deployed is None else use_operator_settings(network, deployed)
 
 
 async def has_releases(network: Network, kubeconfig: str | None = None) -> bool:
@@ -110,16 +110,16 @@ async def _read_first_inventory(network: Network, kubeconfig: str | None) -> Net
                         break
             await wait_for_logins()
     with suppress(BevelError):  # written by a newer version; the command reports that
-        if recorded_state.select_inventory(histories):
-            return recorded_state.recall_network(network.name, histories)
+        if recorded_state_store.select_inventory(histories):
+            return recorded_state_store.load_last_preset(network.name, histories)
     return None
 
 
-async def _read_history(network: str, context: str, kubeconfig: str | None) -> recorded_state.StoredHistory:
+async def _read_history(network: str, context: str, kubeconfig: str | None) -> recorded_state_store.StoredHistory:
     with suppress(BevelError, ApiError):
         client = await connect_client(context, kubeconfig)
         try:
-            return await recorded_state.read_history(client, network)
+            return await recorded_state_store.read_history(client, network)
         finally:
             await client.close()
-    return recorded_state.StoredHistory()
+    return recorded_state_store.StoredHistory()

@@ -9,14 +9,14 @@ from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.renewal import revocation
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, read_own_organizations
 from bevel_tui.operations.renewal.revocation_record import publish_lists, read_record, write_record
-from bevel_tui.plan.decide.steps.revocations import list_strangers, select_subjects
-from bevel_tui.plan.running.organization_certificates import renewal_error
-from bevel_tui.plan.running.user_states import is_published, list_deviations, list_unfinished
+from bevel_tui.plan.decide.steps.revocations import list_requested_revocations, select_subjects
+from bevel_tui.plan.observed.organization_certificates import renewal_error
+from bevel_tui.plan.observed.user_states import is_published, list_deviations, list_unfinished
 from bevel_tui.records.effects import USER, USER_STAYS
 from bevel_tui.records.events import Notice
 
 
-async def begin_revocations(run: Run) -> None:
+async def mark_revocations_pending(run: Run) -> None:
     """Mark all channels as possibly missing revocation lists, so that the next run checks them if this one fails.
 
     Raises BevelError or ApiError.
@@ -65,7 +65,7 @@ async def _revoke_in_organization(run: Run, org: OrganizationRenewal, consented:
         run.emit(Notice(cluster=org.access.name, text=f"{text} Take a new backup.", code="revoked"))
 
     users = consented | list_pending_users()
-    identities, serials = list_strangers(run.proposal, org, record)
+    identities, serials = list_requested_revocations(run.proposal, org, record)
     if users or identities or serials:
         await revoke(users, identities, serials)
     elif not is_published(org, record):

@@ -19,7 +19,7 @@ from bevel_tui.operations.deploy.install.api_outage import (
 from bevel_tui.operations.deploy.probe import cross_cluster_checks
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result, TaskHold
-from bevel_tui.plan.ownership import acting_in
+from bevel_tui.plan.ownership import list_required_clusters
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import ReleaseStep, Step
@@ -118,7 +118,9 @@ def _record_result(ctx: RunContext, step: Step, result: Result) -> Result:
 
 def _get_context(ctx: RunContext, step: Step) -> str:
     """Return the kubeconfig context of the first cluster that the step acts in."""
-    return next((ctx.clusters[name].context for name in acting_in(step) if name in ctx.clusters), step.cluster)
+    return next(
+        (ctx.clusters[name].context for name in list_required_clusters(step) if name in ctx.clusters), step.cluster
+    )
 
 
 def _report_ready_handoffs(ctx: RunContext, step: Step) -> None:

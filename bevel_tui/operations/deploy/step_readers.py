@@ -1,4 +1,4 @@
-"""Readers for the queries in `plan.running.step_questions`, which cover charts, passwords, logs and DNS zones."""
+"""Readers for the queries in `plan.observed.step_questions`, which cover charts, passwords, logs and DNS zones."""
 
 from __future__ import annotations
 
@@ -24,17 +24,17 @@ from bevel_tui.operations.deploy.run.step_tools import StepTools, describe_opera
 from bevel_tui.plan.decide.steps.release_digests import LENGTH
 from bevel_tui.plan.decide.steps.step_actions import PlannedCharts
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.running.release_records import objects, unpacked
-from bevel_tui.plan.running.running import Running, apply_to_each
-from bevel_tui.plan.running.running_cluster import RunningCluster
-from bevel_tui.plan.running.step_questions import (
+from bevel_tui.plan.observed.cluster_view import ObservedClusterView
+from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
+from bevel_tui.plan.observed.release_records import objects, unpacked
+from bevel_tui.plan.observed.step_questions import (
     ChartFiles,
     ChartPin,
-    GivenSecrets,
     ImportedSource,
     LastLogLines,
     PatchedDigest,
     PinnedChart,
+    PresetSecrets,
     RenderedUpgrade,
     SecretValues,
     UncorrectedChart,
@@ -59,7 +59,7 @@ async def _locate_charts(tools: StepTools, question: PlannedCharts) -> dict[str,
     return {step.id: chart for step, chart in zip(question.releases, located, strict=True)}
 
 
-async def _keep_placeholders(running: Running, tools: StepTools, releases: Sequence[ReleaseStep]) -> None:
+async def _keep_placeholders(running: ObservedState, tools: StepTools, releases: Sequence[ReleaseStep]) -> None:
     """Keep using placeholder charts for a network that was installed from them.
 
     Simulated clusters normally use Bevel's charts as soon as they are cached, but an upgrade from a placeholder to the
@@ -70,17 +70,17 @@ async def _keep_placeholders(running: Running, tools: StepTools, releases: Seque
         return
     cached = [step for step in releases if charts.uses_cache(step)]
 
-    def has_placeholders(known: Running) -> bool:
+    def has_placeholders(known: ObservedState) -> bool:
         return any(apply_to_each(partial(_has_placeholder, known), cached))
 
     if await evaluate(has_placeholders, running, tools.clusters, {UnpackedRecord: unpack_record}):
         charts.keep_placeholders()
 
 
-def _has_placeholder(running: Running, step: ReleaseStep) -> bool:
+def _has_placeholder(running: ObservedState, step: ReleaseStep) -> bool:
     revisions = running.revisions(step)
     try:
-        release = RunningCluster(running, step.cluster).unpack(step, revisions[-1], unpacked) if revisions else {}
+        release = ObservedClusterView(running, step.cluster).unpack(step, revisions[-1], unpacked) if revisions else {}
     except ValueError:
         return False
     return PLACEHOLDER_ANNOTATION in JsonView(release).mapping("chart", "metadata", "annotations")
@@ -134,7 +134,7 @@ def list_step_readers(tools: StepTools) -> Readers:
             return None if text is None else objects(text)
         return None
 
-    async def read_secrets(question: GivenSecrets) -> SecretValues:
+    async def read_secrets(question: PresetSecrets) -> SecretValues:
         return tools.secrets
 
     async def read_pin(question: ChartPin) -> PinnedChart | None:
@@ -171,7 +171,7 @@ def list_step_readers(tools: StepTools) -> Readers:
     return {
         LastLogLines: read_log,
         PlannedCharts: partial(_locate_charts, tools),
-        GivenSecrets: read_secrets,
+        PresetSecrets: read_secrets,
         UnpackedRecord: unpack_record,
         UncorrectedChart: lambda question: charts.locate(question.step),
         PatchedDigest: lambda question: digest_patched_chart(charts, question.step),

@@ -14,7 +14,13 @@ from bevel_tui.network.model import Network
 from bevel_tui.operations.export import argocd, flux, helmfile, prerequisites, readme
 from bevel_tui.operations.export.handoffs import render_script, slug
 from bevel_tui.operations.export.manual_steps import by_hand, find_holds
-from bevel_tui.operations.export.releases import REPOSITORY, ExportPlan, ExportTarget, list_open_values, release_folder
+from bevel_tui.operations.export.releases import (
+    REPOSITORY,
+    ExportPlan,
+    ExportTarget,
+    list_values_to_fill_in,
+    release_folder,
+)
 from bevel_tui.plan.graph import Plan
 from bevel_tui.records.chart_files import Tree, templates
 from bevel_tui.records.errors import BevelError, Code
@@ -45,7 +51,7 @@ def list_manual_steps(network: Network, plan: Plan, target: ExportTarget) -> lis
     """Return a one-line summary of each manual step that is needed before or during the deployment."""
     export_plan = ExportPlan(network, plan)
     sentences = []
-    open_values = list(list_open_values(export_plan))
+    open_values = list(list_values_to_fill_in(export_plan))
     if open_values:
         sentences.append(f"{len(open_values)} values need your input (marked FILL-IN, listed in README.md)")
     if target.engine != "helmfile" and target.repository == REPOSITORY:
@@ -80,7 +86,7 @@ def write_export(
             is_secret = path.endswith((".token", ".key"))
             _write_file(folder / path, text.encode(), executable=path.endswith(".sh"), secret=is_secret)
         for chart, tree in charts.items():
-            for path, content in omit_aggregated_rules(run_at_upgrades(tree)).items():
+            for path, content in omit_aggregated_rules(enable_hooks_on_upgrade(tree)).items():
                 _write_file(folder / chart / path, content)
                 count += 1
     except OSError as exc:
@@ -105,7 +111,7 @@ def _write_file(path: Path, content: bytes, *, executable: bool = False, secret:
 _INSTALL_HOOK = re.compile(r"""(helm\.sh/hook["']?\s*:\s*["']?)(pre|post)-install(?![\w,-])""")
 
 
-def run_at_upgrades(chart: Mapping[str, bytes]) -> Tree:
+def enable_hooks_on_upgrade(chart: Mapping[str, bytes]) -> Tree:
     """Return the chart with its install hooks changed to run on upgrades as well.
 
     Flux and ``helmfile sync`` retry a failed install as an upgrade. Helm does not run install hooks on an upgrade, so a

@@ -78,7 +78,7 @@ def build_release(export_plan: ExportPlan, step: ReleaseStep, *, held: bool) -> 
         spec["dependsOn"] = [{"name": need.release, "namespace": need.namespace} for need in needs]
     if held:
         spec["suspend"] = True
-    gaps = prerequisites.secret_gaps(step)
+    gaps = prerequisites.list_secret_gaps(step)
     if gaps:
         secret = prerequisites.VALUES_SECRET.format(step.release)
         spec["valuesFrom"] = [{"kind": "Secret", "name": secret, "valuesKey": prerequisites.VALUES_KEY}]

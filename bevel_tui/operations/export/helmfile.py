@@ -49,7 +49,7 @@ def values_path(step: ReleaseStep) -> str:
 
     The file is a template (.gotmpl) only if the values contain secrets.
     """
-    return f"values/{release_folder(step)}.yaml" + (".gotmpl" if prerequisites.secret_gaps(step) else "")
+    return f"values/{release_folder(step)}.yaml" + (".gotmpl" if prerequisites.list_secret_gaps(step) else "")
 
 
 def _build_release(export_plan: ExportPlan, step: ReleaseStep) -> dict[str, object]:
@@ -91,7 +91,7 @@ def _render_values(step: ReleaseStep) -> str:
     Secrets become templates that insert JSON, which is valid YAML.
     """
     plain, _ = export_values(step)
-    gaps = prerequisites.secret_gaps(step)
+    gaps = prerequisites.list_secret_gaps(step)
     if not gaps:
         return dump_document(plain)
     marks: dict[str, str] = {}

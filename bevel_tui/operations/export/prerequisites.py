@@ -57,10 +57,10 @@ def list_passwords(export_plan: ExportPlan, cluster: str | None = None) -> list[
 
 
 def _list_releases_with_secrets(export_plan: ExportPlan, cluster: str) -> list[ReleaseStep]:
-    return [release for release in export_plan.releases if release.cluster == cluster and secret_gaps(release)]
+    return [release for release in export_plan.releases if release.cluster == cluster and list_secret_gaps(release)]
 
 
-def secret_gaps(step: ReleaseStep) -> tuple[MissingValue, ...]:
+def list_secret_gaps(step: ReleaseStep) -> tuple[MissingValue, ...]:
     """Return a release's secret values, which are left out of the exported files."""
     return tuple(gap for gap in export_values(step)[1] if isinstance(gap.value, SecretValue))
 
@@ -131,11 +131,13 @@ def _build_given_secret(step: SecretStep, store: str) -> MutableObject:
 
 
 def _build_generated_secret(step: KeysStep, keys: Iterable[str], store: str) -> MutableObject:
-    return external_secret(step.name, str(step.namespace), store, {key: (keys_remote(step), key) for key in keys})
+    return external_secret(
+        step.name, str(step.namespace), store, {key: (get_remote_key_name(step), key) for key in keys}
+    )
 
 
 def _build_values_secret(release: ReleaseStep, store: str) -> MutableObject:
-    gaps = secret_gaps(release)
+    gaps = list_secret_gaps(release)
     remote_keys = {key_of(gap): _remote_key(gap.value) for gap in gaps if isinstance(gap.value, SecretValue)}
     manifest = external_secret(VALUES_SECRET.format(release.release), str(release.namespace), store, remote_keys)
     text = secret_part(release, lambda gap: f'{{{{ index . "{key_of(gap)}" | toJson }}}}')
@@ -143,7 +145,7 @@ def _build_values_secret(release: ReleaseStep, store: str) -> MutableObject:
     return manifest
 
 
-def keys_remote(step: KeysStep) -> str:
+def get_remote_key_name(step: KeysStep) -> str:
     """Return the remote key under which the secret store holds a node's keys."""
     return f"{step.namespace}-{step.name}"
 
@@ -193,7 +195,7 @@ def list_commands(export_plan: ExportPlan) -> list[str]:
 
 
 def _build_values_command(kubectl: str, release: ReleaseStep) -> str:
-    gaps = secret_gaps(release)
+    gaps = list_secret_gaps(release)
     variables = {gap.path: f"env.v{i}" for i, gap in enumerate(gaps)}
     fields = f'"{VALUES_KEY}": ({secret_part(release, lambda gap: variables[gap.path])} | tojson | @base64)'
     return _build_secret_command(kubectl, VALUES_SECRET.format(release.release), [gap.value for gap in gaps], fields)

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from bevel_tui.operations.export import argocd, prerequisites
 from bevel_tui.operations.export.handoffs import outgoing_file, slug
 from bevel_tui.operations.export.manual_steps import by_hand, find_holds
-from bevel_tui.operations.export.releases import ExportPlan, ExportTarget, list_open_values, release_folder
+from bevel_tui.operations.export.releases import ExportPlan, ExportTarget, list_values_to_fill_in, release_folder
 from bevel_tui.platforms.registry import node_keys
 from bevel_tui.records.gateways.node_ports import describe_forwarding
 from bevel_tui.records.steps import AddressStep, DnsStep, HandoffStep, KeysStep
@@ -125,7 +125,7 @@ def _explain_records(export_plan: ExportPlan) -> list[str]:
 
 def _explain_gaps(export_plan: ExportPlan) -> list[str]:
     places_by_gap: dict[tuple[str, str], list[str]] = {}
-    for step, path, command in list_open_values(export_plan):
+    for step, path, command in list_values_to_fill_in(export_plan):
         places_by_gap.setdefault((path, command), []).append(release_folder(step))
     if not places_by_gap:
         return []
@@ -169,7 +169,7 @@ def _explain_commands(export_plan: ExportPlan, target: ExportTarget) -> list[str
 
 
 def _explain_argocd_values(export_plan: ExportPlan) -> list[str]:
-    gaps = [(step, gap) for step in export_plan.releases for gap in prerequisites.secret_gaps(step)]
+    gaps = [(step, gap) for step in export_plan.releases for gap in prerequisites.list_secret_gaps(step)]
     if not gaps:
         return []
     head = "Argo CD cannot insert data from a Secret into Helm values. Use a plugin such as argocd-vault-plugin for these values:\n"
@@ -183,7 +183,7 @@ def _explain_passwords(export_plan: ExportPlan, store: str | None) -> Iterator[s
     if store is not None:
         yield "Add a random password of letters and digits to the store for each of these properties:\n"
         for step in steps:
-            yield f"- `{prerequisites.keys_remote(step)}`: {', '.join(password.key for password in step.passwords)}"
+            yield f"- `{prerequisites.get_remote_key_name(step)}`: {', '.join(password.key for password in step.passwords)}"
         yield ""
     yield (
         "These releases use random passwords, and the gateways do not expose admin endpoints. If the running network was "
@@ -210,7 +210,7 @@ def _explain_node_keys(export_plan: ExportPlan, keys_steps: list[KeysStep], stor
         lines += [
             f"\nAdd the file contents to the store behind `{store}`, as properties with these names "
             f"({', '.join(node_keys(keys_steps[0].keys).NAMES)}):\n",
-            *(f"- `{prerequisites.keys_remote(step)}`" for step in keys_steps),
+            *(f"- `{prerequisites.get_remote_key_name(step)}`" for step in keys_steps),
         ]
     return lines
 

@@ -187,7 +187,7 @@ def _replace_gaps(value: object, path: tuple[str | int, ...], gaps: list[Missing
     return {} if isinstance(value, ClusterFact) and value.what == "parameters" else FILL_IN
 
 
-def list_open_values(export_plan: ExportPlan) -> Iterator[tuple[ReleaseStep, str, str]]:
+def list_values_to_fill_in(export_plan: ExportPlan) -> Iterator[tuple[ReleaseStep, str, str]]:
     """Yield the release, dotted path and lookup command for each missing value that is not a secret."""
     for step in export_plan.releases:
         for gap in export_values(step)[1]:

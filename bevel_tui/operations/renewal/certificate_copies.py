@@ -9,28 +9,28 @@ from collections.abc import Mapping, Sequence
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.operation import evaluate_in
-from bevel_tui.plan.running.organization_certificates import renewal_error
-from bevel_tui.plan.running.running import Running
-from bevel_tui.plan.running.running_values import FLUX_NAME
-from bevel_tui.records.argocd import application_of
+from bevel_tui.plan.observed.installed_values import FLUX_NAME
+from bevel_tui.plan.observed.observed_state import ObservedState
+from bevel_tui.plan.observed.organization_certificates import renewal_error
+from bevel_tui.records.argocd import get_argocd_application
 from bevel_tui.records.objects import JsonView, KubeObject
 
 
 async def replace_copies(
-    access: ConnectedCluster, namespace: str, kinds: Sequence[str], old: bytes, new: bytes, *, apart_from: str = ""
+    access: ConnectedCluster, namespace: str, kinds: Sequence[str], old: bytes, new: bytes, *, exclude_name: str = ""
 ) -> tuple[str, ...]:
     """Replace every copy of the PEM certificate `old` with `new` in a namespace's ConfigMaps or Secrets, as selected by
     `kinds`.
 
-    The object named `apart_from` is skipped. Returns the changed objects that Flux or Argo CD manage from Git and would
+    The object named `exclude_name` is skipped. Returns the changed objects that Flux or Argo CD manage from Git and would
     therefore revert. Raises BevelError.
     """
     copies = await evaluate_in(access, lambda running: _find_copies(running, access.name, namespace, kinds, old))
     from_git = []
     for obj, keys in copies:
-        if obj.name == apart_from:
+        if obj.name == exclude_name:
             continue
-        if application_of(obj) or FLUX_NAME in obj.labels:
+        if get_argocd_application(obj) or FLUX_NAME in obj.labels:
             from_git.append(f"{obj.kind} {namespace}/{obj.name}")
         try:
             await _write_values(access, obj, dict.fromkeys(keys, _encode_value(obj.kind, new)))
@@ -42,7 +42,7 @@ async def replace_copies(
 
 
 def _find_copies(
-    running: Running, cluster: str, namespace: str, kinds: Sequence[str], pem: bytes
+    running: ObservedState, cluster: str, namespace: str, kinds: Sequence[str], pem: bytes
 ) -> list[tuple[KubeObject, list[str]]]:
     """Return each object that contains the certificate, together with the data keys that hold it."""
     copies = []

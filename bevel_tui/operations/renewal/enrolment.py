@@ -7,8 +7,8 @@ from datetime import UTC, datetime, timedelta
 
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
 from bevel_tui.operations.renewal.renewal_jobs import run_script, sign_with_ca
-from bevel_tui.plan.running.organization_certificates import renewal_error
-from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
+from bevel_tui.plan.observed.organization_certificates import renewal_error
+from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate
 from bevel_tui.platforms.common.renewal.renewal_records import (
     EnrolledIdentity,
     Enrolment,
@@ -73,7 +73,7 @@ async def _sign_unknown(
     now = datetime.now(UTC).replace(microsecond=0)
     ends = min(now + _YEAR, parse_certificate(org.known.ca).not_valid_after_utc)
     begins = now - timedelta(minutes=5)
-    wanted = [LongerCertificate(entries[number].pem, ends, begins=begins, issuer=org.known.ca) for number in numbers]
+    wanted = [ExtendedCertificate(entries[number].pem, ends, begins=begins, issuer=org.known.ca) for number in numbers]
     return dict(zip(numbers, await sign_with_ca(org, wanted), strict=True))
 
 

@@ -15,9 +15,9 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.network.model import Network
 from bevel_tui.operations.renewal.organization_state import read_own_organizations
-from bevel_tui.plan.running.organization_certificates import OrganizationCertificates, read_expiry
-from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind
-from bevel_tui.plan.running.user_states import find_users
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind
+from bevel_tui.plan.observed.organization_certificates import OrganizationCertificates, read_expiry
+from bevel_tui.plan.observed.user_states import find_users
 from bevel_tui.platforms.common.monitoring.alert_rules import build_expiry_rules
 from bevel_tui.platforms.common.monitoring.monitoring_chart import NAME, OPERATOR
 from bevel_tui.records.labels import network_labels
@@ -57,7 +57,7 @@ async def _write_rule(access: ConnectedCluster, rule: Object, exists: bool) -> N
 
 
 def _decide_rule(
-    org: OrganizationCertificates, labels: Mapping[str, str], running: Running
+    org: OrganizationCertificates, labels: Mapping[str, str], running: ObservedState
 ) -> tuple[Object, bool] | None:
     """Return the rule to write and whether an outdated version exists, or None if there is nothing to write."""
     owner = running.get(org.organization.cluster, ObjectRef(OPERATOR, _KIND, NAME, org.namespace))

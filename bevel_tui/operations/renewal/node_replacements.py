@@ -1,6 +1,6 @@
 """Restart the nodes whose certificates are due, when `network.stop_rule` allows them to be stopped.
 
-Each node gets its new certificates and is restarted. As after any restart, `judge_pod` checks whether the node is
+Each node gets its new certificates and is restarted. As after any restart, `evaluate_pod` checks whether the node is
 healthy. A Job then checks that the node serves its new certificate and still has its channels, because those checks
 require the organization's keys. If a check fails, the old certificates are restored.
 """
@@ -23,8 +23,8 @@ from bevel_tui.clusters.operation import StopSignal
 from bevel_tui.network.stop_rule import list_stoppable_nodes
 from bevel_tui.operations.renewal.enrolment import run_renewal_job
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal
-from bevel_tui.operations.renewal.secret_data import end_replacement, write_new_certificates
-from bevel_tui.plan.running.organization_certificates import REMEDY, read_expiry, renewal_error
+from bevel_tui.operations.renewal.secret_data import finish_replacement, write_new_certificates
+from bevel_tui.plan.observed.organization_certificates import REMEDY, read_expiry, renewal_error
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.common.renewal.renewal_records import EnrolledIdentity, RenewedNode, compute_fingerprint
 from bevel_tui.reachability.joined_streams import join_streams
@@ -152,7 +152,7 @@ async def _replace_in_turn(
     async for report in replace_node(org, identity, " ".join(remarks)):
         yield report
     if node is not None:
-        stops.note_return(node.id)
+        stops.record_node_return(node.id)
 
 
 async def replace_node(
@@ -172,13 +172,13 @@ async def replace_node(
         await _require_accepted_certificates(org, expected)
     except BevelError as error:
         if min(read_expiry(entry.before or entry.pem) for entry in identity.held) > time.time():
-            await end_replacement(org, identity, is_verified=False)
+            await finish_replacement(org, identity, is_verified=False)
             with contextlib.suppress(BevelError):  # the failure may be unrelated to the certificates
                 await _restart(node, seconds)
             yield org.report("restored", identity, error.message)
         raise
     org.down.discard(identity.name)
-    await end_replacement(org, identity, is_verified=True)
+    await finish_replacement(org, identity, is_verified=True)
     yield org.report("renewed", identity)
 
 

@@ -9,10 +9,10 @@ from functools import partial
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.operation import evaluate_in
-from bevel_tui.clusters.read_answers import begin_observation
+from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.network.model import Network
 from bevel_tui.operations.object_parts import SCHEDULING, select_fields
-from bevel_tui.plan.running.organization_certificates import (
+from bevel_tui.plan.observed.organization_certificates import (
     OrganizationCertificates,
     find_preparing_container,
     list_own_organizations,
@@ -63,7 +63,7 @@ async def read_own_organizations(
     network: Network, clusters: Mapping[str, ConnectedCluster]
 ) -> list[OrganizationRenewal]:
     """Return the managed organizations that currently have a CA in these clusters. Raises BevelError."""
-    found = await evaluate(partial(list_own_organizations, network), begin_observation(network, clusters), clusters)
+    found = await evaluate(partial(list_own_organizations, network), start_observation(network, clusters), clusters)
     return [OrganizationRenewal.begin(organization, clusters) for organization in found]
 
 

@@ -27,17 +27,17 @@ from bevel_tui.operations.renewal.expiry_alert import update_expiry_alerts
 from bevel_tui.operations.renewal.node_replacements import replace_due_nodes, replace_pod
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, reread_secrets
 from bevel_tui.operations.renewal.renewal_jobs import change_ledger, sign_with_ca
-from bevel_tui.operations.renewal.revocation import remember_serials, revoke
+from bevel_tui.operations.renewal.revocation import record_serials, revoke
 from bevel_tui.operations.renewal.revocation_record import read_record
 from bevel_tui.operations.renewal.secret_data import (
     distribute_administrator_certificate,
-    end_replacement,
+    finish_replacement,
     patch_secret,
     patch_secrets_and_vault,
     write_new_certificates,
 )
-from bevel_tui.plan.running.organization_certificates import CA_PERIOD, UNFINISHED, read_expiry, renewal_error
-from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate, lifetime
+from bevel_tui.plan.observed.organization_certificates import CA_PERIOD, UNFINISHED, read_expiry, renewal_error
+from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate, lifetime
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, CertificateChange, EnrolledIdentity
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
@@ -185,7 +185,7 @@ async def _renew_user_or_admin(org: OrganizationRenewal, identity: EnrolledIdent
     entries = [entry for entry in identity.held if not entry.profile]
     by_certificate = identity.role == "administrator" and org.own.is_administrator_in_ledger(org.organization)
     if identity.role == "user":
-        await remember_serials(org, identity)
+        await record_serials(org, identity)
     await write_new_certificates(org, identity)
     for entry in entries if by_certificate else ():
         new = org.new.get((entry.secret, entry.certificate), entry.pem)
@@ -193,10 +193,10 @@ async def _renew_user_or_admin(org: OrganizationRenewal, identity: EnrolledIdent
         try:
             await change_ledger(org, CertificateChange("add", new=new, signed_before=True))
         except BevelError:
-            await end_replacement(org, identity, is_verified=False)
+            await finish_replacement(org, identity, is_verified=False)
             raise
         await change_ledger(org, CertificateChange("remove", old=old))
-    await end_replacement(org, identity, is_verified=True)
+    await finish_replacement(org, identity, is_verified=True)
     return org.report("renewed", identity)
 
 
@@ -220,7 +220,7 @@ async def _renew_authority(
         old = org.known.ca
         period = org.ca_period or lifetime(org.known.ca)
         renewal_time = datetime.now(UTC).replace(microsecond=0)
-        (new,) = await sign_with_ca(org, [LongerCertificate(old, renewal_time + period)])
+        (new,) = await sign_with_ca(org, [ExtendedCertificate(old, renewal_time + period)])
         annotations = {CA_PERIOD: f"{period.total_seconds():.0f}", UNFINISHED: renewal_time.isoformat()}
         await patch_secrets_and_vault(org, {secret: {key: new, key + BEFORE: old}}, annotations)
         org.known = replace(org.known, ca=new, ca_before=old)

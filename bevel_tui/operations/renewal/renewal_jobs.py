@@ -9,10 +9,10 @@ from collections.abc import Sequence
 
 from bevel_tui.clusters.jobs import JobFailed, name_job, run_job
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, RenewalSite
+from bevel_tui.plan.observed.organization_certificates import renewal_error
 from bevel_tui.plan.pod_settings import apply_to_job
-from bevel_tui.plan.running.organization_certificates import renewal_error
 from bevel_tui.platforms.common.renewal import signing_job
-from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
+from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate
 from bevel_tui.platforms.common.renewal.renewal_records import CertificateChange
 from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
 from bevel_tui.platforms.common.renewal.script_job import ScriptJob
@@ -46,7 +46,7 @@ async def run_script(site: RenewalSite, job: ScriptJob, settings: tuple[str, Obj
 
 
 async def sign_certificates(
-    site: RenewalSite, secret: str, key: str, wanted: Sequence[LongerCertificate | RevocationList], *, whose: str
+    site: RenewalSite, secret: str, key: str, wanted: Sequence[ExtendedCertificate | RevocationList], *, whose: str
 ) -> list[bytes]:
     """Sign certificates with the private key stored under `key` in `secret`, and return them as PEM in the order of
     `wanted`.
@@ -63,7 +63,7 @@ async def sign_certificates(
         raise renewal_error(f"Could not sign with the key {whose}: {reason}") from None
 
 
-async def sign_with_ca(org: OrganizationRenewal, wanted: Sequence[LongerCertificate | RevocationList]) -> list[bytes]:
+async def sign_with_ca(org: OrganizationRenewal, wanted: Sequence[ExtendedCertificate | RevocationList]) -> list[bytes]:
     """Sign certificates or revocation lists with the key of the organization's CA. See `sign_certificates`."""
     return await sign_certificates(
         org, org.own.CA_SECRET, "tls.key", wanted, whose=f"of the {org.organization.name} CA"

@@ -24,8 +24,8 @@ from bevel_tui.operations.renewal.renewal_jobs import run_script, sign_with_ca
 from bevel_tui.operations.renewal.revocation_record import publish_lists
 from bevel_tui.operations.renewal.secret_data import patch_secret
 from bevel_tui.operations.renewal.vault import set_vault_entries
-from bevel_tui.plan.running.organization_certificates import renewal_error
-from bevel_tui.plan.running.user_states import (
+from bevel_tui.plan.observed.organization_certificates import renewal_error
+from bevel_tui.plan.observed.user_states import (
     RevocationRecord,
     find_users,
     list_own_identities,
@@ -113,7 +113,7 @@ async def _revoke_at_ca(org: OrganizationRenewal, request: RevocationRequest) ->
     return {certificate.serial_number for certificate in issued if certificate.public_key() not in needed}
 
 
-async def remember_serials(org: OrganizationRenewal, user: EnrolledIdentity) -> None:
+async def record_serials(org: OrganizationRenewal, user: EnrolledIdentity) -> None:
     """Record the serial numbers of a user's certificates before a renewal, because the old certificates stay valid.
 
     Raises BevelError.

@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, RenewalSite
 from bevel_tui.operations.renewal.vault import set_vault_entries
-from bevel_tui.plan.running.organization_certificates import renewal_error
+from bevel_tui.plan.observed.organization_certificates import renewal_error
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, EnrolledIdentity, parse_certificate
 from bevel_tui.records.steps import ObjectRef
 
@@ -36,7 +36,7 @@ async def write_new_certificates(org: OrganizationRenewal, identity: EnrolledIde
     await patch_secrets_and_vault(org, changes)
 
 
-async def end_replacement(org: OrganizationRenewal, identity: EnrolledIdentity, *, is_verified: bool) -> None:
+async def finish_replacement(org: OrganizationRenewal, identity: EnrolledIdentity, *, is_verified: bool) -> None:
     """Finish a renewal by deleting the old certificates if the new ones were verified, or restoring them if not."""
     old_certificates = {(entry.secret, entry.certificate): entry.before or entry.pem for entry in identity.held}
     old_certificates |= {(copy.secret, copy.key): copy.before or copy.pem for copy in identity.authorities}

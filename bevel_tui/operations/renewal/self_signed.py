@@ -27,12 +27,12 @@ from bevel_tui.operations.renewal.organization_state import RenewalSite
 from bevel_tui.operations.renewal.renewal_jobs import run_script, sign_certificates
 from bevel_tui.operations.renewal.secret_data import patch_secret
 from bevel_tui.operations.renewal.vault import replace_in_vault
-from bevel_tui.plan.running.organization_certificates import read_expiry, renewal_error
-from bevel_tui.plan.running.running import Running
+from bevel_tui.plan.observed.observed_state import ObservedState
+from bevel_tui.plan.observed.organization_certificates import read_expiry, renewal_error
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.renewal import wait_for_certificate_job
 from bevel_tui.platforms.common.renewal.certificates import with_certificate
-from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate, lifetime
+from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate, lifetime
 from bevel_tui.platforms.common.renewal.renewal_records import (
     BEFORE,
     compute_fingerprint,
@@ -62,7 +62,7 @@ async def renew(
         stop_signal.check()
         renewed_secrets.append(await _write_new_certificate(find_site(tls_secret), tls_secret))
         yield renewed_secrets[-1].report("enrolled")
-    async with aclosing(replace_readers(proposal, clusters, renewed_secrets, stop_signal)) as reports:
+    async with aclosing(restart_certificate_users(proposal, clusters, renewed_secrets, stop_signal)) as reports:
         async for line in reports:
             yield line
     for tls_secret in renewed_secrets:
@@ -96,7 +96,7 @@ async def _write_new_certificate(site: RenewalSite, tls_secret: CertificateSecre
 async def _sign_longer_certificate(site: RenewalSite, tls_secret: CertificateSecret) -> bytes:
     current_time = datetime.now(UTC).replace(microsecond=0)
     begins = current_time - timedelta(minutes=5)  # allow for clock skew
-    longer_certificate = LongerCertificate(
+    longer_certificate = ExtendedCertificate(
         tls_secret.pem,
         begins + lifetime(tls_secret.pem),
         begins=begins,
@@ -128,7 +128,7 @@ async def _check_served_certificate(site: RenewalSite, tls_secret: CertificateSe
         raise renewal_error(f"{server} in namespace {site.namespace} does not work with its new certificate: {reason}")
 
 
-async def replace_readers(
+async def restart_certificate_users(
     proposal: RenewalProposal,
     clusters: Mapping[str, ConnectedCluster],
     changed: Sequence[CertificateSecret],
@@ -175,7 +175,7 @@ async def _replace_all_copies(access: ConnectedCluster, namespace: str, changed:
         is_here = (secret.cluster, secret.ref.namespace) == (access.name, namespace)
         original = secret.ref.name if is_here else ""
         for old, new in secret.replaced:
-            await replace_copies(access, namespace, ("Secret", "ConfigMap"), old, new, apart_from=original)
+            await replace_copies(access, namespace, ("Secret", "ConfigMap"), old, new, exclude_name=original)
 
 
 def _find_step_id(steps: Sequence[ReleaseStep], cluster: str, workload: ObjectRef) -> str:
@@ -185,7 +185,7 @@ def _find_step_id(steps: Sequence[ReleaseStep], cluster: str, workload: ObjectRe
 
 
 def _list_readers(
-    network: Network, org: Organization, changed: Sequence[CertificateSecret], running: Running
+    network: Network, org: Organization, changed: Sequence[CertificateSecret], running: ObservedState
 ) -> list[str]:
     """Return the names of the organization's StatefulSets that use a changed certificate, those with no ready pod
     first.

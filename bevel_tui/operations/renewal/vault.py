@@ -9,8 +9,8 @@ from bevel_tui.clusters.operation import evaluate_in
 from bevel_tui.operations.object_parts import SCHEDULING, select_fields
 from bevel_tui.operations.renewal.organization_state import OrganizationRenewal, RenewalSite
 from bevel_tui.operations.renewal.renewal_jobs import run_script
-from bevel_tui.plan.running.organization_certificates import find_preparing_container, renewal_error
-from bevel_tui.plan.running.running import Running
+from bevel_tui.plan.observed.observed_state import ObservedState
+from bevel_tui.plan.observed.organization_certificates import find_preparing_container, renewal_error
 from bevel_tui.platforms.common.renewal import vault_job
 from bevel_tui.records.objects import ContainerSpec, MutableObject, PodSpec, Workload
 
@@ -50,7 +50,7 @@ async def _run_vault_job(
         raise renewal_error(f"Vault did not accept the new certificates for namespace {site.namespace}.", *refused)
 
 
-def _find_vault_reader(cluster: str, namespace: str, running: Running) -> tuple[ContainerSpec, PodSpec]:
+def _find_vault_reader(cluster: str, namespace: str, running: ObservedState) -> tuple[ContainerSpec, PodSpec]:
     """Return a container in the namespace that reads from Vault, and its pod spec.
 
     Raises BevelError if there is none.

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from bevel_tui.clusters.kube.api_errors import AccessError
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.transport import read_document
-from bevel_tui.plan.running.cluster_identities import SYSTEM
+from bevel_tui.plan.observed.cluster_identities import SYSTEM
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import Access, AccessState

@@ -18,9 +18,9 @@ from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.clusters.read_revisions import unpack_record
 from bevel_tui.plan.decide.steps.manual_changes import list_namespace_changes
-from bevel_tui.plan.running.running import Running
-from bevel_tui.plan.running.running_cluster import RunningCluster
-from bevel_tui.plan.running.step_questions import UnpackedRecord
+from bevel_tui.plan.observed.cluster_view import ObservedClusterView
+from bevel_tui.plan.observed.observed_state import ObservedState
+from bevel_tui.plan.observed.step_questions import UnpackedRecord
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.kubernetes.changed_objects import WORKLOADS
 from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot
@@ -61,12 +61,12 @@ class ClusterComparison:
         with contextlib.suppress(BevelError):  # the diagnosis already reports unresponsive clusters
             rule = partial(_list_changes, access.name, namespace)
             readers: Readers = {UnpackedRecord: unpack_record}
-            self._changes[namespace] = await evaluate(rule, Running(""), {access.name: access}, readers)
+            self._changes[namespace] = await evaluate(rule, ObservedState(""), {access.name: access}, readers)
             self._compared[namespace] = (version, time.monotonic())
 
 
-def _list_changes(cluster: str, namespace: str, running: Running) -> tuple[ChangedObject, ...]:
-    return list_namespace_changes(RunningCluster(running, cluster), namespace)
+def _list_changes(cluster: str, namespace: str, running: ObservedState) -> tuple[ChangedObject, ...]:
+    return list_namespace_changes(ObservedClusterView(running, cluster), namespace)
 
 
 def _hash_versions(snapshot: ClusterSnapshot, namespaces: Collection[str]) -> dict[str, int]:

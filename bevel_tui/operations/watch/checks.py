@@ -15,32 +15,32 @@ from itertools import count
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
-from bevel_tui.clusters.connect_clusters import simulation_of
+from bevel_tui.clusters.connect_clusters import read_simulation
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
-from bevel_tui.clusters.nodes.node_answers import NO_ANSWERS, NodeAnswers, ask_nodes, recount_requests
+from bevel_tui.clusters.nodes.node_queries import NO_ANSWERS, NodeAnswers, query_nodes, recount_requests
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.health.broken_path import list_all_path_pods
-from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.dns.addresses import find_gateway_step, locate_endpoints
 from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
 from bevel_tui.operations.deploy.probe.reachability import LiveReachability
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
-from bevel_tui.operations.watch.check_answers import CheckAnswers
+from bevel_tui.operations.watch.check_result_store import CheckResultStore
 from bevel_tui.plan.decide.proposal import Planner
-from bevel_tui.plan.network_facts import read_past
+from bevel_tui.plan.network_facts import read_recorded_state
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.ledger_facts import read_facts
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.snapshot import LedgerFigures, ListedVoters, NetworkFacts, Snapshot
+from bevel_tui.records.snapshot import LedgerMetrics, ListedVoters, NetworkFacts, Snapshot
 from bevel_tui.records.steps import CheckStep, Endpoint
 from bevel_tui.tasks import gather_or_stop, run_tasks
 
 if TYPE_CHECKING:
-    from bevel_tui.operations.watch.watch_one_cluster import ClusterFeed
+    from bevel_tui.operations.watch.cluster_feed import ClusterFeed
 
 
 #: seconds between node queries; a full round of checks is too slow to detect a partition within a minute
@@ -51,7 +51,7 @@ _RELAY_ROUNDS = 5
 
 def read_ledger_figures(
     network: str, endpoints: Iterable[Endpoint], results: Iterable[CheckResult]
-) -> tuple[LedgerFigures, ...]:
+) -> tuple[LedgerMetrics, ...]:
     """Return one entry for each endpoint whose ledger reported its state."""
     facts_by_host: dict[tuple[str, str], dict[str, str]] = {}
     for result in results:
@@ -62,15 +62,15 @@ def read_ledger_figures(
         place = (endpoint.cluster, endpoint.organization, endpoint.release)
         for reading in read_facts(facts_by_host.get((endpoint.cluster, endpoint.host), {})):
             if not reading.channel and (reading.height, reading.peers) != (None, None):
-                all_figures.append(LedgerFigures(*place, reading.height, reading.peers, reading.genesis, network))
+                all_figures.append(LedgerMetrics(*place, reading.height, reading.peers, reading.genesis, network))
     return tuple(all_figures)
 
 
 class CheckedClusters(Protocol):
     """The interface through which the checks read the watched clusters and store their results."""
 
-    checks: CheckAnswers
-    ledgers: dict[str, tuple[LedgerFigures, ...]]
+    checks: CheckResultStore
+    ledgers: dict[str, tuple[LedgerMetrics, ...]]
     nodes: dict[str, NodeAnswers]
     voters: dict[str, tuple[ListedVoters, ...]]
     planner: Planner
@@ -107,7 +107,7 @@ class CheckedClusters(Protocol):
         """Collect additional evidence about problems in the clusters."""
 
 
-async def probe_for_ever(watching: CheckedClusters, every: float) -> None:
+async def probe_forever(watching: CheckedClusters, every: float) -> None:
     """Check all networks in parallel, forever, pausing for `every` seconds between rounds."""
     await watching.settled(5.0)
     while True:
@@ -116,14 +116,14 @@ async def probe_for_ever(watching: CheckedClusters, every: float) -> None:
         await asyncio.sleep(every)
 
 
-async def ask_nodes_for_ever(watching: CheckedClusters) -> None:
+async def query_nodes_forever(watching: CheckedClusters) -> None:
     """Query all nodes every few seconds, forever."""
     await watching.settled(5.0)
     healthy: set[str] = set()
     for number in count():
         names = [network.name for network in watching.now().networks]
         quiet = healthy if number % _RELAY_ROUNDS else set()
-        healths = await gather_or_stop(*(ask_nodes_once(watching, name, relays=name not in quiet) for name in names))
+        healths = await gather_or_stop(*(query_nodes_once(watching, name, relays=name not in quiet) for name in names))
         healthy = {name for name, health in zip(names, healths, strict=True) if not health.reason}
         await asyncio.sleep(_NODE_QUERY_INTERVAL)
 
@@ -133,14 +133,14 @@ def _list_clients(watching: CheckedClusters, network: str) -> dict[str, KubeClie
     return {feed.name: feed.client for feed in feeds if feed is not None and feed.client is not None}
 
 
-async def ask_nodes_once(watching: CheckedClusters, network: str, *, relays: bool = True) -> Health:
+async def query_nodes_once(watching: CheckedClusters, network: str, *, relays: bool = True) -> Health:
     """Query a network's nodes, store their responses, and return the network's health."""
     snapshot = watching.now()
     facts = watching.describe(network)
     earlier = watching.nodes.get(network, NO_ANSWERS)
-    nodes = await ask_nodes(snapshot, facts, _list_clients(watching, network), earlier, relays=relays)
+    nodes = await query_nodes(snapshot, facts, _list_clients(watching, network), earlier, relays=relays)
     snapshot = replace(snapshot, checks=(), answers=nodes.answers, ledgers=nodes.figures)
-    if needs_listed_voters(judge_health(snapshot, facts)) and (voters := await _read_voters(watching, network)):
+    if needs_listed_voters(evaluate_health(snapshot, facts)) and (voters := await _read_voters(watching, network)):
         watching.voters[network] = voters
         facts = replace(facts, voters=voters)
         snapshot = replace(snapshot)  # copy the snapshot to drop its cached verdict
@@ -150,7 +150,7 @@ async def ask_nodes_once(watching: CheckedClusters, network: str, *, relays: boo
     watching.touch()
     if await _measure_broken_paths(watching, network):
         snapshot = replace(snapshot, clusters=watching.now().clusters)
-    return judge_health(snapshot, facts)
+    return evaluate_health(snapshot, facts)
 
 
 async def _measure_broken_paths(watching: CheckedClusters, network: str) -> bool:
@@ -162,7 +162,7 @@ async def _measure_broken_paths(watching: CheckedClusters, network: str) -> bool
 
 
 async def _recount_requests(watching: CheckedClusters, network: str, health: Health) -> bool:
-    """Refresh the client request counts that `ask_nodes_once` stored, and return whether the requests show no failures."""
+    """Refresh the client request counts that `query_nodes_once` stored, and return whether the requests show no failures."""
     if not any(state.requests for state in health.nodes):
         return True
     nodes = watching.nodes.get(network, NO_ANSWERS)
@@ -172,22 +172,22 @@ async def _recount_requests(watching: CheckedClusters, network: str, health: Hea
         return True
     watching.nodes[network] = counted
     watching.touch()
-    return not judge_health(watching.now(), facts).broken_links
+    return not evaluate_health(watching.now(), facts).broken_links
 
 
 async def _read_voters(watching: CheckedClusters, name: str) -> tuple[ListedVoters, ...]:
     network = next((one for one in watching.running_networks() if one.name == name), None)
     if network is None:
         return ()
-    past = read_past(network, watching.founding(name))
-    if past is None:
+    recorded_state = read_recorded_state(network, watching.founding(name))
+    if recorded_state is None:
         return ()
     try:
-        plan = watching.planner(network, past)
+        plan = watching.planner(network, recorded_state)
         clusters = await open_own_clusters(watching, network)
     except (ApiError, BevelError):
         return ()
-    return await read_listed_voters(network, plan, past, clusters)
+    return await read_listed_voters(network, plan, recorded_state, clusters)
 
 
 async def open_own_clusters(watching: CheckedClusters, network: Network) -> dict[str, ConnectedCluster]:
@@ -207,14 +207,14 @@ async def examine_once(watching: CheckedClusters, network: Network) -> bool:
     concurrently, so that a hung process costs only one timeout.
     """
     async with contextlib.AsyncExitStack() as stack:
-        (query_task,) = await stack.enter_async_context(run_tasks(ask_nodes_once(watching, network.name)))
+        (query_task,) = await stack.enter_async_context(run_tasks(query_nodes_once(watching, network.name)))
         await asyncio.wait([query_task], timeout=1.0)
-        is_quick = query_task.done() and _needs_no_block(query_task.result())
+        is_quick = query_task.done() and _can_skip_block_wait(query_task.result())
         checking = await stack.enter_async_context(run_tasks(probe_once(watching, network, is_quick=is_quick)))
         limit = asyncio.get_running_loop().time() + network.probe.timeout + 2.0
         health = await query_task
         # the responses came late, but restarting the checks still avoids waiting for a block
-        if _needs_no_block(health) and not is_quick and checking[0].cancel():
+        if _can_skip_block_wait(health) and not is_quick and checking[0].cancel():
             await asyncio.wait(checking)
             checking.append(asyncio.ensure_future(probe_once(watching, network, is_quick=True)))
         are_requests_succeeding = await _recount_requests(watching, network.name, health)
@@ -227,13 +227,13 @@ async def examine_once(watching: CheckedClusters, network: Network) -> bool:
     return _has_current_nodes(health) and are_requests_succeeding and not has_failed_check
 
 
-def _needs_no_block(health: Health) -> bool:
+def _can_skip_block_wait(health: Health) -> bool:
     """Return whether the nodes' responses already show what waiting for a new block would reveal.
 
     This is false if a node is hung, because checking it again would cost another timeout.
     """
-    has_hung_node = any(state.silent_programs or state.is_unreachable for state in health.nodes)
-    return _has_current_nodes(health) or (bool(health.culprits or health.is_split) and not has_hung_node)
+    has_hung_node = any(state.unresponsive_processes or state.is_unreachable for state in health.nodes)
+    return _has_current_nodes(health) or (bool(health.failed_nodes or health.is_split) and not has_hung_node)
 
 
 def _has_current_nodes(health: Health) -> bool:
@@ -252,7 +252,7 @@ async def probe_once(watching: CheckedClusters, network: Network, *, is_quick: b
     new blocks.
     """
     try:
-        plan = watching.planner(network, read_past(network, watching.founding(network.name)))
+        plan = watching.planner(network, read_recorded_state(network, watching.founding(network.name)))
     except BevelError:
         return
     names = watching.names(network.name)
@@ -330,4 +330,4 @@ async def _open_access(feed: ClusterFeed, cluster: str) -> ConnectedCluster:
     if feed.client is None:
         raise ApiError(0, "Unreachable", "the connection to the cluster was lost")
     kubeconfig = Path(feed.way.kubeconfig) if feed.way.kubeconfig else None
-    return ConnectedCluster(cluster, feed.context, kubeconfig, feed.client, await simulation_of(feed.client))
+    return ConnectedCluster(cluster, feed.context, kubeconfig, feed.client, await read_simulation(feed.client))

@@ -13,8 +13,8 @@ from typing import Protocol, TypeVar
 
 from bevel_tui.clusters.kube.contexts import ContextChoice
 from bevel_tui.plan.decide.placement_rules import explain_outsiders
-from bevel_tui.plan.running.placement import NetworkSite, Standing, resolve_placement, select_named_sites, select_sites
-from bevel_tui.plan.running.stored_records import StoredHistory
+from bevel_tui.plan.observed.placement import NetworkSite, Standing, resolve_placement, select_named_sites, select_sites
+from bevel_tui.plan.observed.stored_records import StoredHistory
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import Access
 

@@ -12,8 +12,8 @@ from dataclasses import dataclass, field
 from bevel_tui.clusters.kube.guarded_client import is_irreplaceable
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide import loss_gate
-from bevel_tui.plan.running import stored_records
-from bevel_tui.plan.running.running import Question, Running, apply_to_each
+from bevel_tui.plan.observed import stored_records
+from bevel_tui.plan.observed.observed_state import ObservedState, Question, apply_to_each
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.actions import Action
 from bevel_tui.records.effects import Effect, Fact
@@ -54,7 +54,7 @@ class RepairProposal:
     deployed_revision: int | None = None
 
 
-def decide_repair(action: Action, running: Running) -> RepairProposal:
+def decide_repair(action: Action, running: ObservedState) -> RepairProposal:
     """Validate and plan a restart-pod, rerun-job, rollback or put-back action.
 
     Raises ProblemError if the repair is refused, or BevelError.
@@ -71,7 +71,7 @@ def decide_repair(action: Action, running: Running) -> RepairProposal:
     return RepairProposal((obj,))
 
 
-def _decide_rollback(action: Action, running: Running) -> RepairProposal:
+def _decide_rollback(action: Action, running: ObservedState) -> RepairProposal:
     namespace = running.namespace(action.cluster, action.namespace)
     revisions = namespace.releases.get(action.name, ())
     target = next((each for each in revisions if each.revision == action.revision), None)
@@ -139,7 +139,7 @@ def describe_helm_rollback(release: str, present: Iterable[Object], earlier: Ite
     return Effect(action="roll-back", subject=f"release {release}", steps=(release,), users=tuple(lost_objects))
 
 
-def find_network(action: Action, running: Running) -> Network | None:
+def find_network(action: Action, running: ObservedState) -> Network | None:
     """Return the action's network as stored in its cluster, using the snapshot's contexts, or None if there is no
     inventory.
     """

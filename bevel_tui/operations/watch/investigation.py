@@ -29,8 +29,8 @@ from bevel_tui.diagnosis.rules.controller_failures import is_failed_helper
 from bevel_tui.operations.watch.related_objects import list_objects, read_related_objects
 from bevel_tui.operations.watch.suspect_logs import (
     LogReader,
+    read_controller_logs,
     read_overdue_logs,
-    read_program_logs,
     read_rejections,
     read_suspect_logs,
 )
@@ -99,7 +99,7 @@ async def investigate(
         evidence.add_objects(objects)
     program_pods = tuple(map(Pod, evidence.objects.get("Pod", ())))
     evidence.add_objects({"Event": await _read_events(client, snapshot, program_pods)})
-    evidence.logs |= await read_program_logs(reader, program_pods, find_topics(waits, programs))
+    evidence.logs |= await read_controller_logs(reader, program_pods, find_topics(waits, programs))
     evidence.logs |= await read_suspect_logs(reader, snapshot, suspects)
     for key, lines in (await read_rejections(reader, snapshot, findings)).items():
         evidence.logs[key] = (*evidence.logs.get(key, ()), *lines)

@@ -24,9 +24,9 @@ from bevel_tui.clusters.operation import NetworkOperation, evaluate_in
 from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.clusters.read_revisions import installed_objects
 from bevel_tui.clusters.require_members import require_member
-from bevel_tui.operations.deploy.install.changed_workloads import take_back_revision
+from bevel_tui.operations.deploy.install.changed_workloads import reclaim_for_revision
 from bevel_tui.operations.watch.decide_repair import RepairProposal, RevisionObjects, decide_repair, find_network
-from bevel_tui.plan.running.running import Forbidden
+from bevel_tui.plan.observed.observed_state import Forbidden
 from bevel_tui.records.actions import Action, ActionDone
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.problem import Problem, ProblemError
@@ -91,7 +91,7 @@ async def _take_turn(action: Action, access: ConnectedCluster, kubeconfig: str |
             proposal = await operation.decide(lambda proposal: proposal)
         stops = NodeStops(proposal.network, proposal.plan.steps, clusters)
         node = stops.find_node(action.node)
-        if node is not None and (objection := await stops.find_objection(node)) is not None:
+        if node is not None and (objection := await stops.find_quorum_shortfall(node)) is not None:
             cause = f"bevel-tui will not restart {node} now: {objection}."
             raise ProblemError(Problem(cause, f"To do it anyway, run: {action.command}"))
         yield
@@ -119,7 +119,7 @@ async def _roll_back(access: ConnectedCluster, action: Action, proposal: RepairP
     namespace = str(action.namespace)
     deployed = proposal.deployed_revision
     try:
-        await take_back_revision(access.client, namespace, proposal.objects, is_put_back=action.kind == "put-back")
+        await reclaim_for_revision(access.client, namespace, proposal.objects, is_put_back=action.kind == "put-back")
     except BevelError as error:
         return ActionDone(ok=False, message=f"Nothing was changed. {error.message} {error.remedy}")
     helm = GuardedDriver(await choose())

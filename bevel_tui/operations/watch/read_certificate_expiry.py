@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bevel_tui.diagnosis.certificate_list import Expiry, expiry
-from bevel_tui.operations.watch.watch import Watching, WatchScope, nothing_found
+from bevel_tui.operations.watch.watch import Watching, WatchScope, no_network_found_error
 from bevel_tui.tasks import gather_or_stop
 
 #: timeouts in seconds for the clusters to respond, and for their Secrets to be read
@@ -18,13 +18,13 @@ async def read_expiry(wanted: WatchScope) -> Expiry:
     """
     async with Watching(wanted) as watching:
         await watching.settled(_CONNECT_TIMEOUT)
-        await gather_or_stop(*(feed.details_read(_READ_TIMEOUT) for feed in watching.feeds.values()))
+        await gather_or_stop(*(feed.wait_for_details(_READ_TIMEOUT) for feed in watching.feeds.values()))
         snapshot = watching.now()
         if any("Secret" in cluster.unreadable for cluster in snapshot.clusters):
             await watching.probe()
             snapshot = watching.now()
     if not snapshot.clusters:
-        raise nothing_found(watching)
+        raise no_network_found_error(watching)
     observed_expiry = expiry(snapshot)
     wanted_names = {network.name for network in wanted.networks}
     if not wanted_names:

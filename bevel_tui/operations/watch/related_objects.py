@@ -14,7 +14,7 @@ from bevel_tui.diagnosis.rules.flux import (
     KUSTOMIZE_API,
     find_target_namespace,
     has_failed,
-    is_of_network,
+    is_network_kustomization,
     list_kustomizations,
     list_suspect_sources,
 )
@@ -233,7 +233,9 @@ async def _read_flux_objects(reader: _Reader, snapshot: ClusterSnapshot, incompl
     for ref in list_kustomizations(snapshot):
         await reader.keep_named(ref)
     for kustomization in filter(has_failed, await reader.list(KUSTOMIZE_API, "Kustomization", None)):
-        if find_target_namespace(kustomization) in incomplete_namespaces or is_of_network(snapshot, kustomization):
+        if find_target_namespace(kustomization) in incomplete_namespaces or is_network_kustomization(
+            snapshot, kustomization
+        ):
             reader.keep("Kustomization", [kustomization])
     for obj in (*snapshot.of("HelmRelease"), *reader.kept.get("Kustomization", {}).values()):
         for ref in list_suspect_sources(obj):

@@ -17,7 +17,7 @@ from bevel_tui.clusters.kube.tls import client_context
 from bevel_tui.clusters.secret_certificates import take_certificates
 from bevel_tui.operations.watch.container_logs import AT_ONCE
 from bevel_tui.operations.watch.watched_kinds import HELM_RELEASE
-from bevel_tui.plan.running.release_records import SECRET_PREFIX, decode
+from bevel_tui.plan.observed.release_records import SECRET_PREFIX, decode
 from bevel_tui.records.labels import NETWORK, read_stored_revisions
 from bevel_tui.records.objects import (
     WITHOUT_HELM_RECORDS,
@@ -93,8 +93,8 @@ def find_certificate_secrets(snapshot: ClusterSnapshot) -> dict[str, tuple[str, 
     certificate_secrets = {}
     for secret in snapshot.of("Secret"):
         place = (str(secret.namespace), secret.name)
-        is_of_network = secret.namespace in snapshot.namespaces and not secret.name.startswith(SECRET_PREFIX)
-        if is_of_network or place in route_secrets:
+        is_network_kustomization = secret.namespace in snapshot.namespaces and not secret.name.startswith(SECRET_PREFIX)
+        if is_network_kustomization or place in route_secrets:
             certificate_secrets[f"{secret.namespace}/{secret.name}@{secret.resource_version}"] = place
     return certificate_secrets
 

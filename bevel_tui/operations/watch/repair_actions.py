@@ -10,17 +10,17 @@ from dataclasses import dataclass
 
 from bevel_tui.clusters.kube.job_copies import CONTROLLER_LABELS
 from bevel_tui.diagnosis.finding import bevel_tui_command
-from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.object_fields import workload_of
-from bevel_tui.diagnosis.relations.node_losses import judge_restart
+from bevel_tui.diagnosis.relations.node_losses import evaluate_restart
 from bevel_tui.network.stop_rule import make_sentence
 from bevel_tui.operations.watch.release_and_vault_details import list_revisions
 from bevel_tui.plan.decide.effects.access_rules import ACCESS_KINDS
 from bevel_tui.plan.decide.steps.manual_changes import describe_lost, restarts_pods
-from bevel_tui.plan.running.release_records import SECRET_PREFIX
+from bevel_tui.plan.observed.release_records import SECRET_PREFIX
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.actions import Action
-from bevel_tui.records.argocd import application_of
+from bevel_tui.records.argocd import get_argocd_application
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState, Snapshot, object_key
 from bevel_tui.records.text.shell import helm, kubectl, quoted
@@ -106,7 +106,7 @@ class _SelectedObject:
                 uid=obj.uid or None,
             )
         job = obj if self.kind == "Job" else _find_owning_job(self.cluster, obj)
-        if job is not None and not application_of(job):  # Argo CD would report a recreated Job as out of sync
+        if job is not None and not get_argocd_application(job):  # Argo CD would report a recreated Job as out of sync
             yield self._make_action(
                 kind="rerun-job",
                 title=f"Run Job {job.name} again?",
@@ -171,9 +171,9 @@ class _SelectedObject:
 def _apply_stop_rule(snapshot: Snapshot, action: Action) -> Action:
     """Return the action, updated with the effect that restarting its node would have on the ledger."""
     if action.kind == "restart-pod":
-        restart = judge_restart(snapshot, action.cluster, action.namespace, pod=action.name)
+        restart = evaluate_restart(snapshot, action.cluster, action.namespace, pod=action.name)
     elif action.kind in {"rollback", "put-back"}:
-        restart = judge_restart(snapshot, action.cluster, action.namespace, release=action.name)
+        restart = evaluate_restart(snapshot, action.cluster, action.namespace, release=action.name)
     else:
         return action
     effect = restart.objection or f"{action.effect} {restart.pause}".rstrip()
@@ -236,7 +236,7 @@ def _describe_deployment(snapshot: Snapshot, network: str) -> str:
         "applied. The run installs every release that is missing, damaged or different from that preset, so it also "
         "finishes an interrupted change. Ledger data and keys are kept."
     )
-    if any(facts.name == network and judge_health(snapshot, facts).has_grown_rounds for facts in snapshot.networks):
+    if any(facts.name == network and evaluate_health(snapshot, facts).has_grown_rounds for facts in snapshot.networks):
         text += " All validators are restarted together, because their round timeouts have grown."
     return text
 

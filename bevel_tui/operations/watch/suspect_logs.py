@@ -59,7 +59,7 @@ class LogReader:
         return await read_tail(self._client, request)
 
 
-async def read_program_logs(
+async def read_controller_logs(
     reader: LogReader, pods: tuple[Pod, ...], topics: Mapping[str, Topic]
 ) -> dict[str, tuple[str, ...]]:
     """Return the last log lines of failing controllers, and the warnings and errors of running ones.

@@ -17,28 +17,29 @@ from functools import cache, partial
 from itertools import chain, starmap
 
 from bevel_tui.bug_reports import report_task_failure
-from bevel_tui.clusters.connect_clusters import connect_client, simulation_of
+from bevel_tui.clusters.connect_clusters import connect_client, read_simulation
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube import logins
 from bevel_tui.clusters.kube.caching_client import CachingClient, is_caching
 from bevel_tui.clusters.kube.client import ApiError, KubeClient, Selection
 from bevel_tui.clusters.kube.contexts import ContextChoice, explain_missing_contexts, read
 from bevel_tui.clusters.local_networks import find_by_context
-from bevel_tui.clusters.nodes.node_answers import NodeAnswers
+from bevel_tui.clusters.nodes.node_queries import NodeAnswers
 from bevel_tui.clusters.shared_connections import end_observation, share_connections
 from bevel_tui.clusters.stop_pause_retry import limit_time
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
 from bevel_tui.diagnosis.relations.network_presence import at_work, is_stopped
 from bevel_tui.diagnosis.rules.flux import KUSTOMIZE_API
 from bevel_tui.diagnosis.suspects import Suspects, find_suspects
-from bevel_tui.network.context_option import use_access_of
+from bevel_tui.network.context_option import use_operator_settings
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import organizations_in, seen_by
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.network.save import dump
 from bevel_tui.operations.watch.changed_objects import ClusterComparison
-from bevel_tui.operations.watch.check_answers import CheckAnswers
+from bevel_tui.operations.watch.check_result_store import CheckResultStore
+from bevel_tui.operations.watch.cluster_feed import ClusterFeed, Connect
 from bevel_tui.operations.watch.cluster_matching import (
     WatchedNetwork,
     match_clusters,
@@ -47,17 +48,16 @@ from bevel_tui.operations.watch.cluster_matching import (
     snapshot_names,
 )
 from bevel_tui.operations.watch.last_run import read_last_failure
-from bevel_tui.operations.watch.watch_one_cluster import ClusterFeed, Connect
 from bevel_tui.operations.watch.watched_kinds import API_VERSION, KINDS
 from bevel_tui.plan.build import build
-from bevel_tui.plan.decide.proposal import Planner, remember_plans
+from bevel_tui.plan.decide.proposal import Planner, make_caching_planner
 from bevel_tui.plan.network_facts import build_network_facts, rename_clusters
-from bevel_tui.plan.running.placement import NetworkSite
-from bevel_tui.plan.running.stored_records import NETWORK_KEY, StoredHistory, list_stopped_presets
+from bevel_tui.plan.observed.placement import NetworkSite
+from bevel_tui.plan.observed.stored_records import NETWORK_KEY, StoredHistory, list_stopped_presets
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import MutableObject, get_mutable
-from bevel_tui.records.snapshot import LedgerFigures, ListedVoters, NetworkFacts, Snapshot
+from bevel_tui.records.snapshot import LedgerMetrics, ListedVoters, NetworkFacts, Snapshot
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_or_stop, gather_outcomes, run_tasks, stop_tasks
 
@@ -67,7 +67,7 @@ DEBOUNCE = 0.1
 TICK = 1.0
 AGED = 3.0
 #: seconds to wait for slow clusters before taking the first snapshot without them
-PATIENCE = 4.0
+TIMEOUT_SECONDS = 4.0
 #: concurrent list requests per cluster; each extra connection costs a TLS handshake, and each extra batch a round trip
 _MAX_CONCURRENT_LISTS = 12
 #: timeout in seconds for comparing all clusters with their releases
@@ -101,13 +101,13 @@ class Watching:
     def __init__(self, wanted: WatchScope, *, is_single: bool = False) -> None:
         self.wanted = wanted
         #: a long-running watch does not cache plans, because the cache would grow with every deployment
-        self.planner: Planner = remember_plans() if is_single else build
+        self.planner: Planner = make_caching_planner() if is_single else build
         self._is_single = is_single
         #: one feed per context; several may point to the same cluster
         self.feeds: dict[ContextChoice, ClusterFeed] = {}
-        self.checks = CheckAnswers(time.monotonic)
+        self.checks = CheckResultStore(time.monotonic)
         #: figures from the checks, by network and cluster, and node responses, by network
-        self.ledgers: dict[str, tuple[LedgerFigures, ...]] = {}
+        self.ledgers: dict[str, tuple[LedgerMetrics, ...]] = {}
         self.nodes: dict[str, NodeAnswers] = {}
         #: the voters that each network's ledger reports; only set while its consensus appears to have stopped
         self.voters: dict[str, tuple[ListedVoters, ...]] = {}
@@ -157,10 +157,10 @@ class Watching:
         if not self._is_single:
             self._probers.append(asyncio.create_task(self._compare_forever()))
         if self.wanted.probe is not None:
-            from bevel_tui.operations.watch.checks import ask_nodes_for_ever, probe_for_ever
+            from bevel_tui.operations.watch.checks import probe_forever, query_nodes_forever
 
-            self._probers.append(asyncio.create_task(probe_for_ever(self, self.wanted.probe)))
-            self._probers.append(asyncio.create_task(ask_nodes_for_ever(self)))
+            self._probers.append(asyncio.create_task(probe_forever(self, self.wanted.probe)))
+            self._probers.append(asyncio.create_task(query_nodes_forever(self)))
         for task in self._probers:
             task.add_done_callback(report_task_failure)
 
@@ -211,19 +211,19 @@ class Watching:
                         return True
         return False
 
-    async def read_again(self, within: float) -> None:
+    async def relist_objects(self, within: float) -> None:
         """Relist the objects of all clusters, waiting at most `within` seconds."""
         end_observation()
         async with limit_time(within):
-            await gather_or_stop(*(feed.read_again() for feed in self._list_shown_feeds()))
+            await gather_or_stop(*(feed.relist_objects() for feed in self._list_shown_feeds()))
 
-    async def snapshots(self, *, patience: float = PATIENCE) -> AsyncGenerator[Snapshot, None]:
-        """Yield snapshots indefinitely. Before the first one, wait up to `patience` seconds for slow clusters.
+    async def snapshots(self, *, wait_timeout: float = TIMEOUT_SECONDS) -> AsyncGenerator[Snapshot, None]:
+        """Yield snapshots indefinitely. Before the first one, wait up to `wait_timeout` seconds for slow clusters.
 
         Raises BevelError if `refuse_conflicts` does.
         """
-        async with limit_time(patience):  # this limit also applies during a login
-            await self.settled(patience)
+        async with limit_time(wait_timeout):  # this limit also applies during a login
+            await self.settled(wait_timeout)
         last: Snapshot | None = None
         while True:
             self._changed.clear()
@@ -274,12 +274,12 @@ class Watching:
 
     async def probe(self, network: str | None = None) -> None:
         """Run the reachability checks once for a network, or for all networks if `network` is None."""
-        from bevel_tui.operations.watch.checks import ask_nodes_once, probe_once
+        from bevel_tui.operations.watch.checks import probe_once, query_nodes_once
 
-        await self.settled(PATIENCE)  # the network's recorded state determines which addresses are checked
+        await self.settled(TIMEOUT_SECONDS)  # the network's recorded state determines which addresses are checked
         selected = [running for running in self.running_networks() if network in {None, running.name}]
         await gather_or_stop(
-            *(probe_once(self, one) for one in selected), *(ask_nodes_once(self, one.name) for one in selected)
+            *(probe_once(self, one) for one in selected), *(query_nodes_once(self, one.name) for one in selected)
         )
 
     async def investigate(self, within: float) -> None:
@@ -302,7 +302,7 @@ class Watching:
             await gather_or_stop(*map(partial(self._compare_cluster, self.now()), self._list_shown_feeds()))
 
     async def _compare_forever(self) -> None:
-        await self.settled(PATIENCE)
+        await self.settled(TIMEOUT_SECONDS)
         while True:
             await asyncio.sleep(AGED)  # let the first frame render before comparing
             await self.compare(_COMPARISON_TIMEOUT)
@@ -474,7 +474,7 @@ class Watching:
             self._add_network(visible_network, dump(visible_network))
 
     def _update_preset(self, preset: Network, stored: Network) -> None:
-        deployed = use_access_of(preset, stored)
+        deployed = use_operator_settings(preset, stored)
         if deployed == preset:
             self._followed.add(preset.name)
         current = deployed if preset.name in self._followed else use_recorded_domains(preset, (stored,))
@@ -581,7 +581,7 @@ async def _prefetch_lists(client: CachingClient) -> None:
 
     kinds = [(each.api_version, each.kind, each.place) for each in KINDS if not each.metadata_only]
     lists = starmap(prefetch, [("v1", "ConfigMap", HOME), *kinds, (KUSTOMIZE_API, "Kustomization", None)])
-    await gather_outcomes([simulation_of(client), *lists])
+    await gather_outcomes([read_simulation(client), *lists])
 
 
 def _select_namespaces(facts: NetworkFacts, cluster: str, wanted: frozenset[str]) -> set[str]:
@@ -597,7 +597,7 @@ def _select_namespaces(facts: NetworkFacts, cluster: str, wanted: frozenset[str]
     )
 
 
-def _add_metrics(snapshot: Snapshot, metrics: tuple[LedgerFigures, ...]) -> tuple[LedgerFigures, ...]:
+def _add_metrics(snapshot: Snapshot, metrics: tuple[LedgerMetrics, ...]) -> tuple[LedgerMetrics, ...]:
     """Merge the figures from a snapshot's checks with `metrics`, preferring the metrics where a node has both."""
     by_node = {(one.network, one.organization, one.node, one.channel): one for one in snapshot.ledgers}
     with_metrics = replace(snapshot, ledgers=(*metrics, *snapshot.ledgers))
@@ -650,41 +650,41 @@ async def _read_once(
         await watching.settled(within)
         watching.refuse_conflicts()
         from bevel_tui.operations.watch.checks import examine_once
-        from bevel_tui.operations.watch.network_verdict import read_verdict
+        from bevel_tui.operations.watch.deploy_refusals import read_deploy_refusals
 
         running = watching.running_networks()
         # report data loss in a stopped network only if the user asked for that network
         to_check = watching.networks() if wanted.networks else running
         verdicts, health_results, _ = await gather_or_stop(
-            gather_or_stop(*(read_verdict(watching, network, within) for network in to_check)),
+            gather_or_stop(*(read_deploy_refusals(watching, network, within) for network in to_check)),
             gather_or_stop(*(examine_once(watching, network) for network in running if probe)),
             watching.compare(within),
         )
         if not all(health_results):  # the cause may be a change made after the objects were listed
-            await watching.read_again(5.0)
+            await watching.relist_objects(5.0)
         snapshot = await complete_snapshot(watching)
         failures = [read_last_failure(network.name, watching.names(network.name)) for network in running]
         snapshot = replace(snapshot, checks=(*snapshot.checks, *chain(*verdicts), *filter(None, failures)))
     if not snapshot.clusters:
-        raise nothing_found(watching)
+        raise no_network_found_error(watching)
     return snapshot
 
 
 async def _show_partial_snapshots(watching: Watching, show: Callable[[Snapshot], None] | None) -> None:
     if show is not None:
-        async for snapshot in watching.snapshots(patience=0.5):
+        async for snapshot in watching.snapshots(wait_timeout=0.5):
             show(snapshot)
 
 
 async def complete_snapshot(watching: Watching) -> Snapshot:
     """Read the logs and other evidence for the current problems, then return the watch's snapshot."""
     for feed in watching.feeds.values():
-        await feed.details_read(5.0)
+        await feed.wait_for_details(5.0)
     await watching.investigate(5.0)
     return watching.now()
 
 
-def nothing_found(watching: Watching) -> BevelError:
+def no_network_found_error(watching: Watching) -> BevelError:
     """Return the error for a kubeconfig in which no network was found, with one line of detail per context."""
     lines = tuple(f"{feed.context}: {feed.access.message or feed.silent}" for feed in watching.feeds.values())
     unusable = [feed for feed in watching.feeds.values() if feed.access.state != "ok"]

@@ -12,8 +12,8 @@ from collections.abc import Callable
 from sys import intern
 from typing import NamedTuple
 
-from bevel_tui.plan.running.running_values import FLUX_NAME
-from bevel_tui.plan.running.stored_records import OWED
+from bevel_tui.plan.observed.installed_values import FLUX_NAME
+from bevel_tui.plan.observed.stored_records import OWED
 from bevel_tui.records.argocd import TRACKING
 from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAY_API, GATEWAY_API_ROUTES
 from bevel_tui.records.labels import HOME

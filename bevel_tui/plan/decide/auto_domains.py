@@ -16,8 +16,8 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.recorded_domains import set_undecided_domains, use_recorded_domains
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.running.gateway_service import find_gateway_service
-from bevel_tui.plan.running.running import Running, pair_each
+from bevel_tui.plan.observed.gateway_service import find_gateway_service
+from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
 from bevel_tui.plan.step_queries import add_needed_ids, map_needs
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.reachability.gateway_addresses import (
@@ -42,15 +42,19 @@ def find_undecided(plan: Plan) -> tuple[str, ...]:
 
 
 def decide_domains(
-    network: Network, plan: Plan, running: Running, past: PermanentFacts | None, allowed: Container[str] = ()
+    network: Network,
+    plan: Plan,
+    running: ObservedState,
+    recorded_state: PermanentFacts | None,
+    allowed: Container[str] = (),
 ) -> Network:
     """Return the network with every domain filled in that can be determined now, or the same object if none can.
 
     `allowed` holds the ``--allow-destructive`` values. Raise BevelError(GATEWAY_ADDRESS) if a gateway's address cannot
     be embedded in a hostname.
     """
-    if past is not None:
-        network = use_recorded_domains(network, (past.founding, past.applied), allowed)
+    if recorded_state is not None:
+        network = use_recorded_domains(network, (recorded_state.founding, recorded_state.applied), allowed)
     with_domain = {step.cluster for step in plan.steps if isinstance(step, DnsStep)} & running.clusters.keys()
     undecided = {name for name in with_domain if address_names.is_placeholder(network.cluster(name).domain)}
     gateways = _list_gateways(plan.steps, undecided)
@@ -141,7 +145,7 @@ def select_gateway_steps(steps: tuple[Step, ...], clusters: tuple[str, ...]) -> 
     return tuple(step for step in steps if step.id in needed_ids)
 
 
-def judge_missing_addresses(proposal: Proposal) -> Proposal:
+def check_missing_addresses(proposal: Proposal) -> Proposal:
     """Reject the proposal if it needs the address of a gateway that another operator installs."""
     gateways = _list_gateways(proposal.plan.steps, find_undecided(proposal.plan))
     foreign = [step.cluster for step in gateways if not step.managed]

@@ -10,7 +10,7 @@ from collections.abc import Iterable
 
 from bevel_tui.plan.decide.obstacle import make_problem
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, apply_to_each
 from bevel_tui.platforms.common.service_names import SETTING, has_short_names
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
@@ -34,7 +34,7 @@ _SERVE_BOTH = (
 _USE_SHORT_NAMES = f"Set `platform.{SETTING}: short` in the preset."
 
 
-def find_other_domain(running: Running, cluster: str) -> str | None:
+def find_other_domain(running: ObservedState, cluster: str) -> str | None:
     """Return the cluster's domain if its DNS does not serve ``cluster.local``.
 
     Return None if it does, or if this cannot be determined.
@@ -50,7 +50,7 @@ def find_other_domain(running: Running, cluster: str) -> str | None:
     return next(iter(list_cluster_domains(configuration)), None)
 
 
-def judge_cluster_domain(proposal: Proposal, cluster: str, changing: Iterable[ReleaseStep]) -> list[Problem]:
+def check_cluster_domain(proposal: Proposal, cluster: str, changing: Iterable[ReleaseStep]) -> list[Problem]:
     """Return an obstacle if the DNS names of the changing releases would not resolve in the cluster."""
     network = proposal.network
     releases = [step for step in changing if step.organization]
@@ -70,7 +70,7 @@ def judge_cluster_domain(proposal: Proposal, cluster: str, changing: Iterable[Re
     return [problem.at_step(cluster, releases[0].id)]
 
 
-def refuse_restore_to_other_domain(network: Network, running: Running, cluster: str) -> None:
+def refuse_restore_to_other_domain(network: Network, running: ObservedState, cluster: str) -> None:
     """Raise BevelError(NOT_ADMITTED) if a network's stored DNS names would not resolve in the target cluster."""
     stored_in = _find_stored_names(network, cluster)
     if stored_in and (domain := find_other_domain(running, cluster)):

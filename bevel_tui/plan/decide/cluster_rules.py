@@ -13,10 +13,10 @@ from bevel_tui.plan.decide.lost_keys import has_keys
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps
 from bevel_tui.plan.decide.placement_rules import list_misplacements
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.observed import cluster_identities, fingerprints, stored_records
+from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
+from bevel_tui.plan.observed.questions import FormerCluster
 from bevel_tui.plan.removal_order import cluster_of
-from bevel_tui.plan.running import cluster_identities, fingerprints, stored_records
-from bevel_tui.plan.running.questions import FormerCluster
-from bevel_tui.plan.running.running import Running, pair_each
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect
@@ -83,14 +83,14 @@ def _identify_ledger(network: Network) -> dict[str, object]:
 def _has_unverified_data(proposal: Proposal, cluster: str) -> bool:
     """Return whether a cluster with an unexpected UID holds keys that cannot be verified as this network's."""
     running = proposal.running
-    past = proposal.former_state
+    recorded_state = proposal.former_state
     if (
-        past is None or running.records_in(cluster).founding
+        recorded_state is None or running.records_in(cluster).founding
     ):  # these records already agree with those in the other clusters
         return False
     return any(
-        _is_unverified(proposal, past.applied, org)
-        for org in running.select_own(past.applied)
+        _is_unverified(proposal, recorded_state.applied, org)
+        for org in running.select_own(recorded_state.applied)
         if org.cluster == cluster
     )
 
@@ -98,7 +98,7 @@ def _has_unverified_data(proposal: Proposal, cluster: str) -> bool:
 def _is_unverified(proposal: Proposal, applied: Network, organization: Organization) -> bool:
     name = organization.name
     cluster = organization.cluster
-    keys = stored_records.recall_fingerprints(proposal.running.records).get(name, {})
+    keys = stored_records.load_recorded_fingerprints(proposal.running.records).get(name, {})
     if keys and any((user.name, user.cluster) == (name, cluster) for user in proposal.data_users):
         return False  # `network_state` compares these keys and offers an override
     namespace = proposal.running.namespace(cluster, namespace_of(applied, organization))
@@ -106,19 +106,21 @@ def _is_unverified(proposal: Proposal, applied: Network, organization: Organizat
 
 
 def list_renamed_clusters(
-    network: Network, steps: Sequence[Step], past: PermanentFacts, running: Running
+    network: Network, steps: Sequence[Step], recorded_state: PermanentFacts, running: ObservedState
 ) -> list[Effect]:
     """Return an effect for each cluster that the preset appears to rename.
 
     A new cluster counts as renamed if it has the UID or the restored keys of a cluster that the preset has dropped.
     """
-    previous_names = {cluster.name for cluster in past.applied.clusters}
+    previous_names = {cluster.name for cluster in recorded_state.applied.clusters}
     dropped = previous_names - {cluster.name for cluster in network.clusters}
     added = running.clusters.keys() - previous_names
     if not dropped or not added:
         return []
     renamed = _match_identities(running, added, dropped)
-    dropped_cluster_by_org = {org.name: org.cluster for org in past.applied.organizations if org.cluster in dropped}
+    dropped_cluster_by_org = {
+        org.name: org.cluster for org in recorded_state.applied.organizations if org.cluster in dropped
+    }
     for org in running.select_own(network):
         if (
             org.cluster in added
@@ -129,26 +131,26 @@ def list_renamed_clusters(
     return [Effect(action="rename-cluster", cluster=name, words={"former": renamed[name]}) for name in sorted(renamed)]
 
 
-def _match_identities(running: Running, added: Collection[str], dropped: Collection[str]) -> dict[str, str]:
+def _match_identities(running: ObservedState, added: Collection[str], dropped: Collection[str]) -> dict[str, str]:
     """Map each added cluster that has the UID of a dropped cluster to that cluster's name."""
     recorded = {uid: name for name, uid in running.placement.uids.items() if name in dropped}
     return {name: recorded[uid] for name, uid in running.identities.items() if name in added and uid in recorded}
 
 
-def _has_restored_keys(network: Network, org: Organization, steps: Sequence[Step], running: Running) -> bool:
+def _has_restored_keys(network: Network, org: Organization, steps: Sequence[Step], running: ObservedState) -> bool:
     stored = running.records[org.cluster]
     is_moving = stored.inventory and not stored.inventory_backup  # an interrupted move
     return not is_moving and has_keys(running.namespace(org.cluster, namespace_of(network, org)), org.name, steps)
 
 
-def require_former_clusters(proposal: Proposal, past: PermanentFacts, removals: RemovalSteps) -> None:
+def require_former_clusters(proposal: Proposal, recorded_state: PermanentFacts, removals: RemovalSteps) -> None:
     """Raise BevelError if a cluster that the preset has dropped is unreachable but still has steps to remove."""
     running = proposal.running
     names = {cluster_of(step) for step in removals.steps} - running.clusters.keys() - set(proposal.command.forgotten)
 
     def find_failure(name: str) -> BevelError | None:
         try:
-            return running.answer(FormerCluster(name, past.applied))
+            return running.answer(FormerCluster(name, recorded_state.applied))
         except BevelError as error:
             return error
 

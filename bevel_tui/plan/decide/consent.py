@@ -8,7 +8,7 @@ that restarts the same nodes.
 from __future__ import annotations
 
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running import stored_records
+from bevel_tui.plan.observed import stored_records
 from bevel_tui.records.effects import Effect, ShownEffects
 from bevel_tui.records.errors import BevelError, Code
 

@@ -27,12 +27,12 @@ from bevel_tui.plan.decide.listener_names import name_listeners
 from bevel_tui.plan.decide.node_ports import compare_shared_gateways
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.removals import describe_staying_releases
-from bevel_tui.plan.decide.root_owned_volumes import warn_of_root_owned_volumes
-from bevel_tui.plan.decide.single_node_clusters import lift_budgets
+from bevel_tui.plan.decide.root_owned_volumes import warn_about_root_owned_volumes
+from bevel_tui.plan.decide.single_node_clusters import relax_budgets
 from bevel_tui.plan.decide.unrecorded_nodes import list_forgotten_nodes
+from bevel_tui.plan.observed import stored_records
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState
 from bevel_tui.plan.removal_order import removal_order
-from bevel_tui.plan.running import stored_records
-from bevel_tui.plan.running.running import Forbidden, Running
 from bevel_tui.plan.step_queries import locate_release, select_releases
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
@@ -40,7 +40,7 @@ from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import ReleaseStep, Step
 
 
-def decide(network: Network, running: Running, command: Command) -> Proposal:
+def decide(network: Network, running: ObservedState, command: Command) -> Proposal:
     """Return a proposal that describes what the command would do.
 
     `running` is the result of `observe` for the same command. Raise BevelError if no plan can be built because the
@@ -61,7 +61,7 @@ def decide(network: Network, running: Running, command: Command) -> Proposal:
     if goal.changes_releases and not proposal.refusals:
         return _decide_destroy(proposal)
     if goal.uses_data:
-        return proposal.judge(network_state.list_state_effects(proposal))
+        return proposal.evaluate(network_state.list_state_effects(proposal))
     return proposal
 
 
@@ -100,17 +100,19 @@ def _list_releases(steps: Iterable[Step]) -> set[tuple[str, str, str]]:
 
 def _check_clusters(proposal: Proposal) -> Proposal:
     """Refuse clusters that are not the recorded ones, including clusters that only the last deployment used."""
-    past = proposal.former_state
+    recorded_state = proposal.former_state
     renamed = []
-    if past is not None:
-        renamed = cluster_rules.list_renamed_clusters(proposal.network, proposal.plan.steps, past, proposal.running)
+    if recorded_state is not None:
+        renamed = cluster_rules.list_renamed_clusters(
+            proposal.network, proposal.plan.steps, recorded_state, proposal.running
+        )
         if not renamed and proposal.command.goal.changes_releases:
-            cluster_rules.require_former_clusters(proposal, past, proposal.removals)
-    return proposal.judge([*renamed, *list_wrong_clusters(proposal)])
+            cluster_rules.require_former_clusters(proposal, recorded_state, proposal.removals)
+    return proposal.evaluate([*renamed, *list_wrong_clusters(proposal)])
 
 
 def _decide_deployment(proposal: Proposal) -> Proposal:
-    proposal = name_listeners(lift_budgets(proposal))
+    proposal = name_listeners(relax_budgets(proposal))
     proposal = replace(proposal, effects=(*proposal.effects, *remaining_organizations.list_lasting_stops(proposal)))
     present = removals.select_present(proposal, proposal.removals.steps, purge=True)
     effects = [
@@ -127,11 +129,11 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
         proposal,
         existing_ids=frozenset(step.id for step in proposal.former_steps if _is_existing(proposal.running, step)),
         removed=tuple(step for step in present if step.id not in kept_ids),
-        notices=(*proposal.notices, *warn_of_root_owned_volumes(proposal)),
+        notices=(*proposal.notices, *warn_about_root_owned_volumes(proposal)),
     )
 
 
-def _is_existing(running: Running, step: Step) -> bool:
+def _is_existing(running: ObservedState, step: Step) -> bool:
     """Return whether a step's result already exists.
 
     This is only used for display, so it triggers no extra reads: any step other than a ledger release is assumed to
@@ -146,7 +148,7 @@ def _decide_destroy(proposal: Proposal) -> Proposal:
     present = removals.select_present(proposal, removal_order(proposal.all_steps), purge=proposal.command.purge)
     other_ledger = cluster_rules.list_other_ledger(proposal)
     if other_ledger:
-        return proposal.judge(other_ledger)
+        return proposal.evaluate(other_ledger)
     effects = (*removals.list_unnamed(proposal, present), *remaining_organizations.list_departure_effects(proposal))
     proposal = _apply_loss_gate(
         replace(proposal, effects=effects), [*effects, *removals.list_for_destroy(proposal, present)]
@@ -162,13 +164,13 @@ def _decide_destroy(proposal: Proposal) -> Proposal:
 
 
 def _apply_loss_gate(proposal: Proposal, effects: Sequence[Effect]) -> Proposal:
-    proposal = proposal.judge(effects)
+    proposal = proposal.evaluate(effects)
     if proposal.error is not None:
         return proposal
     return replace(proposal, permit=loss_gate.issue_permit(effects, proposal.command.allowed))
 
 
-def decide_operation(network: Network, running: Running, command: Command) -> Proposal:
+def decide_operation(network: Network, running: ObservedState, command: Command) -> Proposal:
     """Run `decide` for a command that changes no gateway and whose user may have limited permissions.
 
     A backup must be possible even when a deployment is not. If the records cannot be read or planned, fall back to the
@@ -186,5 +188,5 @@ def decide_operation(network: Network, running: Running, command: Command) -> Pr
         network = resolve_defaults(network, applied)
         proposal = Proposal(command=command, running=running, network=network, plan=command.planner(network, None))
     with contextlib.suppress(Forbidden):
-        return proposal.judge(list_wrong_clusters(proposal) if command.goal.uses_clusters else ())
+        return proposal.evaluate(list_wrong_clusters(proposal) if command.goal.uses_clusters else ())
     return proposal

@@ -12,12 +12,12 @@ from dataclasses import replace
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide import loss_gate, removals
 from bevel_tui.plan.decide.other_networks import find_other_networks
-from bevel_tui.plan.decide.placement_rules import list_running_nodes, write_stop_command
+from bevel_tui.plan.decide.placement_rules import format_stop_command, list_running_nodes
 from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.observed import stored_records
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind
+from bevel_tui.plan.observed.placement import NetworkSite, Standing, find_standing
 from bevel_tui.plan.removal_order import cluster_of, removal_order
-from bevel_tui.plan.running import stored_records
-from bevel_tui.plan.running.placement import NetworkSite, Standing, find_standing
-from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.step_ids import external_dns_id
@@ -30,7 +30,9 @@ from bevel_tui.records.text.shell import kubectl, quoted
 _SNAPSHOT_API = "snapshot.storage.k8s.io/v1"
 
 
-def decide_cleanup(network: Network, others: Sequence[NetworkSite], command: Command, running: Running) -> Proposal:
+def decide_cleanup(
+    network: Network, others: Sequence[NetworkSite], command: Command, running: ObservedState
+) -> Proposal:
     """Return a proposal to remove the network from the only cluster in `running`.
 
     `others` holds the network's records in all other contexts. Raise BevelError if the cluster may be live, or if the
@@ -41,10 +43,10 @@ def decide_cleanup(network: Network, others: Sequence[NetworkSite], command: Com
     _refuse_live_cluster(site, others, command)
     _refuse_running_nodes(network, site, running, command)
     try:
-        past = stored_records.parse_founding(site.history.founding) if site.history.founding else None
+        recorded_state = stored_records.parse_founding(site.history.founding) if site.history.founding else None
     except stored_records.UNREADABLE as error:
         raise stored_records.describe_unreadable(network.name, error) from None
-    plan = command.planner(network, past and replace(past, applied=network))
+    plan = command.planner(network, recorded_state and replace(recorded_state, applied=network))
     steps = tuple(step for step in plan.steps if cluster_of(step) == cluster and not isinstance(step, DnsStep))
     shared = find_other_networks(running, command.planner)
     proposal = Proposal(
@@ -54,7 +56,7 @@ def decide_cleanup(network: Network, others: Sequence[NetworkSite], command: Com
     order = removal_order(proposal.plan.steps)
     present = removals.select_present(proposal, order, purge=True)
     effects = removals.list_for_destroy(proposal, present)
-    proposal = replace(proposal.judge(effects), permit=loss_gate.issue_permit(effects), removed=present)
+    proposal = replace(proposal.evaluate(effects), permit=loss_gate.issue_permit(effects), removed=present)
     staying = (*removals.describe_staying_releases(proposal, order), *loss_gate.describe_kept(proposal.refusals))
     return replace(proposal, staying=(*proposal.staying, *staying))
 
@@ -79,14 +81,14 @@ def _refuse_live_cluster(site: NetworkSite, others: Sequence[NetworkSite], comma
     )
 
 
-def _refuse_running_nodes(network: Network, site: NetworkSite, running: Running, command: Command) -> None:
+def _refuse_running_nodes(network: Network, site: NetworkSite, running: ObservedState, command: Command) -> None:
     namespaces = [namespace_of(network, org) for org in network.organizations if org.cluster == site.cluster]
     nodes = {} if _is_overridden(site, command) else list_running_nodes(running, site.cluster, namespaces)
     if nodes:
         raise BevelError(
             Code.DESTRUCTIVE,
             f"Nodes of network {site.network} are still running in context {quoted(site.context)}. Nothing was changed.",
-            remedy=f"If the network no longer needs them, stop them first: {write_stop_command(site, nodes)}",
+            remedy=f"If the network no longer needs them, stop them first: {format_stop_command(site, nodes)}",
         )
 
 
@@ -120,7 +122,7 @@ def _protect_dns_records(proposal: Proposal, cluster: str) -> Proposal:
     )
 
 
-def _refuse_route_watchers(controllers: Sequence[ExternalDnsController], running: Running, cluster: str) -> None:
+def _refuse_route_watchers(controllers: Sequence[ExternalDnsController], running: ObservedState, cluster: str) -> None:
     """Raise BevelError if an external-dns instance would delete the DNS records of the removed routes.
 
     The routes belong to the nodes' releases, so they cannot be kept.
@@ -147,7 +149,7 @@ def _protect_snapshots(proposal: Proposal, cluster: str) -> Proposal:
     return proposal
 
 
-def _has_deletable_snapshots(running: Running, cluster: str, namespace: str | None) -> bool:
+def _has_deletable_snapshots(running: ObservedState, cluster: str, namespace: str | None) -> bool:
     try:
         snapshots = running.list(cluster, _SNAPSHOT_API, "VolumeSnapshot", namespace)
         names = [KubeObject(snapshot).status.text("boundVolumeSnapshotContentName") for snapshot in snapshots]

@@ -5,20 +5,20 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from bevel_tui.plan.decide.auto_domains import judge_missing_addresses
-from bevel_tui.plan.decide.effects.step_effects import judge_step_effects
-from bevel_tui.plan.decide.node_ports import judge_node_ports
+from bevel_tui.plan.decide.auto_domains import check_missing_addresses
+from bevel_tui.plan.decide.effects.step_effects import add_step_effects
+from bevel_tui.plan.decide.node_ports import check_gateway_node_ports
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.steps.admission import judge_obstacles
-from bevel_tui.plan.decide.steps.external_dns_credentials import judge_credentials
-from bevel_tui.plan.decide.steps.foreign_releases import judge_replacements
+from bevel_tui.plan.decide.steps.admission import check_admission
+from bevel_tui.plan.decide.steps.external_dns_credentials import check_dns_credentials
+from bevel_tui.plan.decide.steps.foreign_releases import check_foreign_releases
 from bevel_tui.plan.decide.steps.lost_objects import list_repairs
 from bevel_tui.plan.decide.steps.object_actions import list_terminating
-from bevel_tui.plan.decide.steps.permissions import judge_permissions
+from bevel_tui.plan.decide.steps.permissions import check_deploy_permissions
 from bevel_tui.plan.decide.steps.returning_nodes import plan_returns
 from bevel_tui.plan.decide.steps.revocations import plan_revocations
 from bevel_tui.plan.decide.steps.step_actions import add_decisions
-from bevel_tui.plan.running.running import NotObserved
+from bevel_tui.plan.observed.observed_state import NotObserved
 from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.permit import Permit
 
@@ -39,11 +39,11 @@ def decide_steps(proposal: Proposal) -> Proposal:
             return replace(proposal, terminating=tuple(terminating))
     rules: list[Rule] = [add_decisions, _warn_about_skipped]
     if not any(refusal.is_about_state for refusal in proposal.refusals):
-        rules += [plan_returns, judge_replacements]
+        rules += [plan_returns, check_foreign_releases]
         if command.plan is None:  # a plan supplied by the caller has no recorded state to compare with
-            rules += [judge_step_effects, plan_revocations]
-    reviews: list[Rule] = [judge_permissions, judge_missing_addresses] if command.scope == "execution" else []
-    reviews += [judge_node_ports, judge_credentials, judge_obstacles, _add_repairs]
+            rules += [add_step_effects, plan_revocations]
+    reviews: list[Rule] = [check_deploy_permissions, check_missing_addresses] if command.scope == "execution" else []
+    reviews += [check_gateway_node_ports, check_dns_credentials, check_admission, _add_repairs]
     return _apply_rules(proposal, [*rules, *map(_skip_if_refused, reviews), _finish])
 
 

@@ -93,7 +93,7 @@ class LostResults:
 
 
 @dataclass(frozen=True, slots=True)
-class ForgetfulNodes:
+class OrderersWithLostBlocks:
     """Ordering nodes that have lost blocks, and the nodes that have not.
 
     The `returning` nodes have lost blocks, and the `crashed` ones among them have exited because of it. The `others`
@@ -114,5 +114,5 @@ class ReturningNodes:
     #: the nodes that have the ledger, and their latest block
     holders: tuple[ReleaseStep, ...] = ()
     height: int = 0
-    forgetful: ForgetfulNodes | None = None
+    forgetful: OrderersWithLostBlocks | None = None
     lost: LostResults = field(default_factory=LostResults)

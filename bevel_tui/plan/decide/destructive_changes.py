@@ -30,7 +30,7 @@ def is_harmless(step: Step) -> bool:
     return not list_rendered(step, "StatefulSet", "PersistentVolumeClaim") and not step.produces
 
 
-def begins_new_ledger(effects: Iterable[Effect]) -> bool:
+def starts_new_ledger(effects: Iterable[Effect]) -> bool:
     """Return whether the deployment replaces the ledger, which removes all organizations.
 
     In that case, allowing the new genesis also allows their data to be deleted.

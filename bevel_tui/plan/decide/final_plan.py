@@ -13,33 +13,33 @@ from functools import partial
 
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.membership import needs_ledger_lists
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.network.rpc_effects import list_rpc_effects
 from bevel_tui.plan.build import refuse_new_network
 from bevel_tui.plan.decide import auto_domains, cluster_rules, lost_keys
-from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, list_moved
+from bevel_tui.plan.decide.destructive_changes import list_moved, starts_new_ledger
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, find_removal_steps, list_added_steps
 from bevel_tui.plan.decide.other_networks import find_other_networks
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.single_node_clusters import choose_small_sizes
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.ownership import select_reachable
-from bevel_tui.plan.running import stored_records
-from bevel_tui.plan.running.ledger_members import find_ledger_lists
-from bevel_tui.plan.running.other_clusters import find_newer_records
-from bevel_tui.plan.running.past import (
-    correct_by_nodes,
-    presume_defaults,
-    presume_exposure,
-    recall_past,
+from bevel_tui.plan.observed import stored_records
+from bevel_tui.plan.observed.ledger_members import find_ledger_lists
+from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, apply_to_each
+from bevel_tui.plan.observed.other_clusters import find_newer_records
+from bevel_tui.plan.observed.questions import ChainHeight
+from bevel_tui.plan.observed.recorded_state_loader import (
+    infer_defaults,
+    infer_exposure,
+    load_recorded_state,
     resolve_recorded,
-    settle_past,
+    update_from_live_nodes,
+    update_step_progress,
 )
-from bevel_tui.plan.running.questions import ChainHeight
-from bevel_tui.plan.running.running import NoAnswer, Running, apply_to_each
+from bevel_tui.plan.ownership import select_reachable
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.plan.unapplied_changes import list_unapplied_changes
 from bevel_tui.platforms.common.organizations import founder
@@ -55,72 +55,87 @@ _NEW_LEDGER = "the ledger starts over from its genesis"
 _ALLOWED_LEDGER = "you have allowed a new ledger. Without --allow-destructive genesis, bevel-tui would keep the ledger and apply this change to it"
 
 
-def plan_command(preset: Network, running: Running, command: Command) -> Proposal:
+def plan_command(preset: Network, running: ObservedState, command: Command) -> Proposal:
     """Return a proposal with the plan, its effects and its removals, before any refusals are evaluated.
 
     Raise BevelError if no plan can be built.
     """
     if command.goal.runs_preset:
         cluster_rules.refuse_forgotten_clusters(preset, command.forgotten)
-    past = recall_past(preset, running, find_newer_records(preset, running) if command.goal.runs_preset else ())
+    recorded_state = load_recorded_state(
+        preset, running, find_newer_records(preset, running) if command.goal.runs_preset else ()
+    )
     # while a run is replacing the ledger, the nodes still belong to the previous one
-    if past is not None and command.goal.changes_releases and _find_attempted_network(running, past) is None:
-        past = correct_by_nodes(past, running)
-    network, plan = _plan_provisionally(preset, past, running, command)
+    if (
+        recorded_state is not None
+        and command.goal.changes_releases
+        and _find_attempted_network(running, recorded_state) is None
+    ):
+        recorded_state = update_from_live_nodes(recorded_state, running)
+    network, plan = _plan_provisionally(preset, recorded_state, running, command)
     shared = find_other_networks(running, command.planner)
     proposal = Proposal(command=command, running=running, network=network, plan=plan, shared=shared)
-    if past is None:
-        proposal, past = _infer_recorded_state(proposal, preset)
-    if past is None:
+    if recorded_state is None:
+        proposal, recorded_state = _infer_recorded_state(proposal, preset)
+    if recorded_state is None:
         return _plan_new_network(proposal)
     if command.goal.runs_preset:
-        proposal = replace(proposal, notices=tuple(_report_retained_settings(preset, proposal.network, past)))
-    return _plan_existing_network(proposal, past)
+        proposal = replace(proposal, notices=tuple(_report_retained_settings(preset, proposal.network, recorded_state)))
+    return _plan_existing_network(proposal, recorded_state)
 
 
-def plan_recorded(preset: Network, command: Command, running: Running) -> Plan:
+def plan_recorded(preset: Network, command: Command, running: ObservedState) -> Plan:
     """Return the plan of the last deployment, or the preset's plan for a new network.
 
     `decide` needs this plan anyway, so it costs nothing extra. Raise BevelError if it cannot be built.
     """
     if command.plan is not None:
         return command.plan
-    past = recall_past(preset, running)
-    return command.planner(preset, None) if past is None else _plan_applied(command, past)
+    recorded_state = load_recorded_state(preset, running)
+    return command.planner(preset, None) if recorded_state is None else _plan_applied(command, recorded_state)
 
 
-def _plan_provisionally(preset: Network, past: Past | None, running: Running, command: Command) -> tuple[Network, Plan]:
+def _plan_provisionally(
+    preset: Network, recorded_state: RecordedState | None, running: ObservedState, command: Command
+) -> tuple[Network, Plan]:
     """Return the preset with its defaults and domains filled in, and a provisional plan for the rules to refine."""
-    network = resolve_recorded(preset, past, running)
-    if past is not None and _is_unchanged(network, past, running, command):
-        return use_recorded_domains(network, (past.applied,), command.allowed), _plan_applied(command, past)
+    network = resolve_recorded(preset, recorded_state, running)
+    if recorded_state is not None and _is_unchanged(network, recorded_state, running, command):
+        return use_recorded_domains(network, (recorded_state.applied,), command.allowed), _plan_applied(
+            command, recorded_state
+        )
     plan = command.planner(preset, None)
-    decided = auto_domains.decide_domains(network, plan, running, past, command.allowed)
-    if decided is not network or (past is None and network != resolve_defaults(preset)):
+    decided = auto_domains.decide_domains(network, plan, running, recorded_state, command.allowed)
+    if decided is not network or (recorded_state is None and network != resolve_defaults(preset)):
         return decided, command.planner(decided, None)
     return network, plan
 
 
-def _is_unchanged(network: Network, past: Past, running: Running, command: Command) -> bool:
+def _is_unchanged(network: Network, recorded_state: RecordedState, running: ObservedState, command: Command) -> bool:
     """Return whether the last deployment used this same network and has finished.
 
     If not, `lost_keys` needs the preset's own plan.
     """
     is_restored = any(stored.is_restored for stored in running.records.values())
-    if is_restored or not running.has_inventory or running.pending_checks or past.applied.has_undecided_domains:
+    if (
+        is_restored
+        or not running.has_inventory
+        or running.pending_checks
+        or recorded_state.applied.has_undecided_domains
+    ):
         return False
-    return use_recorded_domains(network, (past.applied,), command.allowed) == past.applied
+    return use_recorded_domains(network, (recorded_state.applied,), command.allowed) == recorded_state.applied
 
 
-def _report_retained_settings(preset: Network, network: Network, past: Past) -> Iterator[Notice]:
+def _report_retained_settings(preset: Network, network: Network, recorded_state: RecordedState) -> Iterator[Notice]:
     """Yield a notice for each omitted setting that keeps its value from an earlier preset.
 
     Users might otherwise assume that deleting the line reverted the setting.
     """
     record = platform(preset.platform.type)
-    if preset.earlier_settings is not None or preset.platform.type != past.founding.platform.type:
+    if preset.earlier_settings is not None or preset.platform.type != recorded_state.founding.platform.type:
         return  # a built-in preset has not been edited
-    without_edits = {name: getattr(past.founding.platform, name) for name in record.new_settings(preset)}
+    without_edits = {name: getattr(recorded_state.founding.platform, name) for name in record.new_settings(preset)}
     without_edits |= {name: getattr(preset.platform, name) for name in record.kept_settings}
     for name, plain_value in without_edits.items():
         value = getattr(network.platform, name)
@@ -129,21 +144,21 @@ def _report_retained_settings(preset: Network, network: Network, past: Past) -> 
             yield Notice(text=text, code=SETTING_KEPT)
 
 
-def _infer_recorded_state(proposal: Proposal, preset: Network) -> tuple[Proposal, Past | None]:
+def _infer_recorded_state(proposal: Proposal, preset: Network) -> tuple[Proposal, RecordedState | None]:
     """Infer the recorded state of a network whose records are lost, if its data or releases show it was deployed."""
     running = proposal.running
     created = lost_keys.find_unrecorded(proposal)
     has_bevel_defaults = preset.defaults is None and lost_keys.has_unrecorded_bevel_defaults(proposal.network, running)
     is_running = bool(created or has_bevel_defaults)
     stated = preset.model_copy(update={"clusters": proposal.network.clusters})
-    network = presume_defaults(stated, running) if is_running else proposal.network
-    presumed = replace(Past.of(network, proposal.shared.taken()), created=created)
-    past = correct_by_nodes(presumed, running) if proposal.command.goal.changes_releases else presumed
-    if past is not presumed:
-        network = resolve_defaults(stated, past.deployed, past.founding)
+    network = infer_defaults(stated, running) if is_running else proposal.network
+    presumed = replace(RecordedState.of(network, proposal.shared.taken()), created=created)
+    recorded_state = update_from_live_nodes(presumed, running) if proposal.command.goal.changes_releases else presumed
+    if recorded_state is not presumed:
+        network = resolve_defaults(stated, recorded_state.deployed, recorded_state.founding)
     elif not is_running:
         return proposal, None
-    return replace(proposal, network=network), presume_exposure(past, running)
+    return replace(proposal, network=network), infer_exposure(recorded_state, running)
 
 
 def _plan_new_network(proposal: Proposal) -> Proposal:
@@ -158,77 +173,83 @@ def _plan_new_network(proposal: Proposal) -> Proposal:
         proposal = choose_small_sizes(proposal)
         refuse_new_network(proposal.network, has_own_charts=command.has_own_charts)
     taken_ports = proposal.shared.taken()
-    new_record = Past.of(proposal.network, taken_ports)
+    new_record = RecordedState.of(proposal.network, taken_ports)
     # a new network is only replanned if other networks use its ports, or if its platform plans from the recorded state
     is_changed = any(taken_ports.values()) or new_record.ledger is not None
     plan = command.planner(proposal.network, new_record) if is_changed else proposal.plan
     return replace(proposal, plan=plan, new_record=new_record, effects=tuple(list_rpc_effects(None, proposal.network)))
 
 
-def _plan_existing_network(proposal: Proposal, past: Past) -> Proposal:
+def _plan_existing_network(proposal: Proposal, recorded_state: RecordedState) -> Proposal:
     """Plan the changes relative to the recorded state, and determine what they remove."""
     command = proposal.command
     running = proposal.running
-    attempted = _find_attempted_network(running, past)
-    recorded = replace(past, applied=attempted or past.applied)
+    attempted = _find_attempted_network(running, recorded_state)
+    recorded = replace(recorded_state, applied=attempted or recorded_state.applied)
     recorded_steps = _plan_applied(command, recorded).steps
     if recorded.is_begun:
-        past = replace(settle_past(recorded, recorded_steps, running), applied=past.applied)
-    former_steps = recorded_steps if attempted is None else _plan_applied(command, past).steps
+        recorded_state = replace(
+            update_step_progress(recorded, recorded_steps, running), applied=recorded_state.applied
+        )
+    former_steps = recorded_steps if attempted is None else _plan_applied(command, recorded_state).steps
     if command.goal.uses_data and attempted is None:
-        past = replace(past, created=past.created | lost_keys.find_bound_by_genesis(proposal, past))
+        recorded_state = replace(
+            recorded_state, created=recorded_state.created | lost_keys.find_bound_by_genesis(proposal, recorded_state)
+        )
     if command.goal.runs_preset:
-        read_height = partial(running.answer, ChainHeight(past.deployed, former_steps))
-        past = past.observe(proposal.network, running.time, running.get_if_connected, read_height)
-        past = replace(past, leaving=_find_leaving_signers(proposal, past, former_steps))
-        proposal, past = _add_ledger_lists(proposal, past, former_steps)
+        read_height = partial(running.answer, ChainHeight(recorded_state.deployed, former_steps))
+        recorded_state = recorded_state.observe(proposal.network, running.time, running.get_if_connected, read_height)
+        recorded_state = replace(recorded_state, leaving=_find_leaving_signers(proposal, recorded_state, former_steps))
+        proposal, recorded_state = _add_ledger_lists(proposal, recorded_state, former_steps)
     proposal = replace(
         proposal,
-        former_record=past,
+        former_record=recorded_state,
         former_steps=cluster_rules.exclude_clusters(former_steps, command.forgotten),
-        losses=lost_keys.find_losses(proposal, past, former_steps) if command.goal.uses_data else (),
+        losses=lost_keys.find_losses(proposal, recorded_state, former_steps) if command.goal.uses_data else (),
         was_deployed=command.goal.runs_preset and lost_keys.is_deployed(running, former_steps),
     )
-    proposal = _plan_next_state(replace(proposal, effects=_list_effects(proposal, past)), past)
+    proposal = _plan_next_state(replace(proposal, effects=_list_effects(proposal, recorded_state)), recorded_state)
     tried_steps = tuple(select_reachable(list_added_steps(former_steps, recorded_steps), running.clusters))
     return replace(proposal, tried_steps=tried_steps, removals=_find_removals(proposal, (*former_steps, *tried_steps)))
 
 
-def _add_ledger_lists(proposal: Proposal, past: Past, former_steps: tuple[Step, ...]) -> tuple[Proposal, Past]:
+def _add_ledger_lists(
+    proposal: Proposal, recorded_state: RecordedState, former_steps: tuple[Step, ...]
+) -> tuple[Proposal, RecordedState]:
     """Add the ledger's own member lists to the recorded state if the change depends on them.
 
     If the ledger does not respond, add a notice to the proposal instead.
     """
-    if past.is_complete and proposal.network == past.applied:
-        return proposal, past
-    effects = list_effects(past, proposal.network)
+    if recorded_state.is_complete and proposal.network == recorded_state.applied:
+        return proposal, recorded_state
+    effects = list_effects(recorded_state, proposal.network)
     moved = list_moved(effects)
     ends_ledger = any(effect.kind in {"found", "never"} and effect.path for effect in effects)
-    if ends_ledger or not needs_ledger_lists(past, proposal.network, moved):
-        return proposal, past
+    if ends_ledger or not needs_ledger_lists(recorded_state, proposal.network, moved):
+        return proposal, recorded_state
     try:
-        listed = find_ledger_lists(proposal.running, past, replace(proposal.plan, steps=former_steps))
+        listed = find_ledger_lists(proposal.running, recorded_state, replace(proposal.plan, steps=former_steps))
     except NoAnswer as error:
         text = f"{error.message} bevel-tui counts the members from its records, which don't include manual changes."
-        return proposal.add_notices([Notice(text=text, code="members-from-records")]), past
-    return proposal, replace(past, listed=listed)
+        return proposal.add_notices([Notice(text=text, code="members-from-records")]), recorded_state
+    return proposal, replace(recorded_state, listed=listed)
 
 
-def _plan_applied(command: Command, past: Past) -> Plan:
-    return command.planner(past.applied, past.after(past.applied))
+def _plan_applied(command: Command, recorded_state: RecordedState) -> Plan:
+    return command.planner(recorded_state.applied, recorded_state.after(recorded_state.applied))
 
 
-def _find_attempted_network(running: Running, past: Past) -> Network | None:
+def _find_attempted_network(running: ObservedState, recorded_state: RecordedState) -> Network | None:
     """Return the preset of an incomplete run that was going to remove something, or None.
 
-    After such a run, `past.applied` is the preset from before it.
+    After such a run, `recorded_state.applied` is the preset from before it.
     """
     inventories = (stored.last_inventory for stored in running.records.values())
     data = next((data for data in inventories if stored_records.LEAVING_KEY in data), None)
     if data is None:
         return None
     attempted = stored_records.parse_inventory(running.network, data[stored_records.NETWORK_KEY])
-    return attempted if attempted.platform.type == past.founding.platform.type else None
+    return attempted if attempted.platform.type == recorded_state.founding.platform.type else None
 
 
 def _list_replaced(proposal: Proposal) -> list[Effect]:
@@ -236,8 +257,8 @@ def _list_replaced(proposal: Proposal) -> list[Effect]:
     return [loss for loss in proposal.losses if loss.action == "create-keys" and loss.name in proposal.command.allowed]
 
 
-def _list_effects(proposal: Proposal, past: Past) -> tuple[Effect, ...]:
-    effects = list_effects(past, proposal.network)
+def _list_effects(proposal: Proposal, recorded_state: RecordedState) -> tuple[Effect, ...]:
+    effects = list_effects(recorded_state, proposal.network)
     if not proposal.running.has_records and not any(effect.code.startswith("rpc-") for effect in effects):
         effects += tuple(list_rpc_effects(None, proposal.network))  # there is no record of who had access before
     if GENESIS in proposal.command.allowed:  # in earlier versions, this was the only way to change a rule of the ledger
@@ -252,8 +273,8 @@ def _list_effects(proposal: Proposal, past: Past) -> tuple[Effect, ...]:
         for loss in _list_replaced(proposal)
         if loss.name == GENESIS
     )
-    closed_past = past.with_exposure(_list_closing(proposal), "closed")
-    return (*effects, *list_unapplied_changes(closed_past, proposal.network, effects, proposal.command.planner))
+    closed_state = recorded_state.with_exposure(_list_closing(proposal), "closed")
+    return (*effects, *list_unapplied_changes(closed_state, proposal.network, effects, proposal.command.planner))
 
 
 def _list_closing(proposal: Proposal) -> set[str]:
@@ -261,51 +282,53 @@ def _list_closing(proposal: Proposal) -> set[str]:
     return own_names.difference(proposal.command.left_alone) if proposal.command.close else set()
 
 
-def _plan_next_state(proposal: Proposal, past: Past) -> Proposal:
+def _plan_next_state(proposal: Proposal, recorded_state: RecordedState) -> Proposal:
     network = proposal.network
     taken_ports = proposal.shared.taken()
-    if begins_new_ledger(proposal.effects) and GENESIS in proposal.command.allowed:
+    if starts_new_ledger(proposal.effects) and GENESIS in proposal.command.allowed:
         network = resolve_defaults(network, founding=network)
-        new_record = Past.of(network, taken_ports)
+        new_record = RecordedState.of(network, taken_ports)
     else:
         rebuilt = list_moved(proposal.effects) | {loss.organization for loss in _list_replaced(proposal)}
-        new_record = past.after(network, taken_ports)
-        new_record = replace(new_record, created=new_record.created - rebuilt, leaving=past.leaving)
+        new_record = recorded_state.after(network, taken_ports)
+        new_record = replace(new_record, created=new_record.created - rebuilt, leaving=recorded_state.leaving)
     new_record = new_record.with_exposure(_list_closing(proposal), "closed")
     return replace(proposal, network=network, new_record=new_record, plan=proposal.command.planner(network, new_record))
 
 
 def _find_removals(proposal: Proposal, former_steps: Sequence[Step]) -> RemovalSteps:
     rebuilt: set[str] | None = None  # all organizations
-    if not begins_new_ledger(proposal.effects):
+    if not starts_new_ledger(proposal.effects):
         rebuilt = list_moved(proposal.effects)
         rebuilt |= {loss.organization for loss in _list_replaced(proposal) if Fact.IN_VAULT not in loss.facts}
     replaced_nodes = {step for loss in proposal.losses if loss.name in proposal.command.allowed for step in loss.steps}
-    return find_removal_steps(former_steps, proposal.plan.steps, anew=rebuilt, nodes=replaced_nodes)
+    return find_removal_steps(former_steps, proposal.plan.steps, afresh=rebuilt, nodes=replaced_nodes)
 
 
 def _find_leaving_signers(
-    proposal: Proposal, past: Past, former_steps: Sequence[Step]
+    proposal: Proposal, recorded_state: RecordedState, former_steps: Sequence[Step]
 ) -> tuple[tuple[Organization, Cluster], ...]:
     """Return the departing organizations that can still sign their own removal from the ledger.
 
     Their releases are removed after all other steps, so their keys and nodes are available for one last Job.
     """
     network = proposal.network
-    leaving = _list_leaving_members(proposal, past)
-    if not leaving or cluster_rules.list_renamed_clusters(network, proposal.plan.steps, past, proposal.running):
+    leaving = _list_leaving_members(proposal, recorded_state)
+    if not leaving or cluster_rules.list_renamed_clusters(
+        network, proposal.plan.steps, recorded_state, proposal.running
+    ):
         return ()
-    removals = find_removal_steps(former_steps, proposal.command.planner(network, past.after(network)).steps)
-    cluster_rules.require_former_clusters(proposal, past, removals)
+    removals = find_removal_steps(former_steps, proposal.command.planner(network, recorded_state.after(network)).steps)
+    cluster_rules.require_former_clusters(proposal, recorded_state, removals)
     displaced = {step.organization for step in removals.early}
     return tuple(
-        (each, past.applied.cluster(each.cluster))
+        (each, recorded_state.applied.cluster(each.cluster))
         for each in leaving
-        if each.name not in displaced and _can_sign(proposal.running, past.applied, each, former_steps)
+        if each.name not in displaced and _can_sign(proposal.running, recorded_state.applied, each, former_steps)
     )
 
 
-def _can_sign(running: Running, network: Network, organization: Organization, steps: Sequence[Step]) -> bool:
+def _can_sign(running: ObservedState, network: Network, organization: Organization, steps: Sequence[Step]) -> bool:
     """Return whether the organization's first node is installed and has its keys, including the administrator's."""
     roles = find_roles(network)
     nodes = [step for step in select_releases(steps, organization.name) if roles.get(step.id) in {"orderer", "peer"}]
@@ -315,12 +338,16 @@ def _can_sign(running: Running, network: Network, organization: Organization, st
     return all(apply_to_each(lambda ref: running.find(organization.cluster, ref), refs))
 
 
-def _list_leaving_members(proposal: Proposal, past: Past) -> list[Organization]:
+def _list_leaving_members(proposal: Proposal, recorded_state: RecordedState) -> list[Organization]:
     """Return this operator's departing organizations, if the ledger continues and keeps a list of its members."""
     staying = {organization.name for organization in proposal.network.organizations}
-    kind = past.founding.platform.type
-    is_same_ledger = proposal.network.platform.type == kind and founder(past.founding).name in staying
+    kind = recorded_state.founding.platform.type
+    is_same_ledger = proposal.network.platform.type == kind and founder(recorded_state.founding).name in staying
     if not is_same_ledger or not platform(kind).members_in_genesis:
         return []
-    own = [org for org in past.applied.organizations if org.managed and org.cluster not in proposal.command.forgotten]
+    own = [
+        org
+        for org in recorded_state.applied.organizations
+        if org.managed and org.cluster not in proposal.command.forgotten
+    ]
     return [org for org in own if org.name not in staying]

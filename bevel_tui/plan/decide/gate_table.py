@@ -118,9 +118,9 @@ class Refusal:
     @property
     def remedy(self) -> str:
         """All remedies, joined into one string."""
-        return " ".join(remedy.text for remedy in self.list_ways_out())
+        return " ".join(remedy.text for remedy in self.list_remedies())
 
-    def list_ways_out(self, permissions: Iterable[str] = ()) -> list[GateRemedy]:
+    def list_remedies(self, permissions: Iterable[str] = ()) -> list[GateRemedy]:
         """Return the remedies, least destructive first.
 
         Remedies that discard the ledger are omitted while a node is known to have it. `permissions` holds the

@@ -10,9 +10,9 @@ from collections.abc import Collection, Iterable, Sequence
 
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running.past import list_other_pasts
-from bevel_tui.plan.running.release_records import release_of
-from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each, collect_each
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind, apply_to_each, collect_each
+from bevel_tui.plan.observed.recorded_state_loader import list_other_recorded_states
+from bevel_tui.plan.observed.release_records import release_of
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
@@ -75,7 +75,7 @@ def _describe_removal(
     ).with_facts({Fact.IN_LEDGER: network})
 
 
-def describe_reinstallation(running: Running, step: ReleaseStep, steps: Sequence[Step]) -> Effect:
+def describe_reinstallation(running: ObservedState, step: ReleaseStep, steps: Sequence[Step]) -> Effect:
     """Return the effect of completing a release's interrupted removal before it is reinstalled.
 
     Reinstalling brings everything back except the custom resources of the release's CRDs.
@@ -88,12 +88,12 @@ def _find_dependent_ledger(proposal: Proposal, cluster: str, namespaces: Collect
     """Return the name of another network whose ledger contains this gateway's address, or "" if there is none."""
     if proposal.command.plan is not None:
         return ""
-    for past in list_other_pasts(proposal.running, cluster):
+    for recorded_state in list_other_recorded_states(proposal.running, cluster):
         with contextlib.suppress(BevelError):  # the current rules may refuse a network that an earlier version deployed
-            steps = proposal.command.planner(past.applied, past).steps
+            steps = proposal.command.planner(recorded_state.applied, recorded_state).steps
             uses_gateway = any(isinstance(step, AddressStep) and step.service.namespace in namespaces for step in steps)
-            if uses_gateway and _has_address_in_ledger(past.applied, steps):
-                return past.founding.name
+            if uses_gateway and _has_address_in_ledger(recorded_state.applied, steps):
+                return recorded_state.founding.name
     return ""
 
 
@@ -108,7 +108,7 @@ def _has_address_in_ledger(network: Network, steps: Sequence[Step]) -> bool:
 
 
 def list_foreign_routes(
-    running: Running, gateway: Sequence[ReleaseStep], steps: Sequence[Step], emptied: Collection[str | None]
+    running: ObservedState, gateway: Sequence[ReleaseStep], steps: Sequence[Step], emptied: Collection[str | None]
 ) -> tuple[str, ...]:
     """Return the objects outside this network that depend on the gateway's CRDs or ingress classes.
 
@@ -146,7 +146,7 @@ def _belongs_to(obj: KubeObject, releases: Iterable[ReleaseStep]) -> bool:
     return any(owner == (step.namespace, step.release) or ref in list_rendered(step) for step in releases)
 
 
-def _list_route_kinds(running: Running, gateway: Sequence[ReleaseStep]) -> list[tuple[str, str]]:
+def _list_route_kinds(running: ObservedState, gateway: Sequence[ReleaseStep]) -> list[tuple[str, str]]:
     """Return the API version and kind of every resource that the gateway's releases define or serve."""
     definitions = [ref for step in gateway for ref in list_rendered(step, _CRD)]
     defined_kinds = apply_to_each(lambda ref: _find_defined_kind(running, gateway[0].cluster, ref), definitions)
@@ -154,7 +154,7 @@ def _list_route_kinds(running: Running, gateway: Sequence[ReleaseStep]) -> list[
     return [*kinds, _INGRESS] if any(list_rendered(step, "IngressClass") for step in gateway) else kinds
 
 
-def _find_defined_kind(running: Running, cluster: str, definition: ObjectRef) -> tuple[str, str] | None:
+def _find_defined_kind(running: ObservedState, cluster: str, definition: ObjectRef) -> tuple[str, str] | None:
     """Return the API version and kind that a CRD defines.
 
     The storage version is preferred, because it can be listed without a conversion webhook.

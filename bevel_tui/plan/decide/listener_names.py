@@ -6,9 +6,9 @@ from dataclasses import replace
 
 from bevel_tui.plan import route_chart
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running.running import Forbidden, UnknownKind, apply_to_each
+from bevel_tui.plan.observed.observed_state import Forbidden, UnknownKind, apply_to_each
 from bevel_tui.records.gateways.facts import GATEWAY_API
-from bevel_tui.records.gateways.listeners import find_carrier
+from bevel_tui.records.gateways.listeners import find_matching_listener
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 
@@ -29,6 +29,8 @@ def name_listeners(proposal: Proposal) -> Proposal:
             gateway = proposal.running.get_if_connected(step.cluster, ref)
         except (Forbidden, UnknownKind):
             return step
-        return route_chart.name_listeners(step, lambda need: (find_carrier(gateway or {}, need) or {}).get("name"))
+        return route_chart.name_listeners(
+            step, lambda need: (find_matching_listener(gateway or {}, need) or {}).get("name")
+        )
 
     return replace(proposal, plan=replace(proposal.plan, steps=tuple(apply_to_each(name, proposal.plan.steps))))

@@ -28,7 +28,7 @@ _VERBS: Mapping[Action, Verb] = {
 }
 
 
-def judge(effects: Iterable[Effect], allowed: Collection[str] = ()) -> tuple[Refusal, ...]:
+def evaluate(effects: Iterable[Effect], allowed: Collection[str] = ()) -> tuple[Refusal, ...]:
     """Return a refusal for each change that must not happen. `allowed` holds the ``--allow-destructive`` values."""
     refusals = []
     for effect in (_add_consent(each) for each in effects if each.is_guarded):
@@ -50,7 +50,7 @@ def _add_consent(effect: Effect) -> Effect:
 
 def issue_permit(effects: Sequence[Effect], allowed: Collection[str] = ()) -> Permit:
     """Return a permit for the accepted changes. Raise BevelError if any change is refused."""
-    refusals = judge(effects, allowed)
+    refusals = evaluate(effects, allowed)
     enforce(refusals)
     grants = {(_VERBS[effect.action], step) for effect in effects if effect.action in _VERBS for step in effect.steps}
     for refusal in refusals:
@@ -81,10 +81,10 @@ def _join_remedies(refused: Sequence[Refusal]) -> str:
     """
     changes = [refusal for refusal in refused if not refusal.is_about_state]
     permissions = tuple(dict.fromkeys(refusal.effect.name for refusal in changes if refusal.effect.name))
-    remedies = [remedy for refusal in refused if refusal.is_about_state for remedy in refusal.list_ways_out()]
+    remedies = [remedy for refusal in refused if refusal.is_about_state for remedy in refusal.list_remedies()]
     for refusal in changes:
         if refusal.row is changes[0].row:
-            remedies += refusal.list_ways_out(permissions)
+            remedies += refusal.list_remedies(permissions)
     remedies.sort(key=lambda remedy: remedy.cost)
     return " ".join(dict.fromkeys(remedy.text for remedy in remedies))
 

@@ -16,19 +16,19 @@ from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.ownership import awaited_steps
-from bevel_tui.plan.running import cluster_identities, fingerprints, stored_records
-from bevel_tui.plan.running.mounted_objects import find_mounted, read_secret_data
-from bevel_tui.plan.running.past import has_genesis, list_newest_revisions
-from bevel_tui.plan.running.questions import BundleReports, ImportedBundles
-from bevel_tui.plan.running.running import (
+from bevel_tui.plan.observed import cluster_identities, fingerprints, stored_records
+from bevel_tui.plan.observed.mounted_objects import find_mounted, read_secret_data
+from bevel_tui.plan.observed.observed_state import (
     Forbidden,
-    Running,
-    RunningNamespace,
+    ObservedNamespace,
+    ObservedState,
     apply_to_each,
     collect_each,
     select_each,
 )
+from bevel_tui.plan.observed.questions import BundleReports, ImportedBundles
+from bevel_tui.plan.observed.recorded_state_loader import has_genesis, list_newest_revisions
+from bevel_tui.plan.ownership import awaited_steps
 from bevel_tui.plan.step_queries import (
     add_dependent_ids,
     add_needed_ids,
@@ -43,7 +43,7 @@ from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.names_and_ports import nodes, releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect, Fact
-from bevel_tui.records.kubernetes.readiness import is_being_deleted, judge_readiness
+from bevel_tui.records.kubernetes.readiness import evaluate_readiness, is_being_deleted
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import HandoffStep, KeysStep, ObjectRef, PasswordsStep, Produced, ReleaseStep, Step
@@ -54,7 +54,7 @@ _REPLACEABLE = frozenset({"member", "peer"})
 _EVERYTHING = "its releases and keys are"
 
 
-def find_losses(proposal: Proposal, past: PermanentFacts, steps: Iterable[Step]) -> tuple[Effect, ...]:
+def find_losses(proposal: Proposal, recorded_state: PermanentFacts, steps: Iterable[Step]) -> tuple[Effect, ...]:
     """Return an effect for each loss of keys in this operator's organizations.
 
     `steps` are the steps of the recorded plan. Organizations that the preset moves to a different location are skipped.
@@ -63,17 +63,20 @@ def find_losses(proposal: Proposal, past: PermanentFacts, steps: Iterable[Step])
     network = proposal.network
     steps = tuple(steps)
     previous_places = {
-        each.name: (each.cluster, namespace_of(past.applied, each)) for each in past.applied.organizations
+        each.name: (each.cluster, namespace_of(recorded_state.applied, each))
+        for each in recorded_state.applied.organizations
     }
     known_to_others = _find_known_to_others(proposal, steps)
     candidates = [
         organization
         for organization in proposal.own_organizations
-        if organization.name in {*past.created, *known_to_others}
+        if organization.name in {*recorded_state.created, *known_to_others}
         and previous_places.get(organization.name) == (organization.cluster, namespace_of(network, organization))
     ]
     steps = _list_steps_with_keys(proposal, steps)
-    losses = collect_each(lambda organization: _examine_organization(proposal, past, organization, steps), candidates)
+    losses = collect_each(
+        lambda organization: _examine_organization(proposal, recorded_state, organization, steps), candidates
+    )
     if not running.has_records:
         return tuple(
             replace(loss, consents=loss.consents | {loss.name}).with_facts(
@@ -86,31 +89,40 @@ def find_losses(proposal: Proposal, past: PermanentFacts, steps: Iterable[Step])
         )
     recorded_uids = running.placement.uids
     is_all_gone = sum(loss.subject == _EVERYTHING for loss in losses) == len(candidates)
-    losses = _add_unknown_clusters(running, mark_listed(losses, past, network), recorded_uids)
+    losses = _add_unknown_clusters(running, mark_listed(losses, recorded_state, network), recorded_uids)
     is_presumed = is_all_gone and set(running.identities.values()).isdisjoint(recorded_uids.values())
     return tuple(loss.with_facts({Fact.PRESUMED: is_presumed}) for loss in losses)
 
 
-def find_bound_by_genesis(proposal: Proposal, past: PermanentFacts) -> frozenset[str]:
+def find_bound_by_genesis(proposal: Proposal, recorded_state: PermanentFacts) -> frozenset[str]:
     """Return the organizations whose keys are in the genesis of an incomplete first deployment.
 
     A run only records which organizations have keys when it finishes. If it is killed, the genesis can contain keys
     that are not in any record.
     """
-    founding = past.founding
-    first = founder(past.founding)
-    unknown = {each.name for each in founding.organizations if each.managed} - past.created - {first.name}
-    if past.is_complete or past.completed is not None or not unknown or not proposal.running.has_records:
+    founding = recorded_state.founding
+    first = founder(recorded_state.founding)
+    unknown = {each.name for each in founding.organizations if each.managed} - recorded_state.created - {first.name}
+    if (
+        recorded_state.is_complete
+        or recorded_state.completed is not None
+        or not unknown
+        or not proposal.running.has_records
+    ):
         return frozenset()
     steps = proposal.command.planner(founding, predict_facts(PermanentFacts(founding, founding), founding)).steps
     before_genesis = add_needed_ids(map_needs(steps), list_founder_ids(founding, "genesis"))
     sources = {step.organization for step in steps if step.id in before_genesis}
-    return frozenset(name for name in unknown & sources if _is_bound(past, name))
+    return frozenset(name for name in unknown & sources if _is_bound(recorded_state, name))
 
 
-def _is_bound(past: PermanentFacts, name: str) -> bool:
-    rules = platform(past.founding.platform.type).change_rules()
-    return is_in_genesis(past, name) or _is_listed(past, name) or bool(rules and rules.bound(past, name))
+def _is_bound(recorded_state: PermanentFacts, name: str) -> bool:
+    rules = platform(recorded_state.founding.platform.type).change_rules()
+    return (
+        is_in_genesis(recorded_state, name)
+        or _is_listed(recorded_state, name)
+        or bool(rules and rules.bound(recorded_state, name))
+    )
 
 
 def _list_steps_with_keys(proposal: Proposal, steps: tuple[Step, ...]) -> tuple[Step, ...]:
@@ -149,7 +161,9 @@ def _is_reported(name: str, steps: Sequence[Step], received: BundleReports) -> b
     return bool(users & received.done) and (users <= received.done or not received.founding)
 
 
-def _add_unknown_clusters(running: Running, losses: Iterable[Effect], recorded_uids: Mapping[str, str]) -> list[Effect]:
+def _add_unknown_clusters(
+    running: ObservedState, losses: Iterable[Effect], recorded_uids: Mapping[str, str]
+) -> list[Effect]:
     """Return the losses, with an extra effect for each one in a cluster that the network has not used before.
 
     A loss is dropped if the context merely points to another known cluster.
@@ -168,20 +182,20 @@ def _add_unknown_clusters(running: Running, losses: Iterable[Effect], recorded_u
     return effects
 
 
-def mark_listed(losses: Collection[Effect], past: PermanentFacts, wanted: Network) -> list[Effect]:
+def mark_listed(losses: Collection[Effect], recorded_state: PermanentFacts, wanted: Network) -> list[Effect]:
     """Mark the losses of organizations that can rejoin with new nodes, on a ledger that lists its nodes by name.
 
     This requires enough remaining nodes to admit the new ones. A ledger with 3f + 1 nodes tolerates f failures, and
     nodes that have left the network count as failed. `wanted` is the network to deploy.
     """
-    listed_nodes = _find_listed_nodes(past.founding) | _find_listed_nodes(past.applied)
+    listed_nodes = _find_listed_nodes(recorded_state.founding) | _find_listed_nodes(recorded_state.applied)
     lost_names = {loss.organization for loss in losses if loss.action == "create-keys"}
     failed_nodes = listed_nodes - {(name, node) for name, node in _find_listed_nodes(wanted) if name not in lost_names}
     if len(failed_nodes) > (len(listed_nodes) - 1) // 3:
         return list(losses)
     joining_count = sum(name in lost_names for name, _ in listed_nodes)
     spare = max((len(listed_nodes) + joining_count - 1) // 3 - len(failed_nodes), 0)
-    first = founder(past.founding).name
+    first = founder(recorded_state.founding).name
     return [loss if loss.organization == first else _offer_rejoining(loss, listed_nodes, spare) for loss in losses]
 
 
@@ -201,41 +215,49 @@ def _find_listed_nodes(network: Network) -> set[tuple[str, str]]:
 
 
 def _examine_organization(
-    proposal: Proposal, past: PermanentFacts, organization: Organization, steps: Sequence[Step]
+    proposal: Proposal, recorded_state: PermanentFacts, organization: Organization, steps: Sequence[Step]
 ) -> list[Effect]:
     if not has_keys(proposal.namespace_of(organization), organization.name, steps):
-        return [_describe_total_loss(proposal, past, organization)]
-    makes_genesis = organization.name == founder(past.founding).name and list_founder_ids(past.founding, "genesis")
-    if makes_genesis and not has_genesis(past.founding, proposal.running):
-        return [_describe_loss(proposal, past, organization, "the genesis is", "is missing the genesis")]
+        return [_describe_total_loss(proposal, recorded_state, organization)]
+    makes_genesis = organization.name == founder(recorded_state.founding).name and list_founder_ids(
+        recorded_state.founding, "genesis"
+    )
+    if makes_genesis and not has_genesis(recorded_state.founding, proposal.running):
+        return [_describe_loss(proposal, recorded_state, organization, "the genesis is", "is missing the genesis")]
     if proposal.network.vault is not None or organization.state != "new":
         return []  # keys that bevel-tui did not create in Secrets may have different names
-    return _list_lost_secrets(proposal, past, organization, steps)
+    return _list_lost_secrets(proposal, recorded_state, organization, steps)
 
 
-def _describe_total_loss(proposal: Proposal, past: PermanentFacts, organization: Organization) -> Effect:
+def _describe_total_loss(proposal: Proposal, recorded_state: PermanentFacts, organization: Organization) -> Effect:
     name = organization.name
-    lost = _describe_loss(proposal, past, organization, _EVERYTHING, f"contains nothing that belongs to {name}")
-    if _is_name_taken(past, organization) and lost.name != GENESIS:
+    lost = _describe_loss(
+        proposal, recorded_state, organization, _EVERYTHING, f"contains nothing that belongs to {name}"
+    )
+    if _is_name_taken(recorded_state, organization) and lost.name != GENESIS:
         return replace(lost, facts=lost.facts | Fact.NAME_TAKEN, consents=frozenset())
     is_readmitted = (
         Fact.IN_LEDGER in lost.facts and proposal.network.vault is None and name not in proposal.command.allowed
     )
-    if is_readmitted and not _keeps_consensus_without(past, name):  # the others could not remove and re-add it
+    if is_readmitted and not _keeps_consensus_without(
+        recorded_state, name
+    ):  # the others could not remove and re-add it
         return replace(lost, name=GENESIS, consents=frozenset({GENESIS}))
     return lost
 
 
 def _describe_loss(
-    proposal: Proposal, past: PermanentFacts, organization: Organization, subject: str, lack: str
+    proposal: Proposal, recorded_state: PermanentFacts, organization: Organization, subject: str, lack: str
 ) -> Effect:
     record = platform(proposal.network.platform.type)
     cluster = proposal.running.clusters[organization.cluster]
     name = organization.name
     rules = record.change_rules()
     in_vault = proposal.network.vault is not None
-    consent = GENESIS if (_is_listed(past, name) or is_in_genesis(past, name)) and not in_vault else name
-    is_dispensable = record.members_in_genesis and consent == GENESIS and name != founder(past.founding).name
+    consent = (
+        GENESIS if (_is_listed(recorded_state, name) or is_in_genesis(recorded_state, name)) and not in_vault else name
+    )
+    is_dispensable = record.members_in_genesis and consent == GENESIS and name != founder(recorded_state.founding).name
     kubeconfig = f" --kubeconfig {quoted(cluster.kubeconfig)}" if cluster.kubeconfig else ""
     return Effect(
         action="create-keys",
@@ -253,16 +275,16 @@ def _describe_loss(
         },
     ).with_facts(
         {
-            Fact.IN_LEDGER: rules and rules.bound(past, name),
+            Fact.IN_LEDGER: rules and rules.bound(recorded_state, name),
             Fact.IN_VAULT: in_vault,
             Fact.DISPENSABLE: is_dispensable,
-            Fact.REMOVABLE: is_dispensable and _can_be_removed(past, name),
+            Fact.REMOVABLE: is_dispensable and _can_be_removed(recorded_state, name),
         }
     )
 
 
 def _list_lost_secrets(
-    proposal: Proposal, past: PermanentFacts, organization: Organization, steps: Sequence[Step]
+    proposal: Proposal, recorded_state: PermanentFacts, organization: Organization, steps: Sequence[Step]
 ) -> list[Effect]:
     """Return a loss for each missing key of an organization, or a single loss if all its keys would be recreated."""
     namespace = proposal.namespace_of(organization)
@@ -271,13 +293,15 @@ def _list_lost_secrets(
         if key.is_installed and find_mounted(namespace.cluster, namespace.pods, key.secret) is not None:
             continue  # the deployment restores it from the pod
         secret = key.secret.ref.name
-        lost = _describe_loss(proposal, past, organization, f"Secret {secret} is", f"is missing Secret {secret}")
-        if not key.is_installed and _is_listed(past, organization.name):
+        lost = _describe_loss(
+            proposal, recorded_state, organization, f"Secret {secret} is", f"is missing Secret {secret}"
+        )
+        if not key.is_installed and _is_listed(recorded_state, organization.name):
             return [lost]  # the ledger would not accept new keys
-        scope = key.release if _is_replaceable(proposal, past, organization, key) else lost.name
+        scope = key.release if _is_replaceable(proposal, recorded_state, organization, key) else lost.name
         if scope == lost.name and _may_recreate_keys(lost, proposal.command.allowed):
             return [lost]  # everything that depends on the key is recreated
-        losses.append(_describe_replacement(past, organization, lost, key, scope))
+        losses.append(_describe_replacement(recorded_state, organization, lost, key, scope))
     return losses
 
 
@@ -286,18 +310,20 @@ def _may_recreate_keys(lost: Effect, allowed: Collection[str]) -> bool:
     return lost.name in allowed and (lost.name == GENESIS or Fact.IN_LEDGER not in lost.facts)
 
 
-def _is_replaceable(proposal: Proposal, past: PermanentFacts, organization: Organization, key: _MissingKey) -> bool:
+def _is_replaceable(
+    proposal: Proposal, recorded_state: PermanentFacts, organization: Organization, key: _MissingKey
+) -> bool:
     """Return whether the node can get a new key without affecting the rest of its organization."""
     if not key.is_installed:
         return True
     if platform(proposal.network.platform.type).members_in_genesis:
         return False
-    known = (*releases(proposal.network, organization), *releases(past.applied, organization))
+    known = (*releases(proposal.network, organization), *releases(recorded_state.applied, organization))
     return any(release.name == key.release and release.role in _REPLACEABLE for release in known)
 
 
 def _describe_replacement(
-    past: PermanentFacts, organization: Organization, lost: Effect, key: _MissingKey, scope: str
+    recorded_state: PermanentFacts, organization: Organization, lost: Effect, key: _MissingKey, scope: str
 ) -> Effect:
     """Return the effect of replacing a key. `scope` is what gets new keys: a release, organization or genesis."""
     name = organization.name
@@ -306,8 +332,8 @@ def _describe_replacement(
     is_rebuilt = key.is_installed and scope == key.release
     facts = {
         Fact.IN_LEDGER: Fact.IN_LEDGER in lost.facts and scope == name,
-        Fact.NAME_TAKEN: _is_name_taken(past, organization),
-        Fact.LISTED: _is_listed(past, name) and name != founder(past.founding).name,
+        Fact.NAME_TAKEN: _is_name_taken(recorded_state, organization),
+        Fact.LISTED: _is_listed(recorded_state, name) and name != founder(recorded_state.founding).name,
     }
     return replace(
         lost.with_facts(facts),
@@ -319,32 +345,36 @@ def _describe_replacement(
     )
 
 
-def _is_listed(past: PermanentFacts, organization: str) -> bool:
-    return any(name == organization for name, _ in _find_listed_nodes(past.applied))
+def _is_listed(recorded_state: PermanentFacts, organization: str) -> bool:
+    return any(name == organization for name, _ in _find_listed_nodes(recorded_state.applied))
 
 
-def _is_name_taken(past: PermanentFacts, organization: Organization) -> bool:
+def _is_name_taken(recorded_state: PermanentFacts, organization: Organization) -> bool:
     """Return whether the organization's legal name is on the ledger, which rejects that name with different keys."""
-    previous_subjects = {former.name: former.subject for former in past.applied.organizations}
+    previous_subjects = {former.name: former.subject for former in recorded_state.applied.organizations}
     return (
-        platform(past.founding.platform.type).keeps_names
+        platform(recorded_state.founding.platform.type).keeps_names
         and previous_subjects.get(organization.name) == organization.subject
     )
 
 
-def _keeps_consensus_without(past: PermanentFacts, name: str) -> bool:
-    others = {node for node in list_ledger_nodes(past.applied) if node.organization != name}
-    return all(service.quorum.is_met(others) for service in list_services(past.applied) if service.kind == "consensus")
+def _keeps_consensus_without(recorded_state: PermanentFacts, name: str) -> bool:
+    others = {node for node in list_ledger_nodes(recorded_state.applied) if node.organization != name}
+    return all(
+        service.quorum.is_met(others)
+        for service in list_services(recorded_state.applied)
+        if service.kind == "consensus"
+    )
 
 
-def _can_be_removed(past: PermanentFacts, name: str) -> bool:
+def _can_be_removed(recorded_state: PermanentFacts, name: str) -> bool:
     """Return whether the other organizations can remove this organization's certificates from the ledger."""
-    rules = platform(past.founding.platform.type).change_rules()
-    others = tuple(organization for organization in past.applied.organizations if organization.name != name)
-    without = past.applied.model_copy(update={"organizations": others})
-    if rules is None or not membership.keeps_quorum(past, without):
+    rules = platform(recorded_state.founding.platform.type).change_rules()
+    others = tuple(organization for organization in recorded_state.applied.organizations if organization.name != name)
+    without = recorded_state.applied.model_copy(update={"organizations": others})
+    if rules is None or not membership.keeps_quorum(recorded_state, without):
         return False
-    return rules.bound(predict_facts(past, without), name) is None
+    return rules.bound(predict_facts(recorded_state, without), name) is None
 
 
 def _list_known_secrets(proposal: Proposal, organization: Organization) -> set[str]:
@@ -355,14 +385,14 @@ def _list_known_secrets(proposal: Proposal, organization: Organization) -> set[s
     planned |= {step.name for step in steps if isinstance(step, KeysStep)}
     if not running.has_records:
         return planned & set().union(*map(fingerprints.list_secrets, _list_claim_marks(proposal, organization)))
-    recorded = stored_records.recall_fingerprints(running.records).get(organization.name, {})
+    recorded = stored_records.load_recorded_fingerprints(running.records).get(organization.name, {})
     proven = planned & fingerprints.list_secrets(recorded)
     if proven:  # the fingerprint doesn't list these passwords, but keys are only written after their passwords
         proven |= {step.name for step in steps if isinstance(step, PasswordsStep) and step.protects_keys}
     return proven
 
 
-def has_keys(namespace: RunningNamespace, organization: str, steps: Iterable[Step]) -> bool:
+def has_keys(namespace: ObservedNamespace, organization: str, steps: Iterable[Step]) -> bool:
     """Return whether an organization has releases or private keys in a namespace that is not being deleted.
 
     `steps` must include the organization's steps.
@@ -455,13 +485,13 @@ def _is_deployed(revisions: Sequence[Record]) -> bool:
     return bool(revisions) and revisions[-1].status == "deployed"
 
 
-def has_unfinished_jobs(running: Running, step: ReleaseStep, *, with_hooks: bool = True) -> bool:
+def has_unfinished_jobs(running: ObservedState, step: ReleaseStep, *, with_hooks: bool = True) -> bool:
     """Return whether the release has a Job that exists but has not succeeded."""
     jobs = [running.find(step.cluster, ref) for ref in list_rendered(step, "Job", with_hooks=with_hooks)]
-    return any(job is not None and judge_readiness("Job", job).state != "ready" for job in jobs)
+    return any(job is not None and evaluate_readiness("Job", job).state != "ready" for job in jobs)
 
 
-def has_failed_to_found(proposal: Proposal, step: ReleaseStep) -> bool:
+def is_failed_genesis(proposal: Proposal, step: ReleaseStep) -> bool:
     """Return whether `step` is a new network's genesis release that was deployed but did not create a genesis."""
     network = proposal.network
     first = founder(proposal.network)
@@ -471,7 +501,7 @@ def has_failed_to_found(proposal: Proposal, step: ReleaseStep) -> bool:
     return is_genesis and first.state == "new" and not has_genesis(network, proposal.running)
 
 
-def is_deployed(running: Running, steps: Iterable[Step]) -> bool:
+def is_deployed(running: ObservedState, steps: Iterable[Step]) -> bool:
     """Return whether all of this operator's ledger releases among `steps` are deployed."""
     ledger = [step for step in select_releases(steps) if step.origin == "ledger"]
     histories = apply_to_each(running.revisions, filter(running.is_own, ledger))
@@ -508,7 +538,7 @@ def _select_previously_deployed(proposal: Proposal, absent: set[str], marked: Se
     return frozenset(absent & former)
 
 
-def has_unrecorded_bevel_defaults(network: Network, running: Running) -> bool:
+def has_unrecorded_bevel_defaults(network: Network, running: ObservedState) -> bool:
     """Return whether the network has no records, but Helm shows that it is running with Bevel's defaults."""
     if running.has_records:
         return False

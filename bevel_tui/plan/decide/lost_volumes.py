@@ -13,10 +13,10 @@ from dataclasses import replace
 
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running.node_roles import find_consensus_container, list_consensus_sets
-from bevel_tui.plan.running.questions import NewestBlocks
-from bevel_tui.plan.running.running import select_each
-from bevel_tui.plan.running.stored_records import read_backup_time
+from bevel_tui.plan.observed.node_roles import find_consensus_container, list_consensus_sets
+from bevel_tui.plan.observed.observed_state import select_each
+from bevel_tui.plan.observed.questions import NewestBlocks
+from bevel_tui.plan.observed.stored_records import read_backup_time
 from bevel_tui.plan.step_queries import list_founder_ids, list_rendered, select_releases
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect

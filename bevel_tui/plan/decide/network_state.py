@@ -11,12 +11,12 @@ from dataclasses import replace
 
 from bevel_tui.network.model import Organization
 from bevel_tui.plan.decide import loss_gate, lost_volumes
-from bevel_tui.plan.decide.destructive_changes import begins_new_ledger
+from bevel_tui.plan.decide.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.observed import fingerprints, stored_records
+from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each, collect_each
+from bevel_tui.plan.observed.recorded_state_loader import list_other_recorded_states
 from bevel_tui.plan.removal_order import step_object
-from bevel_tui.plan.running import fingerprints, stored_records
-from bevel_tui.plan.running.past import list_other_pasts
-from bevel_tui.plan.running.running import Running, apply_to_each, collect_each
 from bevel_tui.platforms.common.organizations import founder, namespace_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
@@ -39,14 +39,14 @@ _CODES = {
 def list_state_effects(proposal: Proposal) -> list[Effect]:
     """Return the effects of using the data that is in the clusters, and of recreating the data that is lost."""
     effects = list(proposal.losses)
-    if begins_new_ledger(
+    if starts_new_ledger(
         proposal.effects
     ):  # a new ledger needs nothing from the previous one, but it still needs the right clusters
         effects = [replace(each, consents=each.consents | {GENESIS}) if each.name else each for each in effects]
     effects += _list_refused_genesis(proposal)
     own = [each for each in proposal.own_organizations if each.cluster not in proposal.running.namesakes]
     effects += collect_each(lambda organization: _list_uses(proposal, organization), own)
-    if proposal.refusals or loss_gate.judge(effects, proposal.command.allowed):
+    if proposal.refusals or loss_gate.evaluate(effects, proposal.command.allowed):
         return effects  # a restore may also bring the volumes back
     return effects + lost_volumes.list_new_ledgers(proposal)
 
@@ -117,7 +117,7 @@ def _list_uses(proposal: Proposal, organization: Organization) -> list[Effect]:
     use = replace(use, consents=frozenset({organization.name, GENESIS}), name=organization.name)
     expected = [fingerprints.read_mark(claim)[1] for claim in claims]
     if _is_recorded(proposal, organization):
-        expected.append(stored_records.recall_fingerprints(running.records).get(organization.name, {}))
+        expected.append(stored_records.load_recorded_fingerprints(running.records).get(organization.name, {}))
     else:
         use = replace(use, owner=find_other_owner(proposal, organization))
     if any(fingerprints.contradicts(keys, proposal.namespace_of(organization).secrets) for keys in expected if keys):
@@ -125,7 +125,7 @@ def _list_uses(proposal: Proposal, organization: Organization) -> list[Effect]:
     return [*effects, use]
 
 
-def _list_unfinished_uses(running: Running, use: Effect, claims: Iterable[Object]) -> Iterator[Effect]:
+def _list_unfinished_uses(running: ObservedState, use: Effect, claims: Iterable[Object]) -> Iterator[Effect]:
     """Yield effects for the incomplete volumes and stopped nodes left by an interrupted restore or backup."""
     unfinished = [claim.name for claim in map(KubeObject, claims) if UNFINISHED in claim.labels]
     if unfinished:
@@ -139,8 +139,8 @@ def _list_unfinished_uses(running: Running, use: Effect, claims: Iterable[Object
 
 def _is_recorded(proposal: Proposal, organization: Organization) -> bool:
     """Return whether the network's records list the organization in its current cluster and namespace."""
-    past = proposal.former_state
-    joined = past.joined.get(organization.name) if past is not None else None
+    recorded_state = proposal.former_state
+    joined = recorded_state.joined.get(organization.name) if recorded_state is not None else None
     if joined is None or joined.cluster != organization.cluster:
         return False
     return namespace_of(proposal.network, joined) == namespace_of(proposal.network, organization)
@@ -171,10 +171,11 @@ def _choose_owner(proposal: Proposal, organization: Organization, creator: str) 
     """Return the other network whose records claim the namespace. `creator` comes from the namespace's label."""
     namespace = proposal.namespace_of(organization)
     claimants = [
-        past.founding.name
-        for past in list_other_pasts(proposal.running, organization.cluster)
-        if past.founding.platform.type == proposal.network.platform.type
-        and namespace.name in {namespace_of(past.founding, joined) for joined in past.joined.values()}
+        recorded_state.founding.name
+        for recorded_state in list_other_recorded_states(proposal.running, organization.cluster)
+        if recorded_state.founding.platform.type == proposal.network.platform.type
+        and namespace.name
+        in {namespace_of(recorded_state.founding, joined) for joined in recorded_state.joined.values()}
     ]
     if _is_recorded(proposal, organization):
         return creator if creator in claimants else ""
@@ -199,6 +200,6 @@ def _find_marked_networks(proposal: Proposal, organization: Organization) -> set
     return {network for ref, network in networks.items() if ref in own_refs}
 
 
-def has_data(running: Running, steps: Iterable[Step], organization: Organization) -> bool:
+def has_data(running: ObservedState, steps: Iterable[Step], organization: Organization) -> bool:
     """Return whether any of an organization's releases has volumes or keys."""
     return any(apply_to_each(running.has_data, (step for step in steps if step.organization == organization.name)))

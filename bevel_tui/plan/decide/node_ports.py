@@ -19,7 +19,7 @@ from bevel_tui.records.steps import AddressStep, DnsStep, ReleaseStep, Step
 from bevel_tui.records.text import address_names
 
 
-def judge_node_ports(proposal: Proposal) -> Proposal:
+def check_gateway_node_ports(proposal: Proposal) -> Proposal:
     """Add a warning for node ports that need new forwarding. Raise BevelError(GATEWAY_SHARED) if one is in use."""
     effects = []
     for step in _select_gateways(proposal.installed_steps):

@@ -36,16 +36,16 @@ class RemovalSteps:
 
 
 def find_removal_steps(
-    old: Sequence[Step], new: Sequence[Step], *, anew: Collection[str] | None = (), nodes: Collection[str] = ()
+    old: Sequence[Step], new: Sequence[Step], *, afresh: Collection[str] | None = (), nodes: Collection[str] = ()
 ) -> RemovalSteps:
     """Return removal steps for everything in `old` that is missing from `new` or has to be rebuilt.
 
-    `anew` holds the organizations to rebuild. None means all of them, because the ledger gets a new genesis; gateways
+    `afresh` holds the organizations to rebuild. None means all of them, because the ledger gets a new genesis; gateways
     are still kept. `nodes` holds the IDs of individual steps to rebuild.
     """
 
     def is_rebuilt(step: Step) -> bool:
-        return step.id in nodes or (step.organization is not None and (anew is None or step.organization in anew))
+        return step.id in nodes or (step.organization is not None and (afresh is None or step.organization in afresh))
 
     planned = set(map(_identity_of, new))
     obsolete = [step for step in removal_order(old) if _identity_of(step) not in planned or is_rebuilt(step)]

@@ -9,9 +9,9 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.permanent_facts import predict_facts
 from bevel_tui.plan.decide.proposal import Planner
 from bevel_tui.plan.decide.shared_gateways import EDGE, Neighbour, OtherNetworks
-from bevel_tui.plan.running import stored_records
-from bevel_tui.plan.running.release_records import release_of
-from bevel_tui.plan.running.running import Running, pair_each
+from bevel_tui.plan.observed import stored_records
+from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
+from bevel_tui.plan.observed.release_records import release_of
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.labels import HOME
@@ -19,7 +19,7 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import Step
 
 
-def find_other_networks(running: Running, planner: Planner) -> OtherNetworks:
+def find_other_networks(running: ObservedState, planner: Planner) -> OtherNetworks:
     """Return the other networks in the connected clusters. Errors from the observed state are propagated."""
     neighbours = {}
     stopped = {}
@@ -36,7 +36,9 @@ def find_other_networks(running: Running, planner: Planner) -> OtherNetworks:
     return OtherNetworks(neighbours, _find_owners(running, neighbours), storage_classes, stopped)
 
 
-def _find_owners(running: Running, neighbours: Mapping[str, Iterable[Neighbour]]) -> dict[tuple[str, str, str], str]:
+def _find_owners(
+    running: ObservedState, neighbours: Mapping[str, Iterable[Neighbour]]
+) -> dict[tuple[str, str, str], str]:
     """Return the network label of each release in the namespaces that contain shared releases."""
     places = {
         (cluster, str(step.namespace))
@@ -53,7 +55,7 @@ def _find_owners(running: Running, neighbours: Mapping[str, Iterable[Neighbour]]
     }
 
 
-def _list_neighbours(running: Running, cluster: str, planner: Planner) -> list[Neighbour]:
+def _list_neighbours(running: ObservedState, cluster: str, planner: Planner) -> list[Neighbour]:
     records = stored_records.group_records(running.list(cluster, "v1", "ConfigMap", HOME))
     return [
         _plan_neighbour(name, stored, stored.name_cluster(running.identity(cluster)), planner)
@@ -69,20 +71,24 @@ def _plan_neighbour(name: str, history: stored_records.StoredHistory, cluster: s
     """
     is_stopped = not history.inventory
     try:
-        other_network = stored_records.recall_network(name, [history])
-        past = stored_records.read_facts(history.founding, other_network) if history.founding else None
-        planned = _plan_needed_steps(other_network, past, planner)
+        other_network = stored_records.load_last_preset(name, [history])
+        recorded_state = stored_records.read_facts(history.founding, other_network) if history.founding else None
+        planned = _plan_needed_steps(other_network, recorded_state, planner)
     except stored_records.UNREADABLE:
         return Neighbour(name, readable=False, is_stopped=is_stopped)
     steps = tuple(step for step in planned if cluster in {"", step.cluster})
-    ports = frozenset(port for node, port in past.ports.items() if cluster in {"", node[0]}) if past else frozenset()
+    ports = (
+        frozenset(port for node, port in recorded_state.ports.items() if cluster in {"", node[0]})
+        if recorded_state
+        else frozenset()
+    )
     return Neighbour(name, steps, is_stopped=is_stopped, recorded_ports=ports)
 
 
-def _plan_needed_steps(network: Network, past: PermanentFacts | None, planner: Planner) -> Sequence[Step]:
+def _plan_needed_steps(network: Network, recorded_state: PermanentFacts | None, planner: Planner) -> Sequence[Step]:
     """Return the network's steps, including those of its previous gateway while it is moving to a new one."""
-    steps = planner(network, past).steps
-    if past is None or not is_gateway_move(past.deployed, network):
+    steps = planner(network, recorded_state).steps
+    if recorded_state is None or not is_gateway_move(recorded_state.deployed, network):
         return steps
-    former_steps = planner(past.deployed, predict_facts(past, past.deployed)).steps
+    former_steps = planner(recorded_state.deployed, predict_facts(recorded_state, recorded_state.deployed)).steps
     return [*(step for step in former_steps if step.organization is None), *steps]

@@ -11,8 +11,8 @@ from typing import NamedTuple
 
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running.placement import NetworkSite, SiteStanding, Standing
-from bevel_tui.plan.running.running import Question, Running, pair_each
+from bevel_tui.plan.observed.observed_state import ObservedState, Question, pair_each
+from bevel_tui.plan.observed.placement import NetworkSite, SiteStanding, Standing
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
@@ -124,7 +124,7 @@ def _describe_mismatch(outsider: SiteStanding, sites: Iterable[NetworkSite]) -> 
     return f"context {site.context} has {here}, but {source} list {site.cluster} with {recorded}"
 
 
-def list_outsider_uses(running: Running, accepted: Iterable[Standing] = ()) -> list[Effect]:
+def list_outsider_uses(running: ObservedState, accepted: Iterable[Standing] = ()) -> list[Effect]:
     """Return an effect for each connected cluster that holds the network's records but is not a member.
 
     Clusters whose standing is in `accepted` are skipped.
@@ -145,7 +145,7 @@ def list_misplacements(proposal: Proposal) -> list[Effect]:
         replace(effect, consents=frozenset({f"cluster/{effect.cluster}"})) if effect.cluster in disputed else effect
         for effect in list_outsider_uses(running, _ADOPTABLE)
     ]
-    if command.scope == "plan" or loss_gate.judge(effects, command.allowed):
+    if command.scope == "plan" or loss_gate.evaluate(effects, command.allowed):
         return effects
     predecessors = find_predecessors(proposal)
     return effects + [_describe_duplicate_nodes(running, name, old) for name, old in predecessors.items() if old.nodes]
@@ -168,7 +168,7 @@ def find_predecessors(proposal: Proposal) -> dict[str, Predecessor]:
     return {name: predecessor for name, predecessor in pair_each(find, adopted) if predecessor is not None}
 
 
-def list_running_nodes(running: Running, cluster: str, namespaces: Iterable[str]) -> dict[str, list[str]]:
+def list_running_nodes(running: ObservedState, cluster: str, namespaces: Iterable[str]) -> dict[str, list[str]]:
     """Return the names of the StatefulSets that have a ready pod, by namespace. Namespaces with none are omitted."""
 
     def list_ready(namespace: str) -> list[str]:
@@ -178,7 +178,7 @@ def list_running_nodes(running: Running, cluster: str, namespaces: Iterable[str]
     return {namespace: names for namespace, names in pair_each(list_ready, namespaces) if names}
 
 
-def write_stop_command(site: NetworkSite, nodes: Mapping[str, Sequence[str]]) -> str:
+def format_stop_command(site: NetworkSite, nodes: Mapping[str, Sequence[str]]) -> str:
     """Return a shell command that stops the given StatefulSets, which are grouped by namespace."""
     return "; ".join(
         f"{kubectl(site.context, namespace, kubeconfig=site.kubeconfig)} scale --replicas=0 statefulset {' '.join(names)}"
@@ -186,10 +186,10 @@ def write_stop_command(site: NetworkSite, nodes: Mapping[str, Sequence[str]]) ->
     )
 
 
-def _describe_duplicate_nodes(running: Running, cluster: str, predecessor: Predecessor) -> Effect:
+def _describe_duplicate_nodes(running: ObservedState, cluster: str, predecessor: Predecessor) -> Effect:
     old = predecessor.site
     context = running.clusters[cluster].context
-    remedy = f"To move the cluster, stop the old nodes first: {write_stop_command(old, predecessor.nodes)}"
+    remedy = f"To move the cluster, stop the old nodes first: {format_stop_command(old, predecessor.nodes)}"
     problem = f"Cluster {cluster} of network {running.network} is still running in context {quoted(old.context)}."
     return Effect(
         action="use-cluster",
@@ -206,4 +206,4 @@ def explain_outsiders(outsiders: Iterable[SiteStanding], sites: Iterable[Network
     Return None if `outsiders` is empty.
     """
     known = list(sites)
-    return loss_gate.make_error(loss_gate.judge(describe_outsider(each, known) for each in outsiders))
+    return loss_gate.make_error(loss_gate.evaluate(describe_outsider(each, known) for each in outsiders))

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Literal, NamedTuple
 
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.plan.build import build
@@ -16,7 +16,7 @@ from bevel_tui.plan.decide.gate_table import Refusal
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, list_added_steps
 from bevel_tui.plan.decide.shared_gateways import OtherNetworks
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.running.running import Running, RunningNamespace
+from bevel_tui.plan.observed.observed_state import ObservedNamespace, ObservedState
 from bevel_tui.plan.step_queries import locate_release, select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
@@ -68,15 +68,15 @@ _GOALS: Mapping[CommandName, Goal] = {
 }
 
 
-def remember_plans() -> Planner:
+def make_caching_planner() -> Planner:
     """Return a planner that caches its plans, since a command calls `decide` repeatedly with mostly the same input."""
     known: list[tuple[object, Plan]] = []
 
-    def plan_network(network: Network, past: PermanentFacts | None) -> Plan:
-        key = (resolve_network(network, past), past, past and past.leaving)
+    def plan_network(network: Network, recorded_state: PermanentFacts | None) -> Plan:
+        key = (resolve_network(network, recorded_state), recorded_state, recorded_state and recorded_state.leaving)
         plan = next((plan for known_key, plan in known if known_key == key), None)
         if plan is None:
-            plan = build(network, past)
+            plan = build(network, recorded_state)
             known.append((key, plan))
         return plan
 
@@ -107,7 +107,7 @@ class Command:
     has_waited: bool = False
     #: a plan supplied by the caller, which is used as is
     plan: Plan | None = None
-    planner: Planner = field(default_factory=remember_plans, compare=False, repr=False)
+    planner: Planner = field(default_factory=make_caching_planner, compare=False, repr=False)
 
     @property
     def goal(self) -> Goal:
@@ -120,7 +120,7 @@ class Proposal:
     """What a command would do, and any reasons to refuse it. Call `enforce` before executing anything."""
 
     command: Command
-    running: Running
+    running: ObservedState
     #: the preset, with omitted defaults, domains and sizes filled in from the running network
     network: Network
     plan: Plan
@@ -128,8 +128,8 @@ class Proposal:
     shared: OtherNetworks = field(default_factory=OtherNetworks)
     #: the founding record before the command (None for a new network), and the one to store. Rules should read
     #: `former_state`
-    former_record: Past | None = None
-    new_record: Past | None = None
+    former_record: RecordedState | None = None
+    new_record: RecordedState | None = None
     #: the steps of the last deployment
     former_steps: tuple[Step, ...] = ()
     #: steps that only exist in an incomplete deployment of a different preset
@@ -221,13 +221,13 @@ class Proposal:
         """An error that explains why the command is refused, or None if it may be executed."""
         return self.conflict or loss_gate.make_error(self.refusals) or self.rejection
 
-    def namespace_of(self, organization: Organization) -> RunningNamespace:
+    def namespace_of(self, organization: Organization) -> ObservedNamespace:
         """Return the observed contents of an organization's namespace."""
         return self.running.namespace(organization.cluster, namespace_of(self.network, organization))
 
-    def judge(self, effects: Iterable[Effect]) -> Proposal:
+    def evaluate(self, effects: Iterable[Effect]) -> Proposal:
         """Pass more effects through the loss gate, and return a copy with the resulting refusals added."""
-        return replace(self, refusals=(*self.refusals, *loss_gate.judge(effects, self.command.allowed)))
+        return replace(self, refusals=(*self.refusals, *loss_gate.evaluate(effects, self.command.allowed)))
 
     def add_notices(self, notices: Iterable[Notice]) -> Proposal:
         """Return a copy with the given notices added."""

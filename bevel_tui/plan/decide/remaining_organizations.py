@@ -18,9 +18,9 @@ from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.destructive_changes import is_harmless
 from bevel_tui.plan.decide.lost_keys import has_keys
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running.ledger_members import find_ledger_lists
-from bevel_tui.plan.running.other_clusters import observe_other_cluster
-from bevel_tui.plan.running.running import NoAnswer, Running, pair_each
+from bevel_tui.plan.observed.ledger_members import find_ledger_lists
+from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, pair_each
+from bevel_tui.plan.observed.other_clusters import observe_other_cluster
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.membership import QUORUM, QUORUM_LOST, Membership
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -60,12 +60,14 @@ def list_partial_changes(proposal: Proposal, removed: Iterable[Step]) -> list[Ef
 
 def list_lasting_stops(proposal: Proposal) -> list[Effect]:
     """Return a warning if a deployment starts this operator's nodes, but the ledger also needs other, stopped nodes."""
-    past = proposal.former_state
-    if past is None or (proposal.was_deployed and not proposal.command.left_alone):
+    recorded_state = proposal.former_state
+    if recorded_state is None or (proposal.was_deployed and not proposal.command.left_alone):
         return []
-    nodes = set(list_ledger_nodes(past.applied))
-    running = _select_running(nodes, _find_presences(proposal, past, past.created.intersection(proposal.other_names)))
-    services = _list_stopping_services(past, nodes, running)
+    nodes = set(list_ledger_nodes(recorded_state.applied))
+    running = _select_running(
+        nodes, _find_presences(proposal, recorded_state, recorded_state.created.intersection(proposal.other_names))
+    )
+    services = _list_stopping_services(recorded_state, nodes, running)
     if not services:
         return []
     stopped = join_names(sorted({node.organization for node in nodes - running}))
@@ -75,49 +77,58 @@ def list_lasting_stops(proposal: Proposal) -> list[Effect]:
 
 def list_departure_effects(proposal: Proposal) -> list[Effect]:
     """Return the effects on the remaining organizations when this operator's organizations are stopped or purged."""
-    past = proposal.former_state or proposal.new_state  # without records, the preset is all that is known
-    if past is None:
+    recorded_state = proposal.former_state or proposal.new_state  # without records, the preset is all that is known
+    if recorded_state is None:
         return []
-    names = {org.name for org in past.applied.organizations}
+    names = {org.name for org in recorded_state.applied.organizations}
     leaving = names.intersection(step.organization for step in select_releases(proposal.all_steps) if step.managed)
     if leaving == names:
         return []
-    presence = _find_presences(proposal, past, names)
+    presence = _find_presences(proposal, recorded_state, names)
     gone = {name for name in names if not presence[name].has_keys}
     if names <= gone | leaving:
         return []
-    losses = _list_lost_quorums(proposal, past, gone, leaving - gone) if proposal.command.purge else []
-    return losses or _list_stops(past, presence, leaving, is_purged=proposal.command.purge)
+    losses = _list_lost_quorums(proposal, recorded_state, gone, leaving - gone) if proposal.command.purge else []
+    return losses or _list_stops(recorded_state, presence, leaving, is_purged=proposal.command.purge)
 
 
 def _list_stops(
-    past: PermanentFacts, presence: Mapping[str, Presence], leaving: Collection[str], *, is_purged: bool
+    recorded_state: PermanentFacts, presence: Mapping[str, Presence], leaving: Collection[str], *, is_purged: bool
 ) -> list[Effect]:
     """Return a warning if stopping the nodes of the `leaving` organizations also stops ledger services."""
-    nodes = list_ledger_nodes(past.applied)
+    nodes = list_ledger_nodes(recorded_state.applied)
     before = _select_running(nodes, presence)
-    services = _list_stopping_services(past, before, {node for node in before if node.organization not in leaving})
+    services = _list_stopping_services(
+        recorded_state, before, {node for node in before if node.organization not in leaving}
+    )
     if not services:
         return []
     own = join_names(name for name in presence if name in leaving)
     remaining = [name for name in presence if presence[name].has_keys and name not in leaving]
     lasting = {node for node in nodes if node.organization in remaining}
-    end = "permanently" if is_purged and _list_stopping_services(past, before, lasting) else "until the next deployment"
+    end = (
+        "permanently"
+        if is_purged and _list_stopping_services(recorded_state, before, lasting)
+        else "until the next deployment"
+    )
     sentence = f"without {own}, {join_names(services)} would stop for {join_names(remaining)} {end}"
     return [make_effect(LEDGER_STOPS, own, sentence, "warning")]
 
 
-def _find_presences(proposal: Proposal, past: PermanentFacts, names: Collection[str]) -> dict[str, Presence]:
-    organizations = [org for org in past.applied.organizations if org.name in names]
-    return {org.name: presence for org, presence in pair_each(partial(_find_presence, proposal, past), organizations)}
+def _find_presences(proposal: Proposal, recorded_state: PermanentFacts, names: Collection[str]) -> dict[str, Presence]:
+    organizations = [org for org in recorded_state.applied.organizations if org.name in names]
+    return {
+        org.name: presence
+        for org, presence in pair_each(partial(_find_presence, proposal, recorded_state), organizations)
+    }
 
 
-def _find_presence(proposal: Proposal, past: PermanentFacts, organization: Organization) -> Presence:
+def _find_presence(proposal: Proposal, recorded_state: PermanentFacts, organization: Organization) -> Presence:
     if organization.cluster in proposal.command.forgotten:
         return Presence(has_keys=False, releases=())
-    name = namespace_of(past.applied, organization)
+    name = namespace_of(recorded_state.applied, organization)
     try:
-        running = _observe_cluster(proposal, past, organization.cluster)
+        running = _observe_cluster(proposal, recorded_state, organization.cluster)
         if running is not None:
             namespace = running.namespace(organization.cluster, name)
             steps = (*proposal.former_steps, *proposal.plan.steps)
@@ -127,7 +138,7 @@ def _find_presence(proposal: Proposal, past: PermanentFacts, organization: Organ
     return Presence(has_keys=True, releases=None)
 
 
-def _observe_cluster(proposal: Proposal, past: PermanentFacts, cluster: str) -> Running | None:
+def _observe_cluster(proposal: Proposal, recorded_state: PermanentFacts, cluster: str) -> ObservedState | None:
     """Return an observed state that includes the cluster.
 
     For a cluster that the run does not change, return None unless it has the recorded UID.
@@ -136,8 +147,12 @@ def _observe_cluster(proposal: Proposal, past: PermanentFacts, cluster: str) -> 
     if cluster in running.clusters:
         return running
     is_listed = any(each.name == cluster for each in proposal.network.clusters)
-    namespaces = tuple(namespace_of(past.applied, o) for o in past.applied.organizations if o.cluster == cluster)
-    return observe_other_cluster(running, proposal.network if is_listed else past.applied, cluster, namespaces)
+    namespaces = tuple(
+        namespace_of(recorded_state.applied, o) for o in recorded_state.applied.organizations if o.cluster == cluster
+    )
+    return observe_other_cluster(
+        running, proposal.network if is_listed else recorded_state.applied, cluster, namespaces
+    )
 
 
 def _select_running(nodes: Iterable[LedgerNode], presence: Mapping[str, Presence]) -> set[LedgerNode]:
@@ -146,25 +161,29 @@ def _select_running(nodes: Iterable[LedgerNode], presence: Mapping[str, Presence
     return {node for node in nodes if node.organization not in known or node.release in known[node.organization]}
 
 
-def _list_stopping_services(past: PermanentFacts, before: set[LedgerNode], after: set[LedgerNode]) -> list[str]:
+def _list_stopping_services(
+    recorded_state: PermanentFacts, before: set[LedgerNode], after: set[LedgerNode]
+) -> list[str]:
     """Return the names of the shared services that have a quorum with the `before` nodes but not the `after` nodes."""
-    shared = [service for service in list_services(past.applied) if service.kind != "access"]
+    shared = [service for service in list_services(recorded_state.applied) if service.kind != "access"]
     names = [service.name for service in shared if service.quorum.is_met(before) and not service.quorum.is_met(after)]
     return list(dict.fromkeys(names))
 
 
 def _list_lost_quorums(
-    proposal: Proposal, past: PermanentFacts, gone: Collection[str], purged: set[str]
+    proposal: Proposal, recorded_state: PermanentFacts, gone: Collection[str], purged: set[str]
 ) -> list[Effect]:
     """Return an effect for each member list on the ledger that would lose its quorum through the purge.
 
     A purge deletes the members' keys, but does not remove the members from any list.
     """
-    if proposal.former_steps and needs_ledger_lists(past, past.applied, purged):
+    if proposal.former_steps and needs_ledger_lists(recorded_state, recorded_state.applied, purged):
         with contextlib.suppress(NoAnswer):  # fall back to the records
             former_plan = replace(proposal.plan, steps=proposal.former_steps)
-            past = replace(past, listed=find_ledger_lists(proposal.running, past, former_plan))
-    lasting = [membership for membership in list_memberships(past) if not membership.is_interim]
+            recorded_state = replace(
+                recorded_state, listed=find_ledger_lists(proposal.running, recorded_state, former_plan)
+            )
+    lasting = [membership for membership in list_memberships(recorded_state) if not membership.is_interim]
     return [effect for membership in lasting if (effect := _evaluate_purge(membership, gone, purged))]
 
 

@@ -13,12 +13,12 @@ from functools import partial
 
 from bevel_tui.network.model import Organization
 from bevel_tui.plan.decide import gateway_users, network_state
-from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, describe_deletions, is_harmless, list_moved
+from bevel_tui.plan.decide.destructive_changes import describe_deletions, is_harmless, list_moved, starts_new_ledger
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.steps.gitops_releases import ApplyingProgram, applied_by, staying_releases
+from bevel_tui.plan.decide.steps.gitops_releases import ManagingTool, applied_by, describe_gitops_releases
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, apply_to_each, pair_each, select_each
+from bevel_tui.plan.observed.questions import HasDnsRecords
 from bevel_tui.plan.removal_order import cluster_of, is_kept_with_data, removal_order, step_object
-from bevel_tui.plan.running.questions import HasDnsRecords
-from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each, pair_each, select_each
 from bevel_tui.plan.step_queries import find_gateway, list_rendered, locate_release, select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.effects import Effect, make_effect
@@ -88,7 +88,7 @@ def list_for_deployment(proposal: Proposal, removed: Sequence[Step]) -> list[Eff
     staying = {organization.name for organization in proposal.network.organizations} - moved
     unshared = [step for step in removed if not proposal.shared.used_by(step)]
     effects = []
-    if not begins_new_ledger(proposal.effects):
+    if not starts_new_ledger(proposal.effects):
         effects += describe_deletions([step for step in unshared if not is_harmless(step)], staying)
         for step in unshared:
             if isinstance(step, NamespaceStep):
@@ -212,7 +212,7 @@ def _is_staying(proposal: Proposal, steps: Sequence[Step], organization: Organiz
         return True
 
 
-def list_installed_releases(running: Running, steps: Iterable[Step]) -> InstalledReleases:
+def list_installed_releases(running: ObservedState, steps: Iterable[Step]) -> InstalledReleases:
     """Return the Helm records of the releases among `steps` that are in connected clusters."""
     releases = [step for step in select_releases(steps) if step.cluster in running.clusters]
     return {locate_release(step): records for step, records in pair_each(running.revisions, releases)}
@@ -227,12 +227,12 @@ def describe_staying_releases(proposal: Proposal, steps: Sequence[Step]) -> tupl
         for step, records in pair_each(running.revisions, planned)
         if records and not is_removable(proposal, step, records)
     ]
-    programs = pair_each(lambda step: find_applying_program(running, step, running.revisions(step)), planned)
+    programs = pair_each(lambda step: find_managing_tool(running, step, running.revisions(step)), planned)
     applied = [(step, program) for step, program in programs if program is not None]
-    return (*staying_releases(applied, purge=proposal.command.purge), *foreign_notices)
+    return (*describe_gitops_releases(applied, purge=proposal.command.purge), *foreign_notices)
 
 
-def find_applying_program(running: Running, step: ReleaseStep, records: Sequence[Record]) -> ApplyingProgram | None:
+def find_managing_tool(running: ObservedState, step: ReleaseStep, records: Sequence[Record]) -> ManagingTool | None:
     """Return the tool that would recreate the release after its removal, if there is one."""
     if step.origin != "ledger":  # a gateway's CRDs can remain after its removal, without any Helm metadata
         return None

@@ -50,7 +50,7 @@ class Repair:
 #: for a release that another tool installed and that the user allows bevel-tui to replace
 TAKE_OVER = Repair("adopt", "another tool installed it, and you allowed bevel-tui to replace it", "upgrade")
 #: for a genesis release that did not create a ledger. It is reinstalled because Helm never reruns a completed Job
-FOUND_AGAIN = Repair("repair", "its Job finished without creating a genesis", "install", uninstall=True)
+RERUN_GENESIS = Repair("repair", "its Job finished without creating a genesis", "install", uninstall=True)
 
 
 def hooks_of(expects: Iterable[Expected]) -> Hooks:
@@ -116,7 +116,7 @@ TABLE: dict[tuple[Situation, Hooks], Repair] = {
 }
 
 
-def to_forget(records: Sequence[Record], forget: Forget) -> tuple[Record, ...]:
+def select_records_to_delete(records: Sequence[Record], forget: Forget) -> tuple[Record, ...]:
     """Return the release records that a repair deletes: none, all, or only the latest (pending) one."""
     if forget == "none" or not records:
         return ()

@@ -19,7 +19,7 @@ from bevel_tui.records.objects import KubeObject
 _TYPES_WITHOUT_GROUP = ("hostPath", "nfs")
 
 
-def warn_of_root_owned_volumes(proposal: Proposal) -> Iterator[Notice]:
+def warn_about_root_owned_volumes(proposal: Proposal) -> Iterator[Notice]:
     """Yield a notice for each cluster with volumes that a node cannot write to once it stops running as root."""
     former_state = proposal.former_state
     network = proposal.network

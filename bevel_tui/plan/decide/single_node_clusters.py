@@ -18,9 +18,9 @@ from bevel_tui.plan import policy_chart
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.footprint import footprint
 from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.observed.capacity import can_grow, is_in_cloud
+from bevel_tui.plan.observed.observed_state import ObservedState, pair_each, select_each
 from bevel_tui.plan.pod_settings import has_restricted_pods
-from bevel_tui.plan.running.capacity import can_grow, is_in_cloud
-from bevel_tui.plan.running.running import Running, pair_each, select_each
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
@@ -72,7 +72,7 @@ def _is_too_small(node: KubeObject, plan: Plan, cluster: str) -> bool:
     return any(amount > _USABLE * (number(allocatable.get(name)) or float("inf")) for name, amount in requests.items())
 
 
-def lift_budgets(proposal: Proposal) -> Proposal:
+def relax_budgets(proposal: Proposal) -> Proposal:
     """Relax the default disruption budgets in single-node clusters so that they permit all evictions."""
     network = proposal.network
     steps = proposal.plan.steps
@@ -83,13 +83,13 @@ def lift_budgets(proposal: Proposal) -> Proposal:
         if not network.pods.disruption_budget and not network.cluster(step.cluster).pods.disruption_budget
     ]
     blocking = select_each(lambda budget: _find_only_node(proposal.running, budget[0].cluster), budgets)
-    lifted = {step.id: chart.lift_budgets(step) for step, chart in blocking}
+    lifted = {step.id: chart.relax_budgets(step) for step, chart in blocking}
     if not lifted:
         return proposal
     return replace(proposal, plan=replace(proposal.plan, steps=tuple(lifted.get(step.id, step) for step in steps)))
 
 
-def _find_only_node(running: Running, cluster: str) -> KubeObject | None:
+def _find_only_node(running: ObservedState, cluster: str) -> KubeObject | None:
     try:
         machines = running.list(cluster, "v1", "Node") if cluster in running.clusters else ()
     except BevelError:

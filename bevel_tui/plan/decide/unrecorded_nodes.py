@@ -10,12 +10,12 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bevel_tui.network.membership import list_memberships
-from bevel_tui.plan.decide.destructive_changes import begins_new_ledger
+from bevel_tui.plan.decide.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running import fingerprints
-from bevel_tui.plan.running.ledger_members import find_ledger_lists
-from bevel_tui.plan.running.running import Forbidden, NoAnswer, pair_each
-from bevel_tui.plan.running.volume_marks import is_claim_of
+from bevel_tui.plan.observed import fingerprints
+from bevel_tui.plan.observed.ledger_members import find_ledger_lists
+from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer, pair_each
+from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.membership import QUORUM
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
@@ -27,7 +27,7 @@ from bevel_tui.records.text.enumerations import join_names
 
 def list_forgotten_nodes(proposal: Proposal) -> list[Effect]:
     """Return effects for the nodes that are missing from the preset but that the ledger may need."""
-    if proposal.running.has_records or proposal.new_state is None or begins_new_ledger(proposal.effects):
+    if proposal.running.has_records or proposal.new_state is None or starts_new_ledger(proposal.effects):
         return []
     claims = dict(pair_each(lambda name: _list_marked_claims(proposal, name), proposal.running.clusters))
     subjects = [
@@ -63,7 +63,7 @@ def _is_planned(proposal: Proposal, cluster: str, claim: KubeObject) -> bool:
     return any(name == claim.name or is_claim_of(claim.name, name) for name in names)
 
 
-def _describe_unknown_members(proposal: Proposal, past: PermanentFacts) -> list[str]:
+def _describe_unknown_members(proposal: Proposal, recorded_state: PermanentFacts) -> list[str]:
     """Describe each member list whose quorum depends on members that are not in the preset.
 
     Return nothing if the nodes do not respond, since that proves nothing.
@@ -71,11 +71,13 @@ def _describe_unknown_members(proposal: Proposal, past: PermanentFacts) -> list[
     if "member_reader" not in platform(proposal.network.platform.type).modules:
         return []
     try:
-        past = replace(past, listed=find_ledger_lists(proposal.running, past, proposal.plan))
+        recorded_state = replace(
+            recorded_state, listed=find_ledger_lists(proposal.running, recorded_state, proposal.plan)
+        )
     except NoAnswer:
         return []
     subjects = []
-    for membership in list_memberships(past):
+    for membership in list_memberships(recorded_state):
         unknown = [member.release for member in membership.members if not member.organization]
         if unknown and not membership.is_interim and len(membership.members) - len(unknown) < membership.needed:
             subjects.append(

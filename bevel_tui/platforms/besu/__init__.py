@@ -6,7 +6,12 @@ from bevel_tui.platforms.besu.node_addresses import derive_address, find_keys
 from bevel_tui.platforms.besu.versions import choose_new_settings
 from bevel_tui.platforms.common.platform import DerivedConfigMaps, share
 from bevel_tui.platforms.ethereum.besu_settings import Besu, BesuRoles
-from bevel_tui.platforms.ethereum.shared_record import MODULES, NODE_VOLUMES, ONLY_IN_NODE_VOLUMES, describe_platform
+from bevel_tui.platforms.ethereum.shared_definition import (
+    MODULES,
+    NODE_VOLUMES,
+    ONLY_IN_NODE_VOLUMES,
+    describe_platform,
+)
 from bevel_tui.records.network import Network
 from bevel_tui.records.pods import PodDefaults, Resources, Size, make_resources
 

@@ -30,15 +30,15 @@ _GAS_STEP = 1 / 1024
 _ADOPTED = "bevel-tui does not modify the pods or the genesis of an adopted organization"
 
 
-def list_rule_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+def list_rule_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Yield an effect for each changed rule, plus one if the new Besu version does not support earlier rule changes."""
-    time = read_history(past).forgotten_change
+    time = read_history(recorded_state).unrecorded_change_time
     if time:
         yield _describe_forgotten_change(wanted, time)
         return
-    yield from _list_timed_effects(past, wanted)
-    yield from _list_gas_effects(past, wanted)
-    yield from _find_incompatible_version(past, wanted)
+    yield from _list_timed_effects(recorded_state, wanted)
+    yield from _list_gas_effects(recorded_state, wanted)
+    yield from _find_incompatible_version(recorded_state, wanted)
 
 
 def _describe_forgotten_change(wanted: Network, time: int) -> Effect:
@@ -56,13 +56,16 @@ def _make_effect(setting: str, old: object, new: object, kind: Kind, reason: str
     return Effect(f"platform.{setting}", format_value(old), format_value(new), kind, consent, reason, code, setting)
 
 
-def _list_timed_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    change = plan_change(past, wanted)
-    old = read_rules(past)
+def _list_timed_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+    change = plan_change(recorded_state, wanted)
+    old = read_rules(recorded_state)
     if change is None:
         return
-    obstacle = _find_obstacle(past, wanted, old, change.rules)
-    minutes = math.ceil(estimate_delay(versions.read_settings(past.founding), read_history(past).changes, change) / 60)
+    obstacle = _find_obstacle(recorded_state, wanted, old, change.rules)
+    minutes = math.ceil(
+        estimate_delay(versions.read_settings(recorded_state.founding), read_history(recorded_state).changes, change)
+        / 60
+    )
     start = f"the change takes effect about {minutes} minutes after the deployment starts"
     for setting in TIMED_SETTINGS:
         old_value = getattr(old, setting)
@@ -79,10 +82,10 @@ def _list_timed_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effec
             yield _make_effect(setting, old_value, new_value, "note", start)
 
 
-def _find_obstacle(past: PermanentFacts, wanted: Network, old: ChainRules, new: ChainRules) -> str:
+def _find_obstacle(recorded_state: PermanentFacts, wanted: Network, old: ChainRules, new: ChainRules) -> str:
     """Return the reason why the running chain cannot switch to the `new` rules, or "" if it can."""
     besu = versions.read_settings(wanted)
-    ledger = read_history(past)
+    ledger = read_history(recorded_state)
     obstacle = _find_rollout_obstacle(wanted)
     if obstacle:
         return obstacle
@@ -99,7 +102,7 @@ def _find_obstacle(past: PermanentFacts, wanted: Network, old: ChainRules, new: 
             "the change requires the latest block number, but no running node reported it. To keep the ledger, deploy "
             "when `bevel-tui status` shows new blocks; you need permission for pods/portforward"
         )
-    for network in (past.deployed, wanted):
+    for network in (recorded_state.deployed, wanted):
         if not _supports_transition(versions.read_version(network), besu.consensus, old, new):
             return (
                 f"Besu {versions.read_settings(network).version} cannot make this change. To keep the ledger, first deploy "
@@ -139,25 +142,25 @@ def _supports_transition(version: Version | None, consensus: str, old: ChainRule
     )
 
 
-def _find_incompatible_version(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+def _find_incompatible_version(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Refuse a Besu version that does not support the chain's earlier rule changes.
 
     For example, an older version would read a timestamp as a block number and reject the chain's blocks.
     """
-    old = versions.read_settings(past.deployed)
+    old = versions.read_settings(recorded_state.deployed)
     new = versions.read_settings(wanted)
     version = versions.read_version(wanted)
-    changes = read_history(past).changes
+    changes = read_history(recorded_state).changes
     if old.version == new.version or version is None:
         return
-    rules = [ChainRules.of(versions.read_settings(past.founding)), *(change.rules for change in changes)]
+    rules = [ChainRules.of(versions.read_settings(recorded_state.founding)), *(change.rules for change in changes)]
     if not all(_supports_transition(version, new.consensus, earlier, later) for earlier, later in pairwise(rules)):
         reason = "this version does not support the rule changes that the chain has already made"
         yield Effect("platform.version", old.version, new.version, "never", "", reason)
 
 
-def _list_gas_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    old = versions.read_settings(past.deployed).gas_limit
+def _list_gas_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+    old = versions.read_settings(recorded_state.deployed).gas_limit
     besu = versions.read_settings(wanted)
     if old == besu.gas_limit:
         return

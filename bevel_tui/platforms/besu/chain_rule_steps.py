@@ -24,10 +24,10 @@ from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import ReleaseStep, SecretStep, Step
 
 
-def add_confirmations(network: Network, past: PermanentFacts | None, steps: Sequence[Step]) -> list[Step]:
+def add_confirmations(network: Network, recorded_state: PermanentFacts | None, steps: Sequence[Step]) -> list[Step]:
     """Return `steps` plus the steps that confirm the chain's rule changes."""
-    changes = read_history(past).changes
-    if past is None or not changes:
+    changes = read_history(recorded_state).changes
+    if recorded_state is None or not changes:
         return list(steps)
     latest = changes[-1]
     planned = _add_secrets(network, changes, steps)
@@ -40,7 +40,7 @@ def add_confirmations(network: Network, past: PermanentFacts | None, steps: Sequ
         ]
         planned += proposed
         needs = _list_ids([*earlier, *proposed])
-    timeout = 2 * estimate_delay(read_settings(past.founding), changes[:-1], latest)
+    timeout = 2 * estimate_delay(read_settings(recorded_state.founding), changes[:-1], latest)
     for organization in network.organizations:
         job = _plan_job(network, organization, latest, needs or _list_own_ids(earlier, organization.name))
         # A node that joins later may need hours to sync the ledger.

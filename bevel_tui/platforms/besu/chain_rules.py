@@ -94,7 +94,7 @@ def find_change_time(withdraw_at: int) -> int:
     return withdraw_at + _WITHDRAWAL_LEAD
 
 
-def choose_room(node_count: int) -> int:
+def choose_rollout_seconds(node_count: int) -> int:
     """Return how many seconds to allow for restarting all nodes, one at a time, before a change takes effect."""
     return _SPARE_SECONDS + _SECONDS_PER_NODE * node_count
 

@@ -13,7 +13,7 @@ from bevel_tui.platforms.besu.history import read_history
 from bevel_tui.platforms.besu.versions import has_change, read_settings, read_version
 from bevel_tui.platforms.common.membership import Member
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
-from bevel_tui.platforms.common.service_names import refuse_other_names
+from bevel_tui.platforms.common.service_names import refuse_naming_change
 from bevel_tui.platforms.common.versions.supported_node_versions import format_version
 from bevel_tui.platforms.common.versions.version_facts import read_since
 from bevel_tui.platforms.ethereum import change_rules
@@ -26,43 +26,51 @@ from bevel_tui.records.effects import GENESIS, Effect, make_effect
 from bevel_tui.records.network import Network
 
 
-def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Yield the effects of deploying `wanted`, both those common to all Ethereum ledgers and those specific to Besu."""
-    yield from change_rules.list_effects(past, wanted)
-    yield from list_rule_effects(past, wanted)
-    yield from _find_account_changes(read_settings(past.founding), read_settings(wanted))
-    yield from _find_stopped_leavers(past, wanted)
-    yield from _find_allowlist_change(past, wanted)
-    yield from _find_size_limit(past, wanted)
+    yield from change_rules.list_effects(recorded_state, wanted)
+    yield from list_rule_effects(recorded_state, wanted)
+    yield from _find_account_changes(read_settings(recorded_state.founding), read_settings(wanted))
+    yield from _find_stopped_leavers(recorded_state, wanted)
+    yield from _find_allowlist_change(recorded_state, wanted)
+    yield from _find_size_limit(recorded_state, wanted)
     if wanted.gateway.type == "none":
-        yield from refuse_other_names(past.deployed, wanted, "the running nodes' enode URLs contain these names")
-    old_tag = read_settings(past.deployed).version
+        yield from refuse_naming_change(
+            recorded_state.deployed, wanted, "the running nodes' enode URLs contain these names"
+        )
+    old_tag = read_settings(recorded_state.deployed).version
     new_tag = read_settings(wanted).version
     # The shared Ethereum rules already refuse a version that no node can start with.
-    if old_tag != new_tag and find_refusal(wanted) is None and (reason := _find_version_obstacle(past, wanted)):
+    if (
+        old_tag != new_tag
+        and find_refusal(wanted) is None
+        and (reason := _find_version_obstacle(recorded_state, wanted))
+    ):
         yield Effect("platform.version", old_tag, new_tag, "never", "", reason)
 
 
-def bound(past: PermanentFacts, organization: str) -> str | None:
+def bound(recorded_state: PermanentFacts, organization: str) -> str | None:
     """Return the reason why an organization cannot be moved, or None if it can.
 
     An organization with validators cannot move, because its old nodes would be removed before the new ones are voted
     in.
     """
-    return f"{organization} has validators: {VOTE_OUT_FIRST}" if organization in count_voting(past) else None
+    return f"{organization} has validators: {VOTE_OUT_FIRST}" if organization in count_voting(recorded_state) else None
 
 
-def _find_allowlist_change(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    had_list = any(read_settings(network).node_allowlist for network in (past.deployed, past.applied))
+def _find_allowlist_change(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+    had_list = any(
+        read_settings(network).node_allowlist for network in (recorded_state.deployed, recorded_state.applied)
+    )
     if had_list and not read_settings(wanted).node_allowlist:
         sentence = "the allowlist will be disabled: any node that reaches a gateway can connect and read the ledger"
         yield make_effect("allowlist-ends", wanted.name, sentence, "warning")
-    elif read_settings(wanted).node_allowlist and not read_settings(past.deployed).node_allowlist:
+    elif read_settings(wanted).node_allowlist and not read_settings(recorded_state.deployed).node_allowlist:
         yield make_effect("allowlist-begins", wanted.name, "nodes that are not in the preset will be disconnected")
 
 
-def _find_size_limit(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    had_limit = has_change(read_version(past.deployed), "transaction_size_limit")
+def _find_size_limit(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+    had_limit = has_change(read_version(recorded_state.deployed), "transaction_size_limit")
     if has_change(read_version(wanted), "transaction_size_limit") and not had_limit:
         sentence = "Besu will reject transactions over 128 KiB, unless the nodes' `env` sets BESU_TX_POOL_MAX_TX_BYTES"
         yield make_effect("transaction-size-limit", wanted.name, sentence)
@@ -79,19 +87,21 @@ def _describe_accounts(besu: Besu) -> str:
     return ", ".join(sorted(f"{one.address.lower()} with {one.ether} ether" for one in besu.accounts)) or "none"
 
 
-def _find_stopped_leavers(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+def _find_stopped_leavers(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Report validators that must be voted out but are not running.
 
     A vote requires new blocks and the validator's address, which is only available from its release.
     """
-    absent = [leaver for leaver in read_history(past).absent_leavers if not has_left(past, leaver.release)]
-    stall = _find_stalled_vote(past, absent)
+    absent = [
+        leaver for leaver in read_history(recorded_state).absent_leavers if not has_left(recorded_state, leaver.release)
+    ]
+    stall = _find_stalled_vote(recorded_state, absent)
     if stall:
         yield stall
         return
     staying = {organization.name for organization in wanted.organizations}
     names = ", ".join(leaver.release for leaver in absent if leaver.organization in staying)
-    if names and past.is_complete:  # an interrupted run may already have voted them out and uninstalled them
+    if names and recorded_state.is_complete:  # an interrupted run may already have voted them out and uninstalled them
         sentence = (
             f"these validators are not running, so they cannot be voted out and would permanently count as failed: {names}. "
             "Deploy the previous preset to start them, then deploy this one"
@@ -99,14 +109,16 @@ def _find_stopped_leavers(past: PermanentFacts, wanted: Network) -> Iterator[Eff
         yield make_effect("leaver-is-stopped", names, sentence, "risk", VALIDATORS)
 
 
-def _find_stalled_vote(past: PermanentFacts, absent: list[Member]) -> Effect | None:
+def _find_stalled_vote(recorded_state: PermanentFacts, absent: list[Member]) -> Effect | None:
     """Return an effect if too few validators are working to produce the blocks that a vote requires."""
-    stopped = [leaver for leaver in read_history(past).failed_leavers if not has_left(past, leaver.release)]
-    if not past.is_complete and past.completed is None and not past.listed.members:
+    stopped = [
+        leaver for leaver in read_history(recorded_state).failed_leavers if not has_left(recorded_state, leaver.release)
+    ]
+    if not recorded_state.is_complete and recorded_state.completed is None and not recorded_state.listed.members:
         stopped += absent  # the first deployment never installed them, so no node has a block
-    voters = {voter.node for voter in list_voters(past, set())}
+    voters = {voter.node for voter in list_voters(recorded_state, set())}
     idle = [leaver.release for leaver in stopped if leaver.node in voters]
-    needed = quorum(len(voters), read_settings(past.founding).consensus)
+    needed = quorum(len(voters), read_settings(recorded_state.founding).consensus)
     if not idle or len(voters) - len(idle) >= needed:
         return None
     names = ", ".join(idle)
@@ -117,10 +129,14 @@ def _find_stalled_vote(past: PermanentFacts, absent: list[Member]) -> Effect | N
     return make_effect("no-blocks-for-vote", names, sentence, "found", GENESIS)
 
 
-def _find_version_obstacle(past: PermanentFacts, wanted: Network) -> str | None:
+def _find_version_obstacle(recorded_state: PermanentFacts, wanted: Network) -> str | None:
     """Return the reason why the running nodes cannot switch to the Besu version of `wanted`, or None if they can."""
     # nodes that never started have no data
-    started = [read_version(network) for network in (past.founding, past.deployed) if find_refusal(network) is None]
+    started = [
+        read_version(network)
+        for network in (recorded_state.founding, recorded_state.deployed)
+        if find_refusal(network) is None
+    ]
     new = read_version(wanted)
     if not started or new is None:
         return None

@@ -17,8 +17,8 @@ from bevel_tui.platforms.ethereum.patch_names import (
     DIRECT_PEERS,
     JAVA_BASE64,
     NO_BALANCE_CHECK,
-    PATIENT_LIVENESS,
     PEER_NAMES,
+    RELAXED_LIVENESS,
     SAVED_POOL,
     SETTINGS_CHECKSUM,
     STARTUP_PROBE,
@@ -40,8 +40,8 @@ PROXY_PROBE = Correction("rpc-proxy-probe", "A pod is marked ready even if its J
 QUICK_FAILOVER = Correction(
     "besu-quick-failover", "A drain or the loss of a gateway pod can stop the ledger for minutes."
 )
-PATIENT_PROBES = Correction("besu-patient-probes", "Kubernetes restarts a node that is slow to start or respond.")
-KEPT_POOL = Correction("besu-kept-pool", "A node loses its pending transactions when it restarts.")
+SLOW_START_PROBES = Correction("besu-patient-probes", "Kubernetes restarts a node that is slow to start or respond.")
+PERSISTENT_POOL = Correction("besu-kept-pool", "A node loses its pending transactions when it restarts.")
 SAFE_BASE64 = Correction(
     "besu-safe-base64",
     "Java may use a Base64 decoder that is vulnerable to CVE-2026-114938.",
@@ -77,9 +77,9 @@ def correct_node(network: Network, step: ReleaseStep, role: Role, *, has_tessera
     """Apply the corrections to the release of a node that was deployed by bevel-tui."""
     step = _correct_containers(network, step, role, has_tessera=has_tessera)
     # With the previous defaults, a pod has no DNS name until it is ready, and Besu resolves its peers at startup.
-    probes = (PATIENT_LIVENESS, STARTUP_PROBE) if network.has_current_defaults else (PATIENT_LIVENESS,)
-    step = _add_patches(PATIENT_PROBES, step, *probes)
-    step = _add_patches(KEPT_POOL, step, SAVED_POOL)
+    probes = (RELAXED_LIVENESS, STARTUP_PROBE) if network.has_current_defaults else (RELAXED_LIVENESS,)
+    step = _add_patches(SLOW_START_PROBES, step, *probes)
+    step = _add_patches(PERSISTENT_POOL, step, SAVED_POOL)
     step = _add_patches(SAFE_BASE64, step, JAVA_BASE64)
     if network.has_current_defaults:
         step = _add_patches(LATE_DNS, step, PEER_NAMES)

@@ -19,9 +19,9 @@ from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
 from bevel_tui.platforms.common.shared_names import whole_name
 from bevel_tui.platforms.ethereum.expected import expected_objects as ethereum
 from bevel_tui.platforms.ethereum.expected.expected_objects import (
+    ADD_PEER_FUNCTION,
     BESU,
-    ENTER_PEERS,
-    PEERS_AT_ONCE,
+    CONCURRENT_PEER_UPDATES,
     enode_address,
     tessera_name,
 )
@@ -34,8 +34,8 @@ from bevel_tui.platforms.ethereum.patch_names import (
     DROP_WS_MAPPING,
     GAS_TARGET,
     NO_BALANCE_CHECK,
-    PATIENT_LIVENESS,
     PEERS_VARIABLE,
+    RELAXED_LIVENESS,
     SETTINGS_CHECKSUM,
     STARTUP_PROBE,
 )
@@ -182,7 +182,7 @@ def _key_script(chart: Chart, name: str) -> list[str]:
         f"jq --arg NEEDLE \"{chart.release}\" 'map(select(test($NEEDLE) | not))'",
         f'NEEDLE="enode://$pubkey@"{enode_address(chart)}"?discport=0"',
         "update_peers_configmap /tmp/enode",
-        *([ENTER_PEERS] if PEERS_AT_ONCE in chart.step.patches else []),
+        *([ADD_PEER_FUNCTION] if CONCURRENT_PEER_UPDATES in chart.step.patches else []),
     ]
     if chart.on("node.isBootnode"):
         script.append("update_bootnodes_configmap /tmp/enode")
@@ -239,7 +239,7 @@ def _node_set(chart: Chart, name: str, privacy: bool) -> MutableObject:
         },
         ports={"json-rpc": 8545, "ws": 8546, "graphql": 8547, "rlpx": 30303, "metrics": 9545},
     )
-    if PATIENT_LIVENESS in chart.step.patches:
+    if RELAXED_LIVENESS in chart.step.patches:
         besu["livenessProbe"] = dict(corrections.LIVENESS)
     if STARTUP_PROBE in chart.step.patches:
         besu["startupProbe"] = dict(corrections.STARTUP)

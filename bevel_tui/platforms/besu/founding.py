@@ -27,7 +27,7 @@ ADDRESS_FOLDER = "files/validators"
 ADDRESS_VARIABLE = "OTHER_VALIDATOR_"
 
 
-def can_found_together(network: Network) -> bool:
+def can_share_genesis(network: Network) -> bool:
     """Return whether organizations besides the founder have validators whose keys can all be generated in this run.
 
     This is not possible with Vault, because the charts then generate the keys themselves.

@@ -13,9 +13,9 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from typing import get_args
 
-from bevel_tui.platforms.besu import running_rules
-from bevel_tui.platforms.besu.chain_rules import CONFIRMATION, ChainRules, RuleChange, State, choose_room
-from bevel_tui.platforms.besu.founding import can_found_together
+from bevel_tui.platforms.besu import observed_rules
+from bevel_tui.platforms.besu.chain_rules import CONFIRMATION, ChainRules, RuleChange, State, choose_rollout_seconds
+from bevel_tui.platforms.besu.founding import can_share_genesis
 from bevel_tui.platforms.besu.versions import read_settings
 from bevel_tui.platforms.common.membership import Member, list_nodes
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -24,9 +24,9 @@ from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum import history
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 from bevel_tui.platforms.ethereum.consensus_limits import count_validators, quorum
-from bevel_tui.platforms.ethereum.history import MostValidators
+from bevel_tui.platforms.ethereum.history import ValidatorHistory
 from bevel_tui.platforms.ethereum.names import besu_roles, releases
-from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import JsonView, Object, Workload
 from bevel_tui.records.steps import ObjectRef
@@ -45,7 +45,7 @@ Read = Callable[[str, ObjectRef], Object | None]
 
 
 @dataclass(frozen=True, slots=True)
-class BesuHistory(MostValidators):
+class BesuHistory(ValidatorHistory):
     """The validator history and the chain rule changes of a Besu network.
 
     `changes` is in chronological order. `has_gas_target` is true once the gas limit has been changed from the value in
@@ -55,141 +55,159 @@ class BesuHistory(MostValidators):
     changes: tuple[RuleChange, ...] = ()
     has_gas_target: bool = False
     #: whether this run creates the genesis with the validators of all organizations; not stored
-    founds_together: bool = field(default=False, compare=False)
+    has_shared_genesis: bool = field(default=False, compare=False)
     #: the time of a change that took effect, but whose rules are missing from both the records and the nodes; not
     #: stored
-    forgotten_change: int = field(default=0, compare=False)
+    unrecorded_change_time: int = field(default=0, compare=False)
     #: The results of `observe`, which are not stored: the Unix time of the observation, the latest block number if a
     #: change requires it, the minimum rollout time for a new change in seconds, and the departing validators that are
     #: missing or not ready.
     observed_at: int = field(default=0, compare=False)
     newest_block: int | None = field(default=None, compare=False)
-    least_room: int = field(default=0, compare=False)
+    min_rollout_seconds: int = field(default=0, compare=False)
     absent_leavers: tuple[Member, ...] = field(default=(), compare=False)
     failed_leavers: tuple[Member, ...] = field(default=(), compare=False)
 
 
-def read_history(past: PermanentFacts | None) -> BesuHistory:
-    """Return the Besu history recorded in `past`, or an empty history for a new network."""
-    return past.ledger if past is not None and isinstance(past.ledger, BesuHistory) else BesuHistory()
+def read_history(recorded_state: PermanentFacts | None) -> BesuHistory:
+    """Return the Besu history recorded in `recorded_state`, or an empty history for a new network."""
+    return (
+        recorded_state.ledger
+        if recorded_state is not None and isinstance(recorded_state.ledger, BesuHistory)
+        else BesuHistory()
+    )
 
 
-def read_rules(past: PermanentFacts) -> ChainRules:
+def read_rules(recorded_state: PermanentFacts) -> ChainRules:
     """Return the chain's rules as of its most recent change, even if that change is still pending."""
-    changes = read_history(past).changes
-    return changes[-1].rules if changes else ChainRules.of(read_settings(past.founding))
+    changes = read_history(recorded_state).changes
+    return changes[-1].rules if changes else ChainRules.of(read_settings(recorded_state.founding))
 
 
-def plan_change(past: PermanentFacts, network: Network) -> RuleChange | None:
+def plan_change(recorded_state: PermanentFacts, network: Network) -> RuleChange | None:
     """Return the change that switches the chain to the rules of `network`, or None if the rules already match."""
-    ledger = read_history(past)
+    ledger = read_history(recorded_state)
     rules = ChainRules.of(read_settings(network))
-    if rules == read_rules(past):
+    if rules == read_rules(recorded_state):
         return None
-    room = max(_choose_room(network), ledger.least_room)
+    room = max(_choose_room(network), ledger.min_rollout_seconds)
     earliest = max([ledger.observed_at, *(change.time for change in ledger.changes)])
     if rules.evm_version != FORKS[0]:
         return RuleChange(earliest + room, rules, room)
     # the next block may already be due
-    most_blocks = math.ceil((earliest + room - ledger.observed_at) / read_rules(past).block_period) + 1
+    most_blocks = math.ceil((earliest + room - ledger.observed_at) / read_rules(recorded_state).block_period) + 1
     return RuleChange(earliest + room, rules, room, block=(ledger.newest_block or 0) + most_blocks)
 
 
 def _choose_room(network: Network) -> int:
-    return choose_room(sum(len(releases(network, organization)) - 1 for organization in network.organizations))
+    return choose_rollout_seconds(
+        sum(len(releases(network, organization)) - 1 for organization in network.organizations)
+    )
 
 
-def _with_validators(ledger: BesuHistory, validators: MostValidators) -> BesuHistory:
+def _with_validators(ledger: BesuHistory, validators: ValidatorHistory) -> BesuHistory:
     return replace(ledger, of_founder=validators.of_founder, voters=validators.voters, voting=validators.voting)
 
 
-def after(past: PermanentFacts, network: Network) -> BesuHistory:
+def after(recorded_state: PermanentFacts, network: Network) -> BesuHistory:
     """Return the ledger's history as it will be after deploying `network`."""
-    ledger = _with_validators(read_history(past), history.after(past, network))
-    if network.platform.type != past.founding.platform.type:  # `change_rules` refuses a change of platform
+    ledger = _with_validators(read_history(recorded_state), history.after(recorded_state, network))
+    if network.platform.type != recorded_state.founding.platform.type:  # `change_rules` refuses a change of platform
         return ledger
-    if past.ledger is None and past.applied is past.founding and can_found_together(network):
-        return replace(ledger, founds_together=True, voting=None)
-    change = plan_change(past, network)
-    has_other_limit = read_settings(network).gas_limit != read_settings(past.founding).gas_limit
+    if (
+        recorded_state.ledger is None
+        and recorded_state.applied is recorded_state.founding
+        and can_share_genesis(network)
+    ):
+        return replace(ledger, has_shared_genesis=True, voting=None)
+    change = plan_change(recorded_state, network)
+    has_other_limit = read_settings(network).gas_limit != read_settings(recorded_state.founding).gas_limit
     return replace(
         ledger,
         changes=ledger.changes if change is None else (*ledger.changes, change),
-        founds_together=False,
+        has_shared_genesis=False,
         has_gas_target=ledger.has_gas_target or has_other_limit,
     )
 
 
-def settle(past: PermanentFacts, installed: Mapping[str, Installed]) -> BesuHistory:
+def settle(recorded_state: PermanentFacts, installed: Mapping[str, Installed]) -> BesuHistory:
     """Update the history with the outcome of the last deployment.
 
     A complete deployment has waited for blocks under the new rules, so its changes are marked as reached.
     """
-    ledger = _with_validators(read_history(past), history.settle(past, installed))
-    if not past.is_complete:
+    ledger = _with_validators(read_history(recorded_state), history.settle(recorded_state, installed))
+    if not recorded_state.is_complete:
         return ledger
     return replace(ledger, changes=tuple(replace(change, state="reached") for change in ledger.changes))
 
 
-def recover(past: PermanentFacts, objects: Mapping[str, Sequence[Object]]) -> PermanentFacts:
-    """Return `past`, corrected to match the chain's actual rules and access restrictions.
+def recover(recorded_state: PermanentFacts, objects: Mapping[str, Sequence[Object]]) -> PermanentFacts:
+    """Return `recorded_state`, corrected to match the chain's actual rules and access restrictions.
 
     If nothing needs correcting, return the same object. `objects` holds the Secrets and StatefulSets of each readable
     organization, plus the genesis if no record has it.
     """
     everything = [obj for own_objects in objects.values() for obj in own_objects]
-    recovered = past
+    recovered = recorded_state
     for correct in (_correct_founding, _correct_changes, _correct_restrictions):
         recovered = correct(recovered, everything)
     ledger = read_history(recovered)
-    time = _find_last_confirmed(past.applied, objects)
+    time = _find_last_confirmed(recorded_state.applied, objects)
     if time > _find_last_time(ledger):
-        recovered = replace(recovered, ledger=replace(ledger, forgotten_change=time))
-    return past if recovered is past else replace(recovered, is_complete=False, completed=recovered.applied)
+        recovered = replace(recovered, ledger=replace(ledger, unrecorded_change_time=time))
+    return (
+        recorded_state
+        if recovered is recorded_state
+        else replace(recovered, is_complete=False, completed=recovered.applied)
+    )
 
 
 def _with_settings(network: Network, **settings: object) -> Network:
     return network.model_copy(update={"platform": network.platform.model_copy(update=settings)})
 
 
-def _correct_founding(past: PermanentFacts, objects: Sequence[Object]) -> PermanentFacts:
-    founded = running_rules.read_genesis(objects, read_settings(past.founding))
-    if founded.model_dump() == past.founding.platform.model_dump():
-        return past
-    applied = _with_settings(past.applied, **asdict(ChainRules.of(founded)), gas_limit=founded.gas_limit)
-    return replace(past, founding=past.founding.model_copy(update={"platform": founded}), applied=applied)
+def _correct_founding(recorded_state: PermanentFacts, objects: Sequence[Object]) -> PermanentFacts:
+    founded = observed_rules.read_genesis(objects, read_settings(recorded_state.founding))
+    if founded.model_dump() == recorded_state.founding.platform.model_dump():
+        return recorded_state
+    applied = _with_settings(recorded_state.applied, **asdict(ChainRules.of(founded)), gas_limit=founded.gas_limit)
+    return replace(
+        recorded_state, founding=recorded_state.founding.model_copy(update={"platform": founded}), applied=applied
+    )
 
 
-def _correct_changes(past: PermanentFacts, objects: Sequence[Object]) -> PermanentFacts:
-    if not read_history(past).has_gas_target and (target := running_rules.find_gas_target(objects)):
-        limit = running_rules.with_gas_limit(read_settings(past.applied), target).gas_limit
-        applied = _with_settings(past.applied, gas_limit=limit)
-        past = replace(past, ledger=replace(read_history(past), has_gas_target=True), applied=applied)
-    ledger = read_history(past)
-    node = running_rules.find_newest_rules(objects)
+def _correct_changes(recorded_state: PermanentFacts, objects: Sequence[Object]) -> PermanentFacts:
+    if not read_history(recorded_state).has_gas_target and (target := observed_rules.find_gas_target(objects)):
+        limit = observed_rules.with_gas_limit(read_settings(recorded_state.applied), target).gas_limit
+        applied = _with_settings(recorded_state.applied, gas_limit=limit)
+        recorded_state = replace(
+            recorded_state, ledger=replace(read_history(recorded_state), has_gas_target=True), applied=applied
+        )
+    ledger = read_history(recorded_state)
+    node = observed_rules.find_newest_rules(objects)
     if node.time <= _find_last_time(ledger):
-        return past
-    confirmed = running_rules.list_confirmed_times(objects)
-    room = _choose_room(past.applied)
-    changes = running_rules.rebuild_changes(read_settings(past.founding), node, confirmed, room)
+        return recorded_state
+    confirmed = observed_rules.list_confirmed_times(objects)
+    room = _choose_room(recorded_state.applied)
+    changes = observed_rules.rebuild_changes(read_settings(recorded_state.founding), node, confirmed, room)
     if not changes:
-        return replace(past, ledger=replace(ledger, forgotten_change=node.time))
-    applied = _with_settings(past.applied, **asdict(changes[-1].rules))
-    return replace(past, ledger=replace(ledger, changes=changes), applied=applied)
+        return replace(recorded_state, ledger=replace(ledger, unrecorded_change_time=node.time))
+    applied = _with_settings(recorded_state.applied, **asdict(changes[-1].rules))
+    return replace(recorded_state, ledger=replace(ledger, changes=changes), applied=applied)
 
 
-def _correct_restrictions(past: PermanentFacts, objects: Sequence[Object]) -> PermanentFacts:
+def _correct_restrictions(recorded_state: PermanentFacts, objects: Sequence[Object]) -> PermanentFacts:
     """Record the allowlist and the RPC token found on running nodes, so that a preset that removes them triggers a
     warning.
     """
-    applied = past.applied
-    known = (past.deployed, past.applied)
-    if running_rules.has_allowlist(objects) and not any(read_settings(network).node_allowlist for network in known):
+    applied = recorded_state.applied
+    known = (recorded_state.deployed, recorded_state.applied)
+    if observed_rules.has_allowlist(objects) and not any(read_settings(network).node_allowlist for network in known):
         applied = _with_settings(applied, node_allowlist=True)
     is_public = applied.gateway.type != "none" and all(network.exposure.rpc == "public" for network in known)
-    if is_public and running_rules.has_token(objects):
+    if is_public and observed_rules.has_token(objects):
         applied = applied.model_copy(update={"exposure": applied.exposure.model_copy(update={"rpc": "token"})})
-    return past if applied is past.applied else replace(past, applied=applied)
+    return recorded_state if applied is recorded_state.applied else replace(recorded_state, applied=applied)
 
 
 def _find_last_time(ledger: BesuHistory) -> int:
@@ -198,7 +216,7 @@ def _find_last_time(ledger: BesuHistory) -> int:
 
 def _find_last_confirmed(network: Network, objects: Mapping[str, Sequence[Object]]) -> int:
     """Return the time of the latest change that has enough confirmations to take effect, or 0 if there is none."""
-    times = {name: running_rules.list_confirmed_times(own_objects) for name, own_objects in objects.items()}
+    times = {name: observed_rules.list_confirmed_times(own_objects) for name, own_objects in objects.items()}
     for time in sorted(set[int]().union(*times.values()), reverse=True):
         unconfirmed = [
             owner for owner in network.organizations if owner.name in times and time not in times[owner.name]
@@ -222,37 +240,41 @@ def undoes_rules(
     That is the case if they are missing a change from the last `complete` revision, or a confirmed change from the
     `present` one.
     """
-    known = running_rules.find_newest_rules(earlier).time
-    tried = running_rules.find_newest_rules(present).time
+    known = observed_rules.find_newest_rules(earlier).time
+    tried = observed_rules.find_newest_rules(present).time
     return (
-        known < running_rules.find_newest_rules(complete).time
-        or (known < tried and tried in running_rules.list_confirmed_times(secrets))
-        or running_rules.find_gas_target(earlier) != running_rules.find_gas_target(complete)
+        known < observed_rules.find_newest_rules(complete).time
+        or (known < tried and tried in observed_rules.list_confirmed_times(secrets))
+        or observed_rules.find_gas_target(earlier) != observed_rules.find_gas_target(complete)
     )
 
 
-def describe_own_rules(past: PermanentFacts) -> str:
+def describe_own_rules(recorded_state: PermanentFacts) -> str:
     """Describe what the nodes need in addition to the preset and the genesis, or return "" if they need nothing else."""
-    ledger = read_history(past)
+    ledger = read_history(recorded_state)
     return "chain rule changes" if ledger.changes or ledger.has_gas_target else ""
 
 
-def describe_joint_change(past: PermanentFacts) -> str:
+def describe_joint_change(recorded_state: PermanentFacts) -> str:
     """Describe the pending change that all organizations must deploy in the same run, or return "" if there is none."""
-    is_open = any(change.state == "proposed" for change in read_history(past).changes)
+    is_open = any(change.state == "proposed" for change in read_history(recorded_state).changes)
     return "the chain rule change" if is_open else ""
 
 
 def observe(
-    past: PermanentFacts, wanted: Network, now: float, read: Read, read_height: Callable[[], int | None] = lambda: None
+    recorded_state: PermanentFacts,
+    wanted: Network,
+    now: float,
+    read: Read,
+    read_height: Callable[[], int | None] = lambda: None,
 ) -> BesuHistory:
     """Return the history updated with the state of the clusters at the Unix time `now`, before `wanted` is deployed.
 
     `read_height` returns the latest block number, or None if no node that has the block responds.
     """
-    ledger = _settle_last_change(past, now, read)
-    change = plan_change(replace(past, ledger=ledger), wanted)
-    leavers = _find_leavers(past, wanted, read)
+    ledger = _settle_last_change(recorded_state, now, read)
+    change = plan_change(replace(recorded_state, ledger=ledger), wanted)
+    leavers = _find_leavers(recorded_state, wanted, read)
     return replace(
         ledger,
         observed_at=int(now),
@@ -262,18 +284,18 @@ def observe(
     )
 
 
-def _settle_last_change(past: PermanentFacts, now: float, read: Read) -> BesuHistory:
-    ledger = read_history(past)
+def _settle_last_change(recorded_state: PermanentFacts, now: float, read: Read) -> BesuHistory:
+    ledger = read_history(recorded_state)
     if not ledger.changes or ledger.changes[-1].state != "proposed":
         return ledger
     *earlier, change = ledger.changes
-    network = past.applied
+    network = recorded_state.applied
     unconfirmed, has_started = _read_confirmations(network, change, read)
     if unconfirmed and has_started and now < change.confirm_by + _CLOCK_TOLERANCE:
         return ledger  # there is still time to confirm the change everywhere
     if _keeps_previous_rules(network, unconfirmed):
         was_too_short = has_started or (now >= change.confirm_by and _has_reached_all_nodes(network, change, read))
-        return replace(ledger, changes=tuple(earlier), least_room=2 * change.room if was_too_short else 0)
+        return replace(ledger, changes=tuple(earlier), min_rollout_seconds=2 * change.room if was_too_short else 0)
     return replace(ledger, changes=(*earlier, replace(change, state="confirmed")))
 
 
@@ -296,7 +318,7 @@ def _locate(network: Network, organization: Organization, api_version: str, kind
 
 
 def _is_ready(workload: Object | None) -> bool:
-    return bool(workload) and judge_readiness(Workload(workload).kind, workload).state == "ready"
+    return bool(workload) and evaluate_readiness(Workload(workload).kind, workload).state == "ready"
 
 
 def _find_job(network: Network, organization: Organization, change: RuleChange, read: Read) -> Object | None:
@@ -319,29 +341,31 @@ def _has_reached_all_nodes(network: Network, change: RuleChange, read: Read) -> 
     for organization in network.organizations:
         for node in releases(network, organization)[1:]:
             workload = _read_node(network, organization, node.name, read)
-            if not workload or running_rules.find_newest_rules([workload]).time != change.time:
+            if not workload or observed_rules.find_newest_rules([workload]).time != change.time:
                 return False
     return True
 
 
-def _find_leavers(past: PermanentFacts, wanted: Network, read: Read) -> dict[Member, Object | None]:
+def _find_leavers(recorded_state: PermanentFacts, wanted: Network, read: Read) -> dict[Member, Object | None]:
     """Return the StatefulSet, or None, of each of this operator's validators that was removed from the preset.
 
     No plan installs or repairs these validators.
     """
     staying = set(list_nodes(wanted, "validator"))
     foreign_names = {organization.name for organization in wanted.organizations if not organization.managed}
-    own = {owner.name: owner for owner in past.applied.organizations if owner.managed and owner.state == "new"}
+    own = {
+        owner.name: owner for owner in recorded_state.applied.organizations if owner.managed and owner.state == "new"
+    }
     return {
-        Member(name, node): _read_node(past.applied, own[name], node, read)
-        for name, node in list_nodes(past.applied, "validator")
+        Member(name, node): _read_node(recorded_state.applied, own[name], node, read)
+        for name, node in list_nodes(recorded_state.applied, "validator")
         if (name, node) not in staying and name in own and name not in foreign_names
     }
 
 
-def grew(past: PermanentFacts) -> bool:
+def grew(recorded_state: PermanentFacts) -> bool:
     """Return whether a member organization needs the recorded history, because its nodes must apply the rule changes."""
-    return bool(read_history(past).changes)
+    return bool(read_history(recorded_state).changes)
 
 
 def to_data(ledger: BesuHistory) -> dict[str, str]:

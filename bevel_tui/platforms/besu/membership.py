@@ -53,17 +53,17 @@ _LIST_METHODS = {
 _DOWNLOAD_SECONDS = 600
 
 
-def plan_membership(network: Network, most_validators: Mapping[str, int]) -> list[Step]:
+def plan_membership(network: Network, count_peak_validators: Mapping[str, int]) -> list[Step]:
     """Plan the announcement and admission steps of all organizations.
 
-    `most_validators` maps each organization to the highest number of validators it has ever had. It is empty as long as
+    `count_peak_validators` maps each organization to the highest number of validators it has ever had. It is empty as long as
     all validators are in the genesis.
     """
     steps: list[Step] = []
     if read_settings(network).node_allowlist:
-        steps += _AdmissionRound(network, "nodes", most_validators).plan()
-    if most_validators:
-        steps += _AdmissionRound(network, "validators", most_validators).plan()
+        steps += _AdmissionRound(network, "nodes", count_peak_validators).plan()
+    if count_peak_validators:
+        steps += _AdmissionRound(network, "validators", count_peak_validators).plan()
     return steps
 
 
@@ -73,11 +73,13 @@ class _AdmissionRound:
 
     network: Network
     subject: Literal["nodes", "validators"]
-    most_validators: Mapping[str, int]
+    count_peak_validators: Mapping[str, int]
 
     def plan(self) -> list[Step]:
         deployed = [organization for organization in self.network.organizations if organization.state == "new"]
-        sources = [source for source in deployed if self.subject == "nodes" or source.name in self.most_validators]
+        sources = [
+            source for source in deployed if self.subject == "nodes" or source.name in self.count_peak_validators
+        ]
         # member organizations already know the founder's nodes
         organizations = deployed if len(sources) > 1 else sources
         steps: list[Step] = [self._plan_announcement(source) for source in sources]
@@ -120,7 +122,7 @@ class _AdmissionRound:
 
     def _list_removed_validators(self, organization: Organization) -> list[NamedRelease]:
         """Return the validators that an organization has removed. They keep running until they are voted out."""
-        most = list_validators(self.network, organization, self.most_validators.get(organization.name, 0))
+        most = list_validators(self.network, organization, self.count_peak_validators.get(organization.name, 0))
         return list(most[besu_roles(organization).validators :])
 
     def _get_hostname(self, organization: Organization, node: NamedRelease) -> str:
@@ -241,7 +243,7 @@ class _AdmissionRound:
 
         Each block carries one vote, and a change needs a vote from each proposer.
         """
-        validators = sum(self.most_validators.values())
+        validators = sum(self.count_peak_validators.values())
         return validators * validators / 2 * idle_period(read_settings(self.network))
 
     def _map_hosts(self, organization: Organization) -> dict[str, str]:

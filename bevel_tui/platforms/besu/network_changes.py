@@ -14,17 +14,19 @@ from bevel_tui.platforms.common.naming import PortMap
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum.history import list_voters
-from bevel_tui.platforms.ethereum.validator_votes import plan_votes, plan_with_first_genesis
+from bevel_tui.platforms.ethereum.validator_votes import plan_votes, plan_with_original_genesis
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import ObjectRef, Step
 
 
-def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
+def steps(network: Network, recorded_state: PermanentFacts, ports: PortMap) -> list[Step]:
     """Return all steps for a network with the given history, except the gateway steps."""
-    planned = plan_with_first_genesis(partial(planner.steps, past=past), network, past, ports)
-    if not list_voters(past, network):
-        return planned + plan_votes(network, past, _locate_address)
-    return add_founding_validators(network, planned) if read_history(past).founds_together else planned
+    planned = plan_with_original_genesis(
+        partial(planner.steps, recorded_state=recorded_state), network, recorded_state, ports
+    )
+    if not list_voters(recorded_state, network):
+        return planned + plan_votes(network, recorded_state, _locate_address)
+    return add_founding_validators(network, planned) if read_history(recorded_state).has_shared_genesis else planned
 
 
 def _locate_address(namespace: str, node: str) -> tuple[ObjectRef, str]:

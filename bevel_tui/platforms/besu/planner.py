@@ -50,13 +50,18 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     return expected_objects.manifests(step)
 
 
-def steps(network: Network, ports: Ports | None = None, past: PermanentFacts | None = None) -> tuple[Step, ...]:
+def steps(
+    network: Network, ports: Ports | None = None, recorded_state: PermanentFacts | None = None
+) -> tuple[Step, ...]:
     """Return all steps of a Besu network except the gateway steps.
 
     `ports` maps (cluster, namespace, release) to a p2p port.
     """
-    planned = (*_BesuPlanner.plan(network, ports, past), *plan_membership(network, list_voters(past, network)))
-    return tuple(add_confirmations(network, past, planned))
+    planned = (
+        *_BesuPlanner.plan(network, ports, recorded_state),
+        *plan_membership(network, list_voters(recorded_state, network)),
+    )
+    return tuple(add_confirmations(network, recorded_state, planned))
 
 
 #: the chart's default JSON-RPC APIs, plus the Clique API [besu-node/values.yaml]
@@ -96,8 +101,8 @@ class _BesuPlanner(EthereumPlanner):
             **dict.fromkeys(for_version, True),
             table.ALLOWLIST: bool(self.besu.node_allowlist),
             table.ADDITIONS: bool(build_additions(self.in_genesis)),
-            table.CHANGED_RULES: bool(read_history(self.past).changes),
-            table.CHANGED_GAS_LIMIT: read_history(self.past).has_gas_target,
+            table.CHANGED_RULES: bool(read_history(self.recorded_state).changes),
+            table.CHANGED_GAS_LIMIT: read_history(self.recorded_state).has_gas_target,
             table.CURRENT_DEFAULTS: self.network.has_current_defaults,
             table.SHORT_NAMES: has_short_names(self.network),
         }
@@ -155,7 +160,7 @@ class _BesuPlanner(EthereumPlanner):
         apis = self.choose_apis(organization)
         # changing how the image name is written would restart running nodes
         repository = "docker.io/hyperledger/besu" if self.network.has_current_defaults else "hyperledger/besu"
-        history = read_history(self.past)
+        history = read_history(self.recorded_state)
         return {
             **({"chainRules": build_node_values(self.in_genesis, history.changes)} if history.changes else {}),
             # a string, because Helm renders large numbers in scientific notation

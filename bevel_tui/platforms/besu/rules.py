@@ -19,7 +19,7 @@ from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
 
 #: release names end in a number, and `validator-1` is a substring of `validator-10`
-MOST_PER_ROLE = 9
+MAX_NODES_PER_ROLE = 9
 
 
 def check_node_counts(network: Network) -> Iterator[PresetProblem]:
@@ -27,16 +27,16 @@ def check_node_counts(network: Network) -> Iterator[PresetProblem]:
     for i, organization in enumerate(network.organizations):
         roles = ethereum.besu_roles(organization)
         path = ("organizations", i, "besu")
-        if roles.validators > MOST_PER_ROLE:
+        if roles.validators > MAX_NODES_PER_ROLE:
             text = f"{_explain_limit('validator')}. The keys in the genesis are tied to these names"
             yield error("validators-many", (*path, "validators"), text)
-        if roles.members > MOST_PER_ROLE:
+        if roles.members > MAX_NODES_PER_ROLE:
             yield error("members-many", (*path, "members"), _explain_limit(f"member-{organization.name}"))
 
 
 def _explain_limit(prefix: str) -> str:
     return (
-        f"at most {MOST_PER_ROLE}: Bevel's hooks remove peers whose names start with the release name, so "
+        f"at most {MAX_NODES_PER_ROLE}: Bevel's hooks remove peers whose names start with the release name, so "
         f"installing or removing {prefix}-1 would also remove {prefix}-10"
     )
 
@@ -58,7 +58,7 @@ def check_release_names(network: Network) -> Iterator[PresetProblem]:
 
 def _list_enodes(network: Network, organization: Organization, ports: PortMap) -> list[tuple[NamedRelease, str]]:
     """Return each of an organization's nodes together with its entries in the peer list."""
-    nodes = [node for node in ethereum.releases(network, organization)[1:] if node.index < MOST_PER_ROLE]
+    nodes = [node for node in ethereum.releases(network, organization)[1:] if node.index < MAX_NODES_PER_ROLE]
     addresses = ((node, list_addresses(network, organization, node, ports)) for node in nodes)
     return [(node, "\n".join(f"enode://@{address}" for address in own)) for node, own in addresses]
 
@@ -132,7 +132,7 @@ def check_fork(network: Network) -> Iterator[PresetProblem]:
         if besu.consensus != "clique" and besu.transaction_manager != "tessera":
             message += f". Use platform.version {read_current('besu')}; a running network must be upgraded first"
         yield error("fork-unsupported", ("platform", "evm_version"), message)
-    elif is_known and (corrected := versions.find_fork_correction(version, besu.evm_version)):
+    elif is_known and (corrected := versions.find_fork_fix_version(version, besu.evm_version)):
         message = f"Besu {besu.version} cannot run {besu.evm_version}; use {format_version(corrected)} or later"
         yield error(
             CANNOT_START, ("platform", "evm_version"), message

@@ -59,7 +59,7 @@ def list_forks(version: Version | None, consensus: str) -> list[str]:
     return [FORKS[0], *(fork for fork in FORKS[1:] if consensus != "clique" and has_change(version, fork))]
 
 
-def find_fork_correction(version: Version | None, fork: str) -> Version | None:
+def find_fork_fix_version(version: Version | None, fork: str) -> Version | None:
     """Return the version to use instead if this one supports the fork but cannot run it with bevel-tui's configuration."""
     for faulty_fork, first, corrected in version_facts.list_fork_faults("besu"):
         if version is not None and first <= version < corrected and FORKS.index(fork) >= FORKS.index(faulty_fork):
@@ -69,7 +69,7 @@ def find_fork_correction(version: Version | None, fork: str) -> Version | None:
 
 def list_working_forks(version: Version | None, consensus: str) -> list[str]:
     """Return the forks that this version can actually run, for a new chain or an upgrade, oldest first."""
-    return [fork for fork in list_forks(version, consensus) if find_fork_correction(version, fork) is None]
+    return [fork for fork in list_forks(version, consensus) if find_fork_fix_version(version, fork) is None]
 
 
 def choose_new_settings(network: Network) -> dict[str, object]:

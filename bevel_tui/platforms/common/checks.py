@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING, Protocol
 from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.common.pod_commands import PodRunner
-from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQuestions, ProtocolProbe
+from bevel_tui.reachability.ledger_probes import Ask, NodeInterface, NodeQueries, ProtocolProbe
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import HostQuestion
-from bevel_tui.reachability.probe_pod.services import PodProbes
+from bevel_tui.reachability.probe_pod.script import HostProbe
+from bevel_tui.reachability.probe_pod.service_checks import PodProbes
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
@@ -71,11 +71,11 @@ class HealthChecks(Protocol):
     All methods are pure.
     """
 
-    def questions(self, endpoints: Sequence[Endpoint]) -> list[HostQuestion]:
+    def questions(self, endpoints: Sequence[Endpoint]) -> list[HostProbe]:
         """Return the queries to run from a pod in the endpoints' cluster."""
         ...
 
-    def judge(self, report: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
+    def evaluate(self, report: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
         """Return one result per node. `others` is the number of other nodes in the network."""
         ...
 
@@ -105,7 +105,7 @@ class Checks:
     """Probes by `Endpoint.probe`."""
     pod_probes: Callable[[Network], PodProbes] = lambda network: {}
     """Probes for components that no gateway exposes."""
-    nodes: Callable[[Network, bool, bool], NodeQuestions] = lambda network, together, ours: NodeQuestions()
+    nodes: Callable[[Network, bool, bool], NodeQueries] = lambda network, together, ours: NodeQueries()
     """(network, together, ours) -> the queries that ask nodes about each other.
 
     If `together` is true, the nodes in all clusters should be running by now; otherwise, only those in one cluster. If

@@ -16,7 +16,7 @@ from functools import cached_property
 from importlib import resources
 
 from bevel_tui.platforms.common.pod_policy import POD_POLICY, list_containers, list_other_variables
-from bevel_tui.records.chart_files import Tree, UnexpectedError, templates
+from bevel_tui.records.chart_files import PatchMismatchError, Tree, templates
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.objects import ContainerSpec, JsonView, MutableObject, Object, Workload
 from bevel_tui.records.steps import EarlierForm, ReleaseStep
@@ -284,7 +284,7 @@ def add_container_changes(tree: Tree) -> Tree:
             call = f'{{{{ include "bevel-tui.containerChanges" (list . (include "{name}" .)) }}}}'
             patched[path] = f"{definition}\n{call}\n".encode()
     if patched == tree:
-        raise UnexpectedError("its templates do not contain a workload")
+        raise PatchMismatchError("its templates do not contain a workload")
     template = resources.files(__package__).joinpath("container_changes.tpl").read_bytes()
     return {**patched, "templates/_container_changes.tpl": template}
 
@@ -299,5 +299,5 @@ def remove_downloads(tree: Tree) -> Tree:
     for path, text in templates(tree).items():
         patched[path] = _DOWNLOAD.sub(r"\1true", text).encode()
     if patched == tree:
-        raise UnexpectedError("none of its scripts downloads anything")
+        raise PatchMismatchError("none of its scripts downloads anything")
     return patched

@@ -69,7 +69,7 @@ class Membership:
     #: advice on how to remove members without losing the quorum
     advice: str
     #: False if the deployment removes departing members from the list, or has its own warning that it cannot
-    keeps_leavers: bool = True
+    keeps_departed_members: bool = True
     #: the `Effect.code`, `Effect.subject` and ``--allow-destructive`` value for a refusal
     code: str = QUORUM_LOST
     subject: str = ""
@@ -81,17 +81,17 @@ def list_nodes(network: Network, role: str = "") -> list[tuple[str, str]]:
     return [(owner.name, node.name) for owner, node in names_and_ports.nodes(network) if role in ("", node.role)]
 
 
-def list_nodes_with_keys(past: PermanentFacts, role: str = "") -> list[tuple[str, str]]:
+def list_nodes_with_keys(recorded_state: PermanentFacts, role: str = "") -> list[tuple[str, str]]:
     """Return `list_nodes` for the last deployment, including the nodes that an incomplete deployment was going to
     remove.
     """
-    return list(dict.fromkeys((*list_nodes(past.deployed, role), *list_nodes(past.applied, role))))
+    return list(dict.fromkeys((*list_nodes(recorded_state.deployed, role), *list_nodes(recorded_state.applied, role))))
 
 
-def list_permanent_members(past: PermanentFacts, nodes: Iterable[tuple[str, str]]) -> tuple[Member, ...]:
+def list_permanent_members(recorded_state: PermanentFacts, nodes: Iterable[tuple[str, str]]) -> tuple[Member, ...]:
     """Return the nodes as members of a list that never shrinks.
 
     Removed nodes are marked as no longer having their key.
     """
-    with_keys = set(list_nodes_with_keys(past))
+    with_keys = set(list_nodes_with_keys(recorded_state))
     return tuple(Member(*node, has_key=node in with_keys) for node in dict.fromkeys(nodes))

@@ -68,18 +68,18 @@ class History(Protocol):
     All methods are pure.
     """
 
-    def after(self, past: PermanentFacts, network: Network) -> object:
+    def after(self, recorded_state: PermanentFacts, network: Network) -> object:
         """Return the ledger's history after `network` has been applied. The result becomes `PermanentFacts.ledger`."""
         ...
 
-    def settle(self, past: PermanentFacts, releases: Mapping[str, Installed]) -> object:
+    def settle(self, recorded_state: PermanentFacts, releases: Mapping[str, Installed]) -> object:
         """Reconcile the history with what actually happened.
 
-        `releases` are the releases in the plan for `past`, keyed by step ID.
+        `releases` are the releases in the plan for `recorded_state`, keyed by step ID.
         """
         ...
 
-    def grew(self, past: PermanentFacts) -> bool:
+    def grew(self, recorded_state: PermanentFacts) -> bool:
         """Return whether members need the recorded state because the preset alone is no longer sufficient."""
         ...
 
@@ -98,11 +98,11 @@ class History(Protocol):
 class ChangeRules(Protocol):
     """The `change_rules` module, which detects changes that a running ledger does not support. All methods are pure."""
 
-    def list_effects(self, past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-        """Yield the effects on the ledger of changing from `past` to `wanted`."""
+    def list_effects(self, recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+        """Yield the effects on the ledger of changing from `recorded_state` to `wanted`."""
         ...
 
-    def bound(self, past: PermanentFacts, organization: str) -> str | None:
+    def bound(self, recorded_state: PermanentFacts, organization: str) -> str | None:
         """Return why an organization that is not in the genesis cannot be moved, or None if it can."""
         ...
 
@@ -110,8 +110,8 @@ class ChangeRules(Protocol):
 class Members(Protocol):
     """The `members` module, which describes the member lists that the ledger stores itself. All methods are pure."""
 
-    def list_memberships(self, past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
-        """Yield each member list that the ledger has during the change from `past` to `wanted`, according to the
+    def list_memberships(self, recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
+        """Yield each member list that the ledger has during the change from `recorded_state` to `wanted`, according to the
         records.
         """
         ...
@@ -369,7 +369,7 @@ class Changes(Protocol):
     Without it, the network is planned as if it were new.
     """
 
-    def steps(self, network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
+    def steps(self, network: Network, recorded_state: PermanentFacts, ports: PortMap) -> list[Step]:
         """Return all steps except those for the gateways. `ports` maps (cluster, namespace, release) to a p2p port."""
         ...
 

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.reachability.protocols.streams import Target
-from bevel_tui.records.snapshot import LedgerFigures, ProgramState, RequestCounts, RequestStep
+from bevel_tui.records.snapshot import LedgerMetrics, ProcessState, RequestCounts, RequestStep
 
 _LABEL = re.compile(r'(\w{1,100})="([^"]*)"')
 
@@ -82,7 +82,7 @@ class RelayedRead(NamedTuple):
 class ReadOutcome(NamedTuple):
     """The outcome of a relayed read. `detail` contains the error if there was no response."""
 
-    state: ProgramState
+    state: ProcessState
     detail: str = ""
 
 
@@ -117,7 +117,7 @@ class NodeMetrics:
 
     port: int
     roles: frozenset[str]
-    read_page: Callable[[str, LedgerFigures], Sequence[LedgerFigures]]
+    read_page: Callable[[str, LedgerMetrics], Sequence[LedgerMetrics]]
 
     read_requests: Callable[[str], Sequence[RequestCounts]]
     """Extracts the outcomes of client requests from the page. It returns the same steps for every page from a node."""
@@ -146,7 +146,7 @@ class NodeMetrics:
     relay: Relay | None = None
     """Required if a node can look healthy even though it cannot open connections."""
 
-    def choose_patience(self, timeout: float) -> float:
+    def choose_request_timeout(self, timeout: float) -> float:
         """Return how many seconds client requests may stay pending, given that a node must respond within `timeout`."""
         return max(timeout, self.longest_wait or 0.0)
 

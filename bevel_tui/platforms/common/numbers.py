@@ -40,7 +40,7 @@ def format_value(value: object) -> str:
     return f"{'-' if sign else ''}{first}{'.' if decimals else ''}{decimals}e{'-' if power < 0 else '+'}{abs(power):02}"
 
 
-def as_digits(tree: Any) -> Any:
+def stringify_large_numbers(tree: Any) -> Any:
     """Replace each number that Helm would print with an exponent with a string of its digits.
 
     Subtrees without such numbers are returned as they are, so that a large plan can share them.
@@ -53,11 +53,13 @@ def as_digits(tree: Any) -> Any:
         changed_items = {
             key: digits
             for key, item in tree.items()
-            if type(item) is not str and key not in KUBERNETES_FIELDS and (digits := as_digits(item)) is not item
+            if type(item) is not str
+            and key not in KUBERNETES_FIELDS
+            and (digits := stringify_large_numbers(item)) is not item
         }
         return {**tree, **changed_items} if changed_items else tree
     if isinstance(tree, list | tuple):
-        items = [item if type(item) is str else as_digits(item) for item in tree]
+        items = [item if type(item) is str else stringify_large_numbers(item) for item in tree]
         return type(tree)(items) if any(map(operator.is_not, items, tree)) else tree
     if isinstance(tree, int | float) and "e" in format_value(tree):
         return f"{Decimal(repr(tree)):f}".removesuffix(".0")

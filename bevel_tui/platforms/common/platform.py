@@ -184,7 +184,7 @@ class Platform(PlatformNaming):
     """Whether the chain produces blocks even if there are no transactions."""
     shell_question: tuple[str, str] | None = None
     """A JSON-RPC method and parameters that every node responds to, for use in example commands."""
-    narrows_rpc: bool = False
+    can_restrict_rpc: bool = False
     """Whether the preset's ``exposure.rpc`` applies to the platform's nodes."""
     keeps_ports: bool = False
     """Whether other nodes store a node's port permanently, so that it must never change."""
@@ -300,10 +300,10 @@ class Platform(PlatformNaming):
         """Return the `adoption` module, if the platform has one."""
         return cast("Adoption | None", self._load_optional("adoption"))
 
-    def steps(self, network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
+    def steps(self, network: Network, recorded_state: PermanentFacts, ports: PortMap) -> list[Step]:
         """Return the steps for a network, given its recorded state. The gateways' steps are not included."""
         changes = cast("Changes | None", self._load_optional("changes"))
-        return list(self.planner().steps(network)) if changes is None else changes.steps(network, past, ports)
+        return list(self.planner().steps(network)) if changes is None else changes.steps(network, recorded_state, ports)
 
     def find_early_rule(self, step: Step) -> EarlyRule | None:
         """Return the rule that lets a step start before earlier steps have finished, if there is one.

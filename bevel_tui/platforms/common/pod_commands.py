@@ -20,7 +20,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Protocol
 
-from bevel_tui.reachability.ledger_questions import TRANSACTION
+from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.restricted_job import JobVolume
@@ -58,7 +58,7 @@ class PodCommand:
 
 
 @dataclass(frozen=True, slots=True)
-class PodAnswer:
+class PodOutput:
     """A script's output, or the `problem` that prevented its pod from completing."""
 
     lines: tuple[str, ...] = ()
@@ -78,7 +78,7 @@ class PodRunner(Protocol):
         """The names of this operator's clusters that can be read."""
         ...
 
-    async def run(self, command: PodCommand) -> PodAnswer:
+    async def run(self, command: PodCommand) -> PodOutput:
         """Run a command and delete its pod.
 
         A rejection by the cluster, such as missing permissions, does not raise an error.

@@ -19,7 +19,7 @@ from dataclasses import dataclass, replace
 from importlib import resources
 from typing import Any
 
-from bevel_tui.records.chart_files import Tree, UnexpectedError, templates
+from bevel_tui.records.chart_files import PatchMismatchError, Tree, templates
 from bevel_tui.records.objects import TOKEN_FOLDER, ContainerSpec, JsonView, KubeObject, MutableObject, Object, PodSpec
 from bevel_tui.records.steps import ReleaseStep
 
@@ -288,7 +288,7 @@ def add_pod_policy(tree: Tree) -> Tree:
             call = f'{{{{ include "bevel-tui.podPolicy" (list . (include "{name}" .)) }}}}'
             patched[path] = f'{{{{- define "{name}" }}}}\n{text}\n{{{{ end }}}}\n{call}\n'.encode()
     if patched == tree:
-        raise UnexpectedError("its templates do not contain a workload")
+        raise PatchMismatchError("its templates do not contain a workload")
     patched["templates/_pod_policy.tpl"] = resources.files(__package__).joinpath("pod_policy.tpl").read_bytes()
     return patched
 
@@ -305,5 +305,5 @@ def remove_tracing(tree: Tree) -> Tree:
                 b'- "-cx"', b'- "-c"'
             )
     if patched == tree:
-        raise UnexpectedError("none of its scripts enables shell tracing")
+        raise PatchMismatchError("none of its scripts enables shell tracing")
     return patched

@@ -64,7 +64,7 @@ class Service:
     - ``endorsement``: organizations sign calls to `contract`, or to any contract with the default policy.
     - ``access``: an organization's applications have a node to connect to. The quorum contains only nodes.
 
-    `strangers` are additional voters that the ledger lists. Their state is unknown, and `quorum` assumes that they are
+    `unknown_voters` are additional voters that the ledger lists. Their state is unknown, and `quorum` assumes that they are
     working.
     """
 
@@ -73,7 +73,7 @@ class Service:
     quorum: NodeQuorum
     channel: str = ""
     contract: str = ""
-    strangers: tuple[str, ...] = ()
+    unknown_voters: tuple[str, ...] = ()
 
 
 def count_majority(total: int) -> int:

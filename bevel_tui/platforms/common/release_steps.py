@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any, Literal
 
-from bevel_tui.platforms.common.numbers import as_digits
+from bevel_tui.platforms.common.numbers import stringify_large_numbers
 from bevel_tui.platforms.common.organizations import namespace_of, place_step
 from bevel_tui.platforms.common.shared_chart_values import VAULT_CA, placement_values
 from bevel_tui.platforms.common.shared_charts import ACCOUNT_PULL_SECRET
@@ -197,7 +197,7 @@ def finish_step(step: ReleaseStep, manifests: Sequence[Object], behaviour: Chart
     account = (ACCOUNT_PULL_SECRET,) if step.values.get("global", {}).get("pullSecret") else ()
     return replace(
         step,
-        values=as_digits(step.values),
+        values=stringify_large_numbers(step.values),
         expects=expected_objects(manifests),
         estimate=estimate_seconds(manifests, behaviour),
         patches=(*step.patches, *(patch for patch in account if patch not in step.patches)),

@@ -49,7 +49,7 @@ def choose_service_suffix(network: Network) -> str:
     return "svc" if has_short_names(network) else f"svc.{DEFAULT_DOMAIN}"
 
 
-def refuse_other_names(deployed: Network, wanted: Network, reason: str) -> Iterator[Effect]:
+def refuse_naming_change(deployed: Network, wanted: Network, reason: str) -> Iterator[Effect]:
     """Yield the effect of switching between short and full names in a ledger that stores them."""
     before = getattr(deployed.platform, SETTING)
     after = getattr(wanted.platform, SETTING)

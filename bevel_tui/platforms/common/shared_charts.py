@@ -76,7 +76,7 @@ def own_vault_ca(chart: Chart) -> list[MutableObject]:
     return [manifest_builders.from_secret("own-vault-ca", name)]
 
 
-def first_of_namespace(chart: Chart) -> list[MutableObject]:
+def build_namespace_objects(chart: Chart) -> list[MutableObject]:
     """Build the objects that the first release creates for the whole namespace: the ServiceAccount, roles and scripts."""
     namespace = chart.namespace
     account = chart.account

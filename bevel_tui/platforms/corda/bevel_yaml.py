@@ -10,7 +10,7 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     IMAGES,
     BevelYaml,
     ImportedPlatform,
-    YamlReading,
+    YamlImport,
     YamlValue,
     YamlWriting,
     format_lookup,
@@ -25,7 +25,7 @@ FOUNDERS = ("network-service", "cenm")
 _SERVICES = ("doorman", "nms", "zone", "auth", "gateway", "idman", "networkmap", "signer")
 
 
-def read(reading: YamlReading) -> ImportedPlatform:
+def read(reading: YamlImport) -> ImportedPlatform:
     """Read the settings of a Corda network."""
     kind = reading.network.text("type")
     part = ImportedPlatform({"type": kind}, "corda", {}, founds=lambda node: node.text("type") in FOUNDERS)
@@ -52,7 +52,7 @@ def _read_validating(part: ImportedPlatform, notaries: list[YamlValue]) -> None:
             stated.note("changed", "all notaries in a preset use the first notary's settings")
 
 
-def _choose_cordapps(reading: YamlReading, part: ImportedPlatform) -> None:
+def _choose_cordapps(reading: YamlImport, part: ImportedPlatform) -> None:
     apps = [_read_cordapps(reading, part, organization) for organization in reading.organizations]
     cordapps = [settings for settings in apps if settings is not None]
     if not cordapps:
@@ -67,7 +67,7 @@ def _choose_cordapps(reading: YamlReading, part: ImportedPlatform) -> None:
         )
 
 
-def _read_organization(reading: YamlReading, part: ImportedPlatform, organization: YamlValue) -> list[YamlValue]:
+def _read_organization(reading: YamlImport, part: ImportedPlatform, organization: YamlValue) -> list[YamlValue]:
     """Read an organization's nodes, subject and passwords, and return its notaries."""
     name = organization.text("name")
     services = organization.get("services")
@@ -96,7 +96,7 @@ def _read_organization(reading: YamlReading, part: ImportedPlatform, organizatio
 
 
 def _read_subject(
-    reading: YamlReading, name: str, organization: YamlValue, notaries: list[YamlValue], nodes: list[YamlValue]
+    reading: YamlImport, name: str, organization: YamlValue, notaries: list[YamlValue], nodes: list[YamlValue]
 ) -> str | None:
     """Return the organization's subject for the preset, from which the plan derives the legal names.
 
@@ -123,14 +123,14 @@ def _note_notary_names(subject: str, notaries: list[YamlValue]) -> None:
     """Add a note for each notary name that the plan changes, because CorDapps look up notaries by name."""
     for i, notary in enumerate(notaries):
         for key, unit in (("subject", "Notary"), ("serviceName", "Notary Service")):
-            planned = names.put_in_unit(subject, unit if i == 0 else f"{unit} {i + 1}")
+            planned = names.with_organizational_unit(subject, unit if i == 0 else f"{unit} {i + 1}")
             stated = notary.text(key)
             if stated and {part.strip() for part in stated.split(",")} != set(planned.split(",")):
                 text = f"the notary will be named {planned} instead of {stated}; CorDapps that refer to it must use the new name"
                 notary.get(key).note("changed", text)
 
 
-def _read_cordapps(reading: YamlReading, part: ImportedPlatform, organization: YamlValue) -> dict[str, object] | None:
+def _read_cordapps(reading: YamlImport, part: ImportedPlatform, organization: YamlValue) -> dict[str, object] | None:
     """Return an organization's CorDapp settings, or None if it lists no JARs.
 
     The result always includes credentials, because the charts require them even if the server does not.
@@ -279,7 +279,7 @@ def _write_notary(writing: YamlWriting, index: int, release: NamedRelease) -> di
         "notary": None,
         "name": release.name,
         "subject": names.legal_name(organization, release),
-        "serviceName": names.service_name_of_notary(organization, release),
+        "serviceName": names.notary_service_name(organization, release),
         "validating": names.read_settings(writing.network).validating,
         "type": "notary",
         **_write_ports(writing, index, release),
@@ -297,7 +297,7 @@ def _write_ports(writing: YamlWriting, index: int, release: NamedRelease) -> dic
     }
 
 
-def _list_url_nodes(reading: YamlReading) -> list[YamlValue]:
+def _list_url_nodes(reading: YamlImport) -> list[YamlValue]:
     return [item.get("uri") for item in reading.network.items("network_services")]
 
 

@@ -15,19 +15,19 @@ from bevel_tui.records.network import Network
 PASSWORD = "password"  # noqa: S105
 
 
-def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Yield the effects of adding or removing the password and of adding notaries."""
-    yield from _list_password_effects(past, wanted)
+    yield from _list_password_effects(recorded_state, wanted)
     if isinstance(wanted.platform, Corda):  # Enterprise's network map only changes the network parameters on request
-        yield from _list_notary_effects(past, wanted)
+        yield from _list_notary_effects(recorded_state, wanted)
 
 
-def _list_notary_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+def _list_notary_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Yield a warning for each new notary, because nodes exit when the network parameters change.
 
     [corda: NetworkMapUpdater, exitOnParametersMismatch]
     """
-    known_notaries = list_nodes(past.deployed, "notary")
+    known_notaries = list_nodes(recorded_state.deployed, "notary")
     for organization, notary in list_nodes(wanted, "notary"):
         if (organization, notary) not in known_notaries:
             sentence = (
@@ -37,10 +37,10 @@ def _list_notary_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effe
             yield make_effect("notary-restarts-nodes", notary, sentence, "warning")
 
 
-def _list_password_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+def _list_password_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Yield a risk if `platform.password` is added or removed."""
     before, after = (
-        "not set" if read_settings(network).password is None else "set" for network in (past.applied, wanted)
+        "not set" if read_settings(network).password is None else "set" for network in (recorded_state.applied, wanted)
     )
     if before != after:
         reason = (
@@ -49,6 +49,6 @@ def _list_password_effects(past: PermanentFacts, wanted: Network) -> Iterator[Ef
         yield Effect("platform.password", before, after, "risk", PASSWORD, reason)
 
 
-def bound(past: PermanentFacts, organization: str) -> str | None:
+def bound(recorded_state: PermanentFacts, organization: str) -> str | None:
     """Return None, because any organization can move: its nodes simply register again."""
     return None

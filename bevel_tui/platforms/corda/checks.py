@@ -8,8 +8,8 @@ from bevel_tui.platforms.common.checks import Checks
 from bevel_tui.platforms.corda.exposure import find_exposures
 from bevel_tui.platforms.corda.names import legal_name, list_parties
 from bevel_tui.platforms.corda.probes import check_listed_nodes, doorman, network_map, probe_administration
-from bevel_tui.reachability.ledger_questions import NodeQuestions, ProtocolProbe
-from bevel_tui.reachability.probe_pod.services import AnswerVerdict, PodProbe, unhealthy_component
+from bevel_tui.reachability.ledger_probes import NodeQueries, ProtocolProbe
+from bevel_tui.reachability.probe_pod.service_checks import PodProbe, ResponseResult, unhealthy_component
 from bevel_tui.reachability.protocols.streams import ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
@@ -20,7 +20,7 @@ from bevel_tui.records.steps import Endpoint
 _STARTUP_SECONDS = 300.0
 
 
-def _evaluate_status(where: str, answer: str) -> AnswerVerdict | None:
+def _evaluate_status(where: str, answer: str) -> ResponseResult | None:
     """Report a component as unhealthy if its HTTP status is 5xx."""
     return unhealthy_component(where, answer, [f"HTTP {answer}"] if answer.startswith("5") else [])
 
@@ -29,13 +29,13 @@ def _has_several_clusters(network: Network) -> bool:
     return len({organization.cluster for organization, _ in list_parties(network)}) > 1
 
 
-def _choose_node_checks(network: Network, together: bool, ours: bool) -> NodeQuestions:
+def _choose_node_checks(network: Network, together: bool, ours: bool) -> NodeQueries:
     """Return the check that the network map lists every node.
 
     In a multi-cluster network, the check only runs once the nodes of all clusters should be up.
     """
     if _has_several_clusters(network) and not together:
-        return NodeQuestions()
+        return NodeQueries()
     expected_nodes = [(owner, release) for owner, release in list_parties(network) if owner.managed or not ours]
     nodes = [legal_name(owner, release) for owner, release in expected_nodes]
     notaries = [legal_name(owner, release) for owner, release in expected_nodes if release.role == "notary"]
@@ -43,7 +43,7 @@ def _choose_node_checks(network: Network, together: bool, ours: bool) -> NodeQue
     async def check_members(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
         return await check_listed_nodes(target, trust, over_tls=endpoint.over_tls, nodes=nodes, notaries=notaries)
 
-    return NodeQuestions("network-map", {"ledger-members": check_members} if expected_nodes else {})
+    return NodeQueries("network-map", {"ledger-members": check_members} if expected_nodes else {})
 
 
 def _describe_ledger(results: Iterable[CheckResult]) -> Iterator[str]:

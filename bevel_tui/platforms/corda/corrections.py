@@ -14,10 +14,10 @@ from bevel_tui.platforms.corda.names import P2P_PORT
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.steps import ReleaseStep
 
-PATIENT_PROBES = Correction(
+SLOW_START_PROBES = Correction(
     "corda-patient-probes", "Nodes are reported ready before they listen, and are restarted if they start slowly."
 )
-REPEATED_REGISTRATION = Correction(
+REGISTRATION_RETRY = Correction(
     "corda-repeated-registration", "A notary does not retry a failed registration, leaving the network without one."
 )
 
@@ -42,10 +42,10 @@ def correct_node(step: ReleaseStep, *, is_notary: bool, is_registered_by_founder
     registered. That pod must therefore become ready without waiting for the node.
     """
     probes = _READY_IMMEDIATELY if is_registered_by_founder else _WAITS_FOR_START
-    step = mark_correction(PATIENT_PROBES, step, correct_containers(step, {NODE_CONTAINER: probes}))
+    step = mark_correction(SLOW_START_PROBES, step, correct_containers(step, {NODE_CONTAINER: probes}))
     if not is_notary or is_registered_by_founder:
         return step
     corrected = replace(step, patches=(*step.patches, NOTARY_RETRY))
     if TOKENLESS_LOGS in step.patches:
         corrected = correct_containers(corrected, {"corda-logs": _READY_WHEN_REGISTERED})
-    return mark_correction(REPEATED_REGISTRATION, step, corrected)
+    return mark_correction(REGISTRATION_RETRY, step, corrected)

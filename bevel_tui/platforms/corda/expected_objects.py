@@ -35,7 +35,7 @@ def init(chart: Chart) -> list[MutableObject]:
     """Build the objects of corda-init, the first release in every namespace."""
     namespace = chart.namespace
     objects = [
-        *shared_charts.first_of_namespace(chart),
+        *shared_charts.build_namespace_objects(chart),
         manifest_builders.config_map(
             chart_parts.OPENSSL, namespace, {"openssl.conf": "[v3_ca]\nbasicConstraints = CA:TRUE\n"}
         ),

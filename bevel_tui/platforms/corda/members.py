@@ -11,10 +11,10 @@ from bevel_tui.records.network import Network
 _ADVICE = "states assigned to this notary become unusable; move them to another notary (NotaryChangeFlow) first"
 
 
-def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
+def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
     """Yield a separate membership for each notary, because every state is tied to one specific notary."""
-    notaries = (*list_nodes(past.founding, "notary"), *list_nodes_with_keys(past, "notary"))
-    for member in list_permanent_members(past, notaries):
+    notaries = (*list_nodes(recorded_state.founding, "notary"), *list_nodes_with_keys(recorded_state, "notary"))
+    for member in list_permanent_members(recorded_state, notaries):
         yield Membership(
             service="its notarization",
             role="notary",

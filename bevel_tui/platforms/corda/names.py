@@ -117,7 +117,7 @@ def hosts(network: Network, organization: Organization, release: NamedRelease, p
     return ()
 
 
-def certified_hosts(network: Network, organization: Organization, release: NamedRelease) -> tuple[str, ...]:
+def list_certificate_hosts(network: Network, organization: Organization, release: NamedRelease) -> tuple[str, ...]:
     """Return the common names of the certificates that the chart's TLS Job creates.
 
     The result is empty if there is no gateway. [corda-certs-gen/templates/job.yaml]
@@ -175,12 +175,14 @@ def legal_name(organization: Organization, release: NamedRelease) -> Subject:
     if release.role == "node" and release.index == 0:
         return subject_of(organization)
     unit = "Notary" if release.role == "notary" else "Node"
-    return put_in_unit(subject_of(organization), unit if release.index == 0 else f"{unit} {release.index + 1}")
+    return with_organizational_unit(
+        subject_of(organization), unit if release.index == 0 else f"{unit} {release.index + 1}"
+    )
 
 
-def service_name_of_notary(organization: Organization, release: NamedRelease) -> Subject:
+def notary_service_name(organization: Organization, release: NamedRelease) -> Subject:
     """Return the service name that a notary signs with, which must differ from its legal name."""
-    return put_in_unit(
+    return with_organizational_unit(
         subject_of(organization), "Notary Service" if release.index == 0 else f"Notary Service {release.index + 1}"
     )
 
@@ -190,10 +192,10 @@ def list_notary_names(organization: Organization, release: NamedRelease) -> tupl
 
     They use the notary's service name if it has one, and its legal name otherwise.
     """
-    return service_name_of_notary(organization, release), legal_name(organization, release)
+    return notary_service_name(organization, release), legal_name(organization, release)
 
 
-def put_in_unit(subject: Subject, unit: str) -> Subject:
+def with_organizational_unit(subject: Subject, unit: str) -> Subject:
     """Return `subject` with its organizational unit set to `unit`."""
     parts = [part for part in subject.split(",") if not part.upper().startswith("OU=")]
     position = next((i + 1 for i, part in enumerate(parts) if part.upper().startswith("O=")), 0)

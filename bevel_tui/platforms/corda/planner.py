@@ -158,7 +158,7 @@ class _OpenSourcePlanner(CordaPlanner):
     def node(self, organization: Organization, release: NamedRelease) -> ReleaseStep:
         # a node that bevel-tui 0.1.0 deployed is already registered
         step = _add_earlier_form(REGISTRATION_CHECKED, super().node(organization, release))
-        is_handed = release in self.list_handed_notaries(organization)
+        is_handed = release in self.list_delegated_notaries(organization)
         return correct_node(step, is_notary=release.role == "notary", is_registered_by_founder=is_handed)
 
     def node_values(self, organization: Organization, release: NamedRelease) -> dict[str, object]:
@@ -168,7 +168,7 @@ class _OpenSourcePlanner(CordaPlanner):
         notary: dict[str, object] = {"enabled": release.role == "notary"}
         if notary["enabled"]:
             notary["validating"] = self.platform.validating
-            notary["serviceLegalName"] = names.service_name_of_notary(organization, release)
+            notary["serviceLegalName"] = names.notary_service_name(organization, release)
         conf: dict[str, object] = {
             "removeKeysOnDelete": False,
             "legalName": names.legal_name(organization, release),
@@ -214,7 +214,7 @@ class _OpenSourcePlanner(CordaPlanner):
         """Return whether a release is one of the founder's notaries, which may have the network map's admin password."""
         return release.role == "notary" and not is_joining(self.network, organization)
 
-    def list_handed_notaries(self, organization: Organization) -> list[NamedRelease]:
+    def list_delegated_notaries(self, organization: Organization) -> list[NamedRelease]:
         """Return the organization's notaries that the founder registers on its behalf (see `notary_registration`)."""
         if not organization.is_closed or not is_joining(self.network, organization):
             return []
@@ -223,7 +223,7 @@ class _OpenSourcePlanner(CordaPlanner):
     @property
     def registration_ids(self) -> tuple[str, ...]:
         """The IDs of the steps in which the founder registers other organizations' notaries."""
-        notaries = (notary for member in self.network.organizations for notary in self.list_handed_notaries(member))
+        notaries = (notary for member in self.network.organizations for notary in self.list_delegated_notaries(member))
         return tuple(self.id(founder(self.network), f"register-{notary.name}") for notary in notaries)
 
     def has_password_secret(self, organization: Organization) -> bool:
@@ -239,7 +239,7 @@ class _OpenSourcePlanner(CordaPlanner):
 
     def plan_organization(self, organization: Organization) -> Iterator[Step]:
         yield from super().plan_organization(organization)
-        for notary in self.list_handed_notaries(organization):
+        for notary in self.list_delegated_notaries(organization):
             yield from self.plan_registration(organization, notary)
 
     def plan_registration(self, organization: Organization, notary: NamedRelease) -> tuple[HandoffStep, ReleaseStep]:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 
 from bevel_tui.platforms.corda.network_map_documents import find_documents, is_named_in, read_hashes
-from bevel_tui.reachability.protocols.http import http, must_be_served, quote_response
+from bevel_tui.reachability.protocols.http import http, quote_response, raise_for_gateway_error
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.steps import Endpoint
@@ -17,7 +17,7 @@ async def network_map(endpoint: Endpoint, target: Target, trust: Trust | None) -
     """Probe a network map with GET /network-map. HTTP 401 counts as healthy, because the map may be members-only."""
     phases: dict[str, float] = {}
     response = await http(target, trust, endpoint.over_tls, phases, path="/network-map")
-    must_be_served(response, target, phases)
+    raise_for_gateway_error(response, target, phases)
     if response.status not in (200, 401):
         message = f"the response at /network-map is not from a network map: HTTP {response.status}"
         raise ProbeError("answer", message, evidence=quote_response(response, target), phases=phases)
@@ -33,7 +33,7 @@ async def doorman(endpoint: Endpoint, target: Target, trust: Trust | None) -> Pr
     """
     phases: dict[str, float] = {}
     response = await http(target, trust, endpoint.over_tls, phases, path="/certificate")
-    must_be_served(response, target, phases)
+    raise_for_gateway_error(response, target, phases)
     if response.status >= 500:
         message = f"the doorman returned an error: HTTP {response.status}"
         raise ProbeError("answer", message, evidence=quote_response(response, target), phases=phases)

@@ -160,7 +160,7 @@ def check_certificate_names(network: Network) -> Iterator[PresetProblem]:
         lambda organization: [
             host
             for release in names.releases(network, organization)
-            for host in names.certified_hosts(network, organization, release)
+            for host in names.list_certificate_hosts(network, organization, release)
         ],
     )
 

@@ -180,7 +180,7 @@ class _EnterprisePlanner(CordaPlanner):
         if release.role == "notary":
             conf["notary"] = {
                 "validating": self.platform.validating,
-                "serviceLegalName": corda.service_name_of_notary(organization, release),
+                "serviceLegalName": corda.notary_service_name(organization, release),
             }
         if passwords:
             conf["creds"] = {"truststore": passwords["truststore"], "keystore": passwords["keystore"]}

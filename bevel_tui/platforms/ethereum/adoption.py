@@ -146,7 +146,7 @@ class EthereumPlatform:
         self, genesis: JsonView, consensus: str, founder: AdoptedMember
     ) -> Iterator[tuple[str, str]]:
         """Yield a note if some of the genesis validators are not installed, such as after an interrupted deployment."""
-        first = validators_in(genesis)
+        first = count_genesis_validators(genesis)
         installed = int(founder.nodes["validators"])
         if installed < first:
             sentence = f"{installed} of the {first} validators in the genesis are installed"
@@ -155,7 +155,7 @@ class EthereumPlatform:
             yield f"organizations[0].{self.name}.validators", sentence
 
 
-def validators_in(genesis: Mapping[str, object]) -> int:
+def count_genesis_validators(genesis: Mapping[str, object]) -> int:
     """Return the number of validators in the `extraData` of a genesis, or 0 if it lists none.
 
     Clique stores their addresses between a 32-byte prefix and a 65-byte seal.

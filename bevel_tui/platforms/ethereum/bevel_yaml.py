@@ -11,7 +11,7 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     BevelYaml,
     ImportedPlatform,
-    YamlReading,
+    YamlImport,
     YamlValue,
     YamlWriting,
     format_lookup,
@@ -35,7 +35,7 @@ CHAIN_ID = 2018
 VALIDATORS = 4
 
 
-def read(reading: YamlReading) -> ImportedPlatform:
+def read(reading: YamlImport) -> ImportedPlatform:
     """Read the settings of a Besu or GoQuorum network."""
     kind = reading.network.text("type")
     config = reading.network.get("config")
@@ -76,7 +76,7 @@ _JOIN_NOT_SUPPORTED = (
 )
 
 
-def _read_version(reading: YamlReading, part: ImportedPlatform) -> None:
+def _read_version(reading: YamlImport, part: ImportedPlatform) -> None:
     """Read the platform version.
 
     Bevel's schema only allows old versions, which the current charts cannot start. In that case, the preset gets the
@@ -131,7 +131,7 @@ def _read_consensus(part: ImportedPlatform, kind: str, config: YamlValue) -> boo
     return False
 
 
-def _read_organization(reading: YamlReading, part: ImportedPlatform, organization: YamlValue) -> None:
+def _read_organization(reading: YamlImport, part: ImportedPlatform, organization: YamlValue) -> None:
     name = organization.text("name")
     services = organization.get("services")
     validators = services.items("validators")
@@ -153,7 +153,7 @@ def _read_organization(reading: YamlReading, part: ImportedPlatform, organizatio
             peer.get("subject").note("changed", "nodes use the subject of the organization's first peer")
 
 
-def _add_validators_for_raft(reading: YamlReading, part: ImportedPlatform, config: YamlValue) -> None:
+def _add_validators_for_raft(reading: YamlImport, part: ImportedPlatform, config: YamlValue) -> None:
     """Add validators to the first organization of an imported raft network.
 
     Raft has no validators, but every other consensus protocol needs them.
@@ -225,7 +225,7 @@ def _write_version(writing: YamlWriting) -> str:
     if platform.version not in versions:
         writing.lose(path, f"Bevel's schema only supports {', '.join(versions)}; add the version manually")
         return versions[-1]
-    obstacle = node_versions.find_obstacle_of(writing.network)
+    obstacle = node_versions.find_version_obstacle(writing.network)
     if obstacle is not None:
         writing.lose(
             path, f"nodes do not start with this version, so an import uses a different version: {obstacle.reason}"
@@ -294,7 +294,7 @@ def _write_ports(writing: YamlWriting, organization: Organization, release: Name
     }
 
 
-def _list_url_nodes(reading: YamlReading) -> list[YamlValue]:
+def _list_url_nodes(reading: YamlImport) -> list[YamlValue]:
     return [node for key in ("tm_nodes", "besu_nodes") for node in reading.network.get("config").items(key)]
 
 

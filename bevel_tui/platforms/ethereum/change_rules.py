@@ -12,13 +12,13 @@ from bevel_tui.records.effects import Effect
 from bevel_tui.records.network import Network
 
 
-def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Yield an effect for each unsupported change of the transaction manager or version.
 
     Tessera can only be enabled or disabled when a member is installed, because an install hook creates its keys. A node
     cannot start with a version that does not support the options its chart passes.
     """
-    applied = past.applied
+    applied = recorded_state.applied
     old_manager, new_manager = (read_settings(network).transaction_manager for network in (applied, wanted))
     if old_manager != new_manager and _list_member_owners(applied) & _list_member_owners(wanted):
         yield Effect(
@@ -40,6 +40,6 @@ def _list_member_owners(network: Network) -> set[str]:
     return {owner.name for owner in network.organizations if ethereum_roles(network, owner).members}
 
 
-def bound(past: PermanentFacts, organization: str) -> str | None:
+def bound(recorded_state: PermanentFacts, organization: str) -> str | None:
     """Return None, because only organizations in the genesis are tied to their cluster and namespace."""
     return None

@@ -27,10 +27,10 @@ from bevel_tui.platforms.ethereum.transaction import prove
 from bevel_tui.platforms.names_and_ports import releases
 from bevel_tui.reachability.ledger_agreement import compare_ledgers
 from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_blocks
-from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQuestions, ProtocolProbe
+from bevel_tui.reachability.ledger_probes import Ask, NodeInterface, NodeQueries, ProtocolProbe
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.services import AnswerVerdict, PodProbe, PodProbes, unhealthy_component
-from bevel_tui.reachability.protocols.http import http, must_be_served, quote_response
+from bevel_tui.reachability.probe_pod.service_checks import PodProbe, PodProbes, ResponseResult, unhealthy_component
+from bevel_tui.reachability.protocols.http import http, quote_response, raise_for_gateway_error
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
@@ -53,7 +53,7 @@ async def _probe_node(
 async def _probe_token_required(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
     phases: dict[str, float] = {}
     response = await http(target, trust, endpoint.over_tls, phases)
-    must_be_served(response, target, phases)
+    raise_for_gateway_error(response, target, phases)
     if response.status != 401:
         message = f"the node does not require a token (HTTP {response.status})"
         raise ProbeError("answer", message, evidence=quote_response(response, target), phases=phases)
@@ -67,7 +67,9 @@ async def _probe_tessera(endpoint: Endpoint, target: Target, trust: Trust | None
 # ---------------------------------------------------------------- peers and new blocks
 
 
-def node_questions(others: int, period: float | None = None, pause: float = 0.0, enough: int = 0) -> NodeQuestions:
+def build_ethereum_node_checks(
+    others: int, period: float | None = None, pause: float = 0.0, enough: int = 0
+) -> NodeQueries:
     """Return the checks that a node has the expected peers and that its chain is growing.
 
     `others` is the number of other nodes in the network. An idle chain should create a block every `period` seconds,
@@ -87,7 +89,7 @@ def node_questions(others: int, period: float | None = None, pause: float = 0.0,
         asks["ledger-peers"] = check_peers
     if period is not None:
         asks["ledger-grows"] = check_growth
-    return NodeQuestions(RPC, asks)
+    return NodeQueries(RPC, asks)
 
 
 def _list_node_clusters(network: Network, *, ours: bool = False) -> list[str]:
@@ -101,17 +103,17 @@ def _has_several_clusters(network: Network) -> bool:
     return len(set(_list_node_clusters(network))) > 1
 
 
-def _choose_node_checks(network: Network, together: bool, ours: bool) -> NodeQuestions:
+def _choose_node_checks(network: Network, together: bool, ours: bool) -> NodeQueries:
     """Return the checks to run on each node. GoQuorum with raft gets no growth check, as it creates no empty blocks."""
     platform = network.platform
     nodes = _list_node_clusters(network, ours=ours)
     if not nodes or not isinstance(platform, Besu | Quorum) or (_has_several_clusters(network) and not together):
-        return NodeQuestions(RPC)
+        return NodeQueries(RPC)
     # a member in another organization only knows the founder's nodes and the validators
     enough = min(max(len(releases(network, network.organizations[0])) - 1, count_validators(network)), len(nodes) - 1)
     if platform.consensus == "raft":
-        return node_questions(len(nodes) - 1, enough=enough)
-    return node_questions(len(nodes) - 1, idle_period(platform), longest_pause(network), enough)
+        return build_ethereum_node_checks(len(nodes) - 1, enough=enough)
+    return build_ethereum_node_checks(len(nodes) - 1, idle_period(platform), longest_pause(network), enough)
 
 
 def _describe_ledger(results: Iterable[CheckResult]) -> Iterator[str]:
@@ -154,21 +156,21 @@ def pod_probes(others: int) -> PodProbes:
     }
 
 
-def _evaluate_block_number(where: str, answer: str, others: int) -> AnswerVerdict:
+def _evaluate_block_number(where: str, answer: str, others: int) -> ResponseResult:
     try:
         replies = {reply["id"]: reply["result"] for reply in json.loads(answer)}
         height, count = int(replies[1], 16), int(replies[2], 16)
     except (ValueError, TypeError, KeyError, RecursionError):
         summary = f"{where} did not return a valid Ethereum JSON-RPC response"
-        return AnswerVerdict("failed", summary, "protocol-answer", (answer[:200],))
+        return ResponseResult("failed", summary, "protocol-answer", (answer[:200],))
     evidence = (f"eth_blockNumber {height}, net_peerCount {count}",)
     if count == 0 and others > 0:
-        return AnswerVerdict("failed", f"{where} has no peers", "ledger-no-peers", evidence)
+        return ResponseResult("failed", f"{where} has no peers", "ledger-no-peers", evidence)
     summary = f"{where} is at block {height} with {count} peer{'' if count == 1 else 's'}"
-    return AnswerVerdict("ok", summary, None, evidence)
+    return ResponseResult("ok", summary, None, evidence)
 
 
-def _evaluate_upcheck(where: str, answer: str) -> AnswerVerdict | None:
+def _evaluate_upcheck(where: str, answer: str) -> ResponseResult | None:
     return unhealthy_component(where, answer, [] if "up" in answer.lower() else [answer[:100]])
 
 

@@ -16,7 +16,7 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import (
     read_apis,
 )
 from bevel_tui.platforms.ethereum.settings import read_settings
-from bevel_tui.reachability.protocols.http import http, must_be_served, quote_response
+from bevel_tui.reachability.protocols.http import http, quote_response, raise_for_gateway_error
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.gateways.routes import Route
@@ -51,7 +51,7 @@ async def probe_administration(endpoint: Endpoint, target: Target, trust: Trust 
     headers = {"Content-Type": "application/json"}
     body = json.dumps(calls).encode()
     response = await http(target, trust, endpoint.over_tls, phases, method="POST", headers=headers, body=body)
-    must_be_served(response, target, phases)
+    raise_for_gateway_error(response, target, phases)
     try:
         accepted = [_READ_ONLY_METHODS[answer["id"]] for answer in json.loads(response.body) if "result" in answer]
     except (ValueError, TypeError, LookupError, RecursionError):

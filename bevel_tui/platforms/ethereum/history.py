@@ -19,7 +19,7 @@ ANNOUNCEMENT = "announce-validators"
 
 
 @dataclass(frozen=True, slots=True)
-class MostValidators:
+class ValidatorHistory:
     """The recorded high-water marks of the validator counts.
 
     `of_founder` is the most validators the founder has ever had, and `voters` is the result of `list_voters`. `voting`
@@ -31,8 +31,12 @@ class MostValidators:
     voting: Mapping[str, int] | None = None
 
 
-def _read_history(past: PermanentFacts | None) -> MostValidators:
-    return past.ledger if past is not None and isinstance(past.ledger, MostValidators) else MostValidators()
+def _read_history(recorded_state: PermanentFacts | None) -> ValidatorHistory:
+    return (
+        recorded_state.ledger
+        if recorded_state is not None and isinstance(recorded_state.ledger, ValidatorHistory)
+        else ValidatorHistory()
+    )
 
 
 def validators_of(network: Network) -> int:
@@ -40,35 +44,35 @@ def validators_of(network: Network) -> int:
     return ethereum_roles(network, founder(network)).validators
 
 
-def most_validators(past: PermanentFacts | None) -> int:
+def count_peak_validators(recorded_state: PermanentFacts | None) -> int:
     """Return the most validators that the founder has ever had."""
-    return _read_history(past).of_founder
+    return _read_history(recorded_state).of_founder
 
 
-def list_voters(past: PermanentFacts | None, network: Network) -> dict[str, int]:
+def list_voters(recorded_state: PermanentFacts | None, network: Network) -> dict[str, int]:
     """Return the organizations that vote through `besu.membership`, each with the most validators it has ever had.
 
     The result is empty as long as all validators are in the genesis. It is also empty for GoQuorum, and for a Besu
     network that still uses the voting in Bevel's chart, which only reaches the founder's validators.
     """
-    recorded = _read_history(past).voters
+    recorded = _read_history(recorded_state).voters
     first = founder(network)
-    founded = validators_of(network if past is None else past.founding)
+    founded = validators_of(network if recorded_state is None else recorded_state.founding)
     if network.platform.type != "besu" or first.state == "existing":
         return {}
-    has_changed = validators_of(network) != founded or most_validators(past) > founded
+    has_changed = validators_of(network) != founded or count_peak_validators(recorded_state) > founded
     is_spread = count_validators(network) > validators_of(network)
     if not (recorded or is_spread or (has_changed and network.has_current_defaults)):
         return {}
-    earlier = {**recorded, first.name: max(founded, most_validators(past))}
+    earlier = {**recorded, first.name: max(founded, count_peak_validators(recorded_state))}
     counts = {o.name: max(ethereum_roles(network, o).validators, earlier.get(o.name, 0)) for o in network.organizations}
     return {name: count for name, count in counts.items() if count}
 
 
-def count_voting(past: PermanentFacts) -> Mapping[str, int]:
+def count_voting(recorded_state: PermanentFacts) -> Mapping[str, int]:
     """Return, for each organization, the maximum number of its validators that may currently be active on the ledger."""
-    recorded = _read_history(past).voting
-    return _count_wanted(past.applied) if recorded is None or past.is_complete else recorded
+    recorded = _read_history(recorded_state).voting
+    return _count_wanted(recorded_state.applied) if recorded is None or recorded_state.is_complete else recorded
 
 
 def _count_wanted(network: Network) -> dict[str, int]:
@@ -76,41 +80,41 @@ def _count_wanted(network: Network) -> dict[str, int]:
     return {name: count for name, count in counts.items() if count}
 
 
-def after(past: PermanentFacts, network: Network) -> MostValidators:
+def after(recorded_state: PermanentFacts, network: Network) -> ValidatorHistory:
     """Return the history to record when `network` is deployed. Planning alone does not change who votes."""
-    is_new = past.ledger is None and past.applied is past.founding
-    voting = {founder(network).name: validators_of(network)} if is_new else count_voting(past)
-    return MostValidators(
-        max(most_validators(past), validators_of(network)),
-        list_voters(past, network),
+    is_new = recorded_state.ledger is None and recorded_state.applied is recorded_state.founding
+    voting = {founder(network).name: validators_of(network)} if is_new else count_voting(recorded_state)
+    return ValidatorHistory(
+        max(count_peak_validators(recorded_state), validators_of(network)),
+        list_voters(recorded_state, network),
         None if voting == _count_wanted(network) else voting,
     )
 
 
-def settle(past: PermanentFacts, releases: Mapping[str, Installed]) -> MostValidators:
+def settle(recorded_state: PermanentFacts, releases: Mapping[str, Installed]) -> ValidatorHistory:
     """Return the history updated with the validators that may have been voted in by now.
 
     Validators that are being removed still count until the whole deployment has succeeded.
     """
-    ledger = _read_history(past)
-    wanted = _count_wanted(past.applied)
-    if ledger.voting is None or past.is_complete:
+    ledger = _read_history(recorded_state)
+    wanted = _count_wanted(recorded_state.applied)
+    if ledger.voting is None or recorded_state.is_complete:
         return replace(ledger, voting=None)
     voting = dict(ledger.voting)
-    for organization in past.applied.organizations:
-        step = identify_release(past.applied, organization, ANNOUNCEMENT)
+    for organization in recorded_state.applied.organizations:
+        step = identify_release(recorded_state.applied, organization, ANNOUNCEMENT)
         is_unannounced = organization.managed and step in releases and releases[step].progress != "done"
         if organization.name in wanted and not is_unannounced:
             voting[organization.name] = max(wanted[organization.name], voting.get(organization.name, 0))
     return replace(ledger, voting=voting)
 
 
-def grew(past: PermanentFacts) -> bool:
+def grew(recorded_state: PermanentFacts) -> bool:
     """Return False, because members do not need the recorded state."""
     return False
 
 
-def to_data(ledger: MostValidators) -> dict[str, str]:
+def to_data(ledger: ValidatorHistory) -> dict[str, str]:
     """Serialize the history as ConfigMap data."""
     data = {"validators": str(ledger.of_founder)}
     if ledger.voters:
@@ -120,10 +124,10 @@ def to_data(ledger: MostValidators) -> dict[str, str]:
     return data
 
 
-def of_data(data: Mapping[str, str], founding: Network) -> MostValidators:
+def of_data(data: Mapping[str, str], founding: Network) -> ValidatorHistory:
     """Parse the history from ConfigMap data. Raise ValueError or TypeError if the data is invalid."""
     voting = _read_counts(data[_VOTING_KEY]) if _VOTING_KEY in data else None
-    return MostValidators(int(data.get("validators") or 0), _read_counts(data.get(_VOTERS_KEY) or "{}"), voting)
+    return ValidatorHistory(int(data.get("validators") or 0), _read_counts(data.get(_VOTERS_KEY) or "{}"), voting)
 
 
 def _read_counts(text: str) -> dict[str, int]:

@@ -25,11 +25,11 @@ VOTE_OUT_FIRST = "set its validators to 0 and deploy first, so that they are vot
 _ADVICE = "first vote out the validators that were voted in manually, or keep more nodes"
 
 
-def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
+def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
     """Yield two memberships: the validators that vote on a removal, and those that create blocks afterwards."""
     staying = {organization.name for organization in wanted.organizations}
-    first = founder(past.applied).name
-    voters = tuple(list_voters(past, staying))
+    first = founder(recorded_state.applied).name
+    voters = tuple(list_voters(recorded_state, staying))
     if first not in staying or not voters:  # without the founder, the ledger starts from scratch
         return
     yield Membership(
@@ -41,12 +41,12 @@ def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membersh
         count_needed=count_majority,
         is_interim=True,
         advice=VOTE_OUT_FIRST,
-        keeps_leavers=False,
+        keeps_departed_members=False,
         code="too-few-voters",
         consent=VALIDATORS,
     )
     nodes = list_nodes(wanted, "validator")
-    count_needed = partial(quorum, consensus=read_settings(past.founding).consensus)
+    count_needed = partial(quorum, consensus=read_settings(recorded_state.founding).consensus)
     yield Membership(
         service="the ledger",
         role="validator",
@@ -56,18 +56,21 @@ def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membersh
         count_needed=count_needed,
         removed=tuple(voter for voter in voters if voter.node not in nodes),
         advice=_ADVICE,
-        keeps_leavers=False,
+        keeps_departed_members=False,
     )
 
 
-def list_voters(past: PermanentFacts, staying: set[str]) -> Iterator[Member]:
+def list_voters(recorded_state: PermanentFacts, staying: set[str]) -> Iterator[Member]:
     """Yield the validators that may currently be active on the ledger.
 
     Those in `staying` organizations keep running until they are voted out.
     """
-    network = past.applied
-    known = {**past.joined, **{one.name: one for one in (*past.deployed.organizations, *network.organizations)}}
-    for name, count in count_voting(past).items():
+    network = recorded_state.applied
+    known = {
+        **recorded_state.joined,
+        **{one.name: one for one in (*recorded_state.deployed.organizations, *network.organizations)},
+    }
+    for name, count in count_voting(recorded_state).items():
         organization = known.get(name) or founder(network).model_copy(update={"name": name})
         for release in list_validators(network, organization, count):
             yield Member(name, release.name, runs_until_removed=name in staying)
@@ -87,8 +90,8 @@ def find_key(
     return f"0x{keccak(public)[-20:].hex()}"
 
 
-def has_left(past: PermanentFacts, release: str) -> bool:
+def has_left(recorded_state: PermanentFacts, release: str) -> bool:
     """Return whether the ledger has confirmed that the node `release` is not a validator."""
-    listed = past.listed.members.get(VALIDATORS)
-    keys = [key for (_, name), key in past.listed.node_keys.items() if name == release]
+    listed = recorded_state.listed.members.get(VALIDATORS)
+    keys = [key for (_, name), key in recorded_state.listed.node_keys.items() if name == release]
     return listed is not None and bool(keys) and listed.keys().isdisjoint(keys)

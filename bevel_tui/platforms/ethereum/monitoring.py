@@ -28,7 +28,7 @@ SHORTEST_PAUSE = 300
 
 
 @dataclass(frozen=True, slots=True)
-class ProgramMetrics:
+class ClientMetrics:
     """The metric names and ports of an Ethereum client.
 
     `waiting` names the metric for pending transactions in each kind of transaction pool. `transactions` names the
@@ -53,7 +53,7 @@ def _describe_tessera_port(chart: str) -> MetricsPort:
     return MetricsPort(chart, THIRD_PARTY_PORT, workload="tessera", role="transaction-manager")
 
 
-BESU = ProgramMetrics(
+BESU = ClientMetrics(
     "Besu",
     "besu-monitoring",
     (_describe_tessera_port("besu-node"), MetricsPort("besu-node", 9545)),
@@ -64,7 +64,7 @@ BESU = ProgramMetrics(
     waiting=("besu_transaction_pool_number_of_transactions", "besu_transaction_pool_transactions"),
     transactions="besu_blockchain_chain_head_transaction_count",
 )
-QUORUM = ProgramMetrics(
+QUORUM = ClientMetrics(
     "GoQuorum",
     "quorum-monitoring",
     # the chart makes geth serve metrics on the pprof port, where they are at this path [internal/debug/flags.go]
@@ -127,7 +127,7 @@ def build_manifests(step: ReleaseStep) -> tuple[Object, ...]:
     return monitoring_chart.build_manifests(step, rules, build_dashboard(program, values))
 
 
-def build_rules(program: ProgramMetrics, values: JsonView) -> list[MutableObject]:
+def build_rules(program: ClientMetrics, values: JsonView) -> list[MutableObject]:
     """Build the alert rules for the ledger as a whole.
 
     They are identical for all organizations, so Alertmanager sends each alert only once.
@@ -165,7 +165,7 @@ def build_rules(program: ProgramMetrics, values: JsonView) -> list[MutableObject
     return rules
 
 
-def build_dashboard(program: ProgramMetrics, values: JsonView) -> MutableObject:
+def build_dashboard(program: ClientMetrics, values: JsonView) -> MutableObject:
     """Build the network's Grafana dashboard."""
     network = values["network"]
     nodes = f'{{bevel_network="{network}",{CLUSTERS}}}'

@@ -12,7 +12,7 @@ from bevel_tui.platforms.ethereum.besu_settings import Besu
 from bevel_tui.platforms.ethereum.consensus_limits import idle_period, longest_pause
 from bevel_tui.platforms.ethereum.rpc_interfaces import CONTAINER, TOKEN_PORT
 from bevel_tui.records.network import Network
-from bevel_tui.records.snapshot import LedgerFigures, RequestCounts
+from bevel_tui.records.snapshot import LedgerMetrics, RequestCounts
 
 _HEIGHT = "ethereum_blockchain_height"
 _PEERS = "ethereum_peer_count"
@@ -64,7 +64,7 @@ def _read_numbers(page: str, *names: str) -> dict[str, int]:
     }
 
 
-def _read_page(page: str, node: LedgerFigures) -> list[LedgerFigures]:
+def _read_page(page: str, node: LedgerMetrics) -> list[LedgerMetrics]:
     numbers = _read_numbers(page, _HEIGHT, _PEERS, _TIME, _WAITING, _COMMITTED)
     if _HEIGHT not in numbers or _TIME not in numbers:
         return []

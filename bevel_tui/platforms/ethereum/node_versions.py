@@ -11,7 +11,7 @@ from bevel_tui.records.network import Network
 NEWEST_TAGS = ("latest", "develop")
 
 
-def find_obstacle_of(network: Network) -> VersionLimit | None:
+def find_version_obstacle(network: Network) -> VersionLimit | None:
     """Return why Bevel's charts cannot run the network's version of Besu or GoQuorum, or None if they can."""
     platform = read_settings(network)
     tag = network.platform.read_version()
@@ -26,6 +26,6 @@ def find_obstacle_of(network: Network) -> VersionLimit | None:
 def find_refusal(network: Network) -> VersionLimit | None:
     """Return why the network's version must be refused, or None if it is allowed.
 
-    Unlike `find_obstacle_of`, this allows any version if the network uses custom charts, which may support it.
+    Unlike `find_version_obstacle`, this allows any version if the network uses custom charts, which may support it.
     """
-    return None if has_own_charts(network) else find_obstacle_of(network)
+    return None if has_own_charts(network) else find_version_obstacle(network)

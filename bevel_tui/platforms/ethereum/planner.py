@@ -22,7 +22,7 @@ from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.common.step_ids import dns_step_id, handoff_id
 from bevel_tui.platforms.ethereum import monitoring, passwords
 from bevel_tui.platforms.ethereum.besu_settings import Besu
-from bevel_tui.platforms.ethereum.expected.expected_objects import PEERS_AT_ONCE, ROUTE_TIMEOUT
+from bevel_tui.platforms.ethereum.expected.expected_objects import CONCURRENT_PEER_UPDATES, ROUTE_TIMEOUT
 from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import (
     TESSERA_MODE,
     TESSERA_TABLES,
@@ -48,7 +48,7 @@ from bevel_tui.records.patches import Row, select_patches
 from bevel_tui.records.steps import EarlierForm, Endpoint, HandoffStep, Produced, ReleaseStep, Step, StepNeed
 
 #: patches that only affect a node's pre-install hook
-_HOOK_PATCHES = frozenset({PEERS_AT_ONCE, KEYS_ONCE})
+_HOOK_PATCHES = frozenset({CONCURRENT_PEER_UPDATES, KEYS_ONCE})
 #: patches that version 0.1.0 did not have
 _LATER_PATCHES = _HOOK_PATCHES | {STOP_SIGNAL, TESSERA_TABLES, TESSERA_MODE, CERTIFICATE_NAMES}
 #: Tessera needs a minute of CPU time to decrypt its key on every start. With the chart's limit of 0.25 CPUs, it takes

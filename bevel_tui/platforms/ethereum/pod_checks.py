@@ -13,14 +13,14 @@ from functools import partial
 from bevel_tui.platforms.ethereum.probes import NODE, PEERS, PEERS_REQUEST, is_majority, mesh
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, CONTAINER
 from bevel_tui.platforms.ethereum.tessera import tessera_peers_check
-from bevel_tui.platforms.ethereum.tessera.tessera_peers_check import judge
+from bevel_tui.platforms.ethereum.tessera.tessera_peers_check import evaluate
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import HostQuestion
+from bevel_tui.reachability.probe_pod.script import HostProbe
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.text.shell import kubectl, quoted
 
-__all__ = ["compare", "judge", "may_heal", "questions"]
+__all__ = ["compare", "evaluate", "may_heal", "questions"]
 
 #: the response of `rpc_proxy.js` to GET /peers
 _PEERS_RESPONSE = re.compile(r"own=(?P<own>\w+);peers=(?P<peers>[\w,]*)")
@@ -40,9 +40,9 @@ def _read_peers(report: PodReport, endpoints: Iterable[Endpoint]) -> Iterator[tu
             yield endpoint, match["own"], [peer for peer in match["peers"].split(",") if peer]
 
 
-def questions(endpoints: Sequence[Endpoint]) -> list[HostQuestion]:
+def questions(endpoints: Sequence[Endpoint]) -> list[HostProbe]:
     """Return the requests that the probe pod should send to the endpoints in its own cluster."""
-    about_peers = [HostQuestion(host, (("peers", ADMINISTRATION_PORT),)) for _, host in _list_closed_nodes(endpoints)]
+    about_peers = [HostProbe(host, (("peers", ADMINISTRATION_PORT),)) for _, host in _list_closed_nodes(endpoints)]
     return [*about_peers, *tessera_peers_check.questions(endpoints)]
 
 

@@ -10,14 +10,14 @@ from collections.abc import Callable, Mapping
 from functools import partial
 
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand, PodRunner, nothing_sent, report_pod_problem
+from bevel_tui.platforms.common.pod_commands import PodCommand, PodOutput, PodRunner, nothing_sent, report_pod_problem
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum.names import NODE_CHARTS
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.ethereum.transaction import LOST_REMEDY, REFUSED_REMEDY, sign_new_transaction
 from bevel_tui.platforms.names_and_ports import releases
-from bevel_tui.reachability.ledger_questions import TRANSACTION
+from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network
 from bevel_tui.records.text.shell import read_script
@@ -49,7 +49,7 @@ async def prove(network: Network, pods: PodRunner, timeout_seconds: float) -> Ch
     raw = sign_new_transaction(read_settings(network).chain_id)
     transaction = f"0x{keccak(bytes.fromhex(raw[2:])).hex()}"
 
-    async def run_pod(cluster: str) -> PodAnswer:
+    async def run_pod(cluster: str) -> PodOutput:
         namespace, reader = readers[cluster]
         environment = {"RAW": raw, "HASH": transaction, "READER": reader, "PATIENCE": f"{timeout_seconds:.0f}"}
         return await pods.run(
@@ -85,7 +85,7 @@ async def prove(network: Network, pods: PodRunner, timeout_seconds: float) -> Ch
 
 
 def _evaluate_pod_results(
-    report: Callable[..., CheckResult], home: str, answers: Mapping[str, PodAnswer], took: float
+    report: Callable[..., CheckResult], home: str, answers: Mapping[str, PodOutput], took: float
 ) -> CheckResult:
     """Report whether the transaction reached every cluster, ignoring clusters that rejected the pod."""
     blocks = {cluster: _find_value(answer, "block") for cluster, answer in answers.items() if not answer.refused}
@@ -97,6 +97,6 @@ def _evaluate_pod_results(
     return report(status="ok", summary=summary)
 
 
-def _find_value(answer: PodAnswer, word: str) -> str | None:
+def _find_value(answer: PodOutput, word: str) -> str | None:
     """Return the rest of the first output line that starts with `word`, or None if there is no such line."""
     return next((line.partition(" ")[2] for line in answer.lines if line.startswith(f"{word} ")), None)

@@ -21,8 +21,8 @@ from bevel_tui.platforms.ethereum.names import name_node
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.ethereum.signing import Account, Item, encode
 from bevel_tui.platforms.ethereum.tessera.tessera_peers_check import managers
-from bevel_tui.platforms.ethereum.transaction import PAUSE, block_of, call_node
-from bevel_tui.reachability.ledger_questions import PRIVATE_TRANSACTION, NodeInterface
+from bevel_tui.platforms.ethereum.transaction import PAUSE, call_node, wait_for_inclusion
+from bevel_tui.reachability.ledger_probes import PRIVATE_TRANSACTION, NodeInterface
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
@@ -237,7 +237,7 @@ async def prove_between(
     )
     if third is None:
         return report(status="ok", summary=summary, evidence=tuple(evidence))
-    await block_of(third.interface, sent.transaction, deadline)
+    await wait_for_inclusion(third.interface, sent.transaction, deadline)
     with contextlib.suppress(ProbeError):  # some versions return an error instead of an empty payload
         if await methods.read(third.interface, sent) == payload:
             return report(
@@ -272,7 +272,7 @@ async def _await_payload(
     methods: Methods, node: NodeInterface, sent: PrivateTransaction, payload: bytes, deadline: float
 ) -> int | None:
     """Wait until the node can read the payload, and return the transaction's block number, or None on timeout."""
-    block = await block_of(node, sent.transaction, deadline)
+    block = await wait_for_inclusion(node, sent.transaction, deadline)
     while block is not None:
         with contextlib.suppress(ProbeError):
             if await methods.read(node, sent) == payload:

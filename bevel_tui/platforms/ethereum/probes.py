@@ -20,10 +20,10 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from bevel_tui.platforms.ethereum.signing import decode_validators
-from bevel_tui.reachability.ledger_agreement import list_node_answers
+from bevel_tui.reachability.channel_health import LATENESS
+from bevel_tui.reachability.ledger_agreement import list_protocol_results
 from bevel_tui.reachability.ledger_facts import UNNAMED, write_chain_facts
-from bevel_tui.reachability.ledger_judge import LATENESS
-from bevel_tui.reachability.protocols.http import as_json, http, must_be_served, quote_response
+from bevel_tui.reachability.protocols.http import as_json, http, quote_response, raise_for_gateway_error
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
@@ -63,7 +63,7 @@ class _PeerGraph:
     """The peer connections between the nodes that report their ID."""
 
     def __init__(self, results: Sequence[CheckResult]) -> None:
-        self.nodes = [answer for answer in list_node_answers(results) if NODE in answer.facts]
+        self.nodes = [answer for answer in list_protocol_results(results) if NODE in answer.facts]
         self._reported = {
             (result.cluster, result.target): result.facts[PEERS].split()
             for result in results
@@ -341,7 +341,7 @@ async def websocket(target: Target, trust: Trust | None, *, over_tls: bool) -> P
     }
     response = await http(target, trust, over_tls, phases, headers=headers)
     if response.status != 101:
-        must_be_served(response, target, phases)
+        raise_for_gateway_error(response, target, phases)
         message = f"the WebSocket upgrade failed: HTTP {response.status} {response.reason}"
         raise ProbeError("answer", message, evidence=quote_response(response, target), phases=phases)
     return ProbeResult("the node accepts WebSocket connections", (*target.route, "HTTP 101"), phases)
@@ -362,7 +362,7 @@ async def call(
     """
     body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)}).encode().rjust(size)
     response = await http(target, trust, over_tls, phases, method="POST", headers=_JSON, body=body)
-    must_be_served(response, target, phases)
+    raise_for_gateway_error(response, target, phases)
     parsed = as_json(response)
     if "result" in parsed and response.status not in (401, 403):
         return parsed["result"]

@@ -104,7 +104,7 @@ def check_version(network: Network) -> Iterator[PresetProblem]:
     """Check that the chart can run the requested version. Any tag is allowed, but a likely typo causes a warning."""
     title = "Besu" if isinstance(network.platform, Besu) else "GoQuorum"
     tag = read_settings(network).version
-    yield from report_obstacle(network, title, node_versions.find_obstacle_of(network))
+    yield from report_obstacle(network, title, node_versions.find_version_obstacle(network))
     if re.search(r"[0-9]\.|\.[0-9]", tag) and not re.fullmatch(r"[0-9]+\.[0-9]+\.[0-9]+(-.+)?", tag):
         message = f"{tag} does not look like a {title} release; release versions have three numbers"
         yield warning("version-unlikely", ("platform", "version"), message)

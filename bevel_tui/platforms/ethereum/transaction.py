@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from functools import partial
 
 from bevel_tui.platforms.ethereum.probes import call
-from bevel_tui.reachability.ledger_questions import TRANSACTION, NodeInterface
+from bevel_tui.reachability.ledger_probes import TRANSACTION, NodeInterface
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.tasks import gather_or_stop
@@ -54,7 +54,9 @@ async def prove(sender: NodeInterface, readers: Sequence[NodeInterface], timeout
         summary = f"{sender.url} did not accept a transaction: {error.words}"
         code = "ledger-refused-transaction"
         return report(status="failed", summary=summary, code=code, evidence=error.evidence, remedy=REFUSED_REMEDY)
-    blocks = await gather_or_stop(*(block_of(reader, transaction, started + timeout_seconds) for reader in readers))
+    blocks = await gather_or_stop(
+        *(wait_for_inclusion(reader, transaction, started + timeout_seconds) for reader in readers)
+    )
     took = time.perf_counter() - started
     outcomes = list(zip(readers, blocks, strict=True))
     evidence = (f"transaction {transaction}", *(f"{r.cluster}: {r.url}: block {block}" for r, block in outcomes))
@@ -80,7 +82,7 @@ async def call_node(node: NodeInterface, method: str, *params: object) -> object
     return await call(node.target, node.trust, node.trust is not None, method, {}, params)
 
 
-async def block_of(node: NodeInterface, transaction: str, deadline: float) -> int | None:
+async def wait_for_inclusion(node: NodeInterface, transaction: str, deadline: float) -> int | None:
     """Wait until a node has the transaction in a block, and return the block number, or None on timeout."""
     while True:
         with contextlib.suppress(ProbeError, ValueError):

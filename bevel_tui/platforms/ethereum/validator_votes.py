@@ -22,7 +22,7 @@ from bevel_tui.platforms.common.organizations import founder, identify_release, 
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum.expected.expected_pods import VERSION
-from bevel_tui.platforms.ethereum.history import most_validators, validators_of
+from bevel_tui.platforms.ethereum.history import count_peak_validators, validators_of
 from bevel_tui.platforms.ethereum.names import list_validators, with_validators
 from bevel_tui.platforms.ethereum.patches import table
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
@@ -139,16 +139,16 @@ def plan_vote(
 
 
 def plan_votes(
-    network: Network, past: PermanentFacts, locate_address: Callable[[str, str], tuple[ObjectRef, str]]
+    network: Network, recorded_state: PermanentFacts, locate_address: Callable[[str, str], tuple[ObjectRef, str]]
 ) -> list[Step]:
     """Return the sequence of votes that brings the founder's validators in line with the preset.
 
     `locate_address` takes a namespace and a node, and returns the object and data key that hold the node's address.
     """
     first = founder(network)
-    founding_count = validators_of(past.founding)
+    founding_count = validators_of(recorded_state.founding)
     wanted_count = validators_of(network)
-    largest_count = max(founding_count, wanted_count, most_validators(past))
+    largest_count = max(founding_count, wanted_count, count_peak_validators(recorded_state))
     names = [validator.name for validator in list_validators(network, first, largest_count)]
     votes: list[Step] = []
     for index in range(min(founding_count, wanted_count), len(names)):
@@ -160,13 +160,16 @@ def plan_votes(
     return votes
 
 
-def plan_with_first_genesis(
-    plan_steps: Callable[[Network, PortMap], Sequence[Step]], network: Network, past: PermanentFacts, ports: PortMap
+def plan_with_original_genesis(
+    plan_steps: Callable[[Network, PortMap], Sequence[Step]],
+    network: Network,
+    recorded_state: PermanentFacts,
+    ports: PortMap,
 ) -> list[Step]:
     """Return the steps from `plan_steps`, but keep the genesis release's original number of validators."""
     first = founder(network)
     genesis = identify_release(network, first, releases(network, first)[0].name)
-    as_founded = with_validators(network, first, validators_of(past.founding))
+    as_founded = with_validators(network, first, validators_of(recorded_state.founding))
     founded = network.model_copy(update={"organizations": (as_founded, *network.organizations[1:])})
     original = next(step for step in plan_steps(founded, {**p2p_ports(founded), **ports}) if step.id == genesis)
     return [original if step.id == genesis else step for step in plan_steps(network, ports)]

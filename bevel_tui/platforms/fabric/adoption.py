@@ -17,7 +17,7 @@ from bevel_tui.platforms.common.adoption_records import (
     put_first,
 )
 from bevel_tui.platforms.fabric import images
-from bevel_tui.platforms.fabric.chart_facts import ORDERER_TLS, channel_participation
+from bevel_tui.platforms.fabric.chart_facts import ORDERER_TLS, uses_channel_participation
 from bevel_tui.platforms.fabric.names import DEFAULT_CHANNEL, join_name
 from bevel_tui.platforms.fabric.settings import FabricUser
 from bevel_tui.records.objects import JsonView
@@ -82,7 +82,7 @@ def _find_closest_version(
     running = next((text for node in (*nodes, genesis) if (text := _read_version(node))), "2.5.4")
     if images.is_supported(running):
         return running, []
-    closest = "2.5.4" if channel_participation(running) else "2.2.2"
+    closest = "2.5.4" if uses_channel_participation(running) else "2.2.2"
     return closest, [("platform.version", f"existing nodes keep version {running}; new nodes use {closest}")]
 
 

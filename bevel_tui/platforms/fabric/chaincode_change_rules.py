@@ -18,7 +18,7 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import format_path
 
 
-def list_chaincode_effects(past: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
+def list_chaincode_effects(recorded_state: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
     """Yield the effects of a deployment on all chaincodes.
 
     A refusal that applies to several channels is reported once.
@@ -36,14 +36,16 @@ def list_chaincode_effects(past: PermanentFacts, recorded: Definitions, wanted: 
             refusals += _check_collections(chaincode, committed, f"platform.chaincodes[{index}].collections")
         effects += refusals or _describe_commit(chaincode, last)
     yield from dict.fromkeys(effects)
-    yield from _find_removed_servers(past, recorded, wanted)
-    yield from _find_remaining_definitions(past, recorded, wanted)
+    yield from _find_removed_servers(recorded_state, recorded, wanted)
+    yield from _find_remaining_definitions(recorded_state, recorded, wanted)
 
 
-def _find_remaining_definitions(past: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
+def _find_remaining_definitions(
+    recorded_state: PermanentFacts, recorded: Definitions, wanted: Network
+) -> Iterator[Effect]:
     wanted_places = dict(list_places(wanted))
     wanted_names = {chaincode.name for chaincode in chaincodes(wanted)}
-    for place, chaincode in list_places(past.applied):
+    for place, chaincode in list_places(recorded_state.applied):
         is_running = chaincode.name in wanted_names or not chaincode.server_image
         if place in recorded and place not in wanted_places and is_running:
             sentence = f"{chaincode.name} remains committed on channel {chaincode.channel}, because Fabric cannot remove chaincodes"
@@ -170,10 +172,12 @@ def _describe_collections(chaincode: Chaincode, committed: Definition) -> Iterat
                 yield make_effect("collection-lost", name, sentence, "warning")
 
 
-def _find_removed_servers(past: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
+def _find_removed_servers(recorded_state: PermanentFacts, recorded: Definitions, wanted: Network) -> Iterator[Effect]:
     """Warn about chaincodes that remain committed on a channel although their servers are removed."""
-    previous = chaincodes(past.applied)
-    served = {chaincode.name for chaincode in (*chaincodes(past.deployed), *previous) if chaincode.server_image}
+    previous = chaincodes(recorded_state.applied)
+    served = {
+        chaincode.name for chaincode in (*chaincodes(recorded_state.deployed), *previous) if chaincode.server_image
+    }
     served &= {place.partition("/")[0] for place in recorded}
     wanted_chaincodes = {chaincode.name: chaincode for chaincode in chaincodes(wanted)}
     remaining = {organization.name for organization in wanted.organizations}

@@ -122,7 +122,7 @@ def find_policy_problems(network: Network, chaincode: Chaincode, path: YamlPath)
 
 
 def _check_policy(network: Network, policy: Policy, definition: Chaincode, path: YamlPath) -> Iterator[PresetProblem]:
-    msps = [names.find_msp_id(names.list_stated_ids(network), name) for name in definition.organizations]
+    msps = [names.find_msp_id(names.list_custom_msp_ids(network), name) for name in definition.organizations]
     reasons = []
     for principal in dict.fromkeys(policy.list_principals()):
         if principal.msp not in msps:

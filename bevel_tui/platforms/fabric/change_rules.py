@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
-from bevel_tui.platforms.common.service_names import refuse_other_names
+from bevel_tui.platforms.common.service_names import refuse_naming_change
 from bevel_tui.platforms.fabric.chaincode_change_rules import list_chaincode_effects
 from bevel_tui.platforms.fabric.channel_members import (
     ManualChanges,
@@ -36,7 +36,7 @@ from bevel_tui.platforms.fabric.names import (
     find_msp_id,
     has_system_channel,
     is_served_in_cluster,
-    list_stated_ids,
+    list_custom_msp_ids,
     read_state_database,
 )
 from bevel_tui.platforms.fabric.renewal.users import list_users
@@ -54,47 +54,47 @@ _ORDERERS_OF_CHANNELS = (
 )
 
 
-def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Yield the refused changes, followed by the deployment's effects on the channels and chaincodes."""
-    facts = read_facts(past)
-    planned, planner = plan_changes(past, wanted)
-    manual_changes = find_manual_changes(past, wanted)
-    yield from check_version(past, wanted)
-    yield from check_state_database(past, wanted)
-    yield from _check_msp_ids(past, facts, wanted)
-    if any(map(is_served_in_cluster, chaincodes(past.deployed))):
-        yield from refuse_other_names(
-            past.deployed, wanted, "the IDs of the approved chaincode packages depend on these names"
+    facts = read_facts(recorded_state)
+    planned, planner = plan_changes(recorded_state, wanted)
+    manual_changes = find_manual_changes(recorded_state, wanted)
+    yield from check_version(recorded_state, wanted)
+    yield from check_state_database(recorded_state, wanted)
+    yield from _check_msp_ids(recorded_state, facts, wanted)
+    if any(map(is_served_in_cluster, chaincodes(recorded_state.deployed))):
+        yield from refuse_naming_change(
+            recorded_state.deployed, wanted, "the IDs of the approved chaincode packages depend on these names"
         )
-    yield from _check_orderer_counts(past, facts, wanted)
+    yield from _check_orderer_counts(recorded_state, facts, wanted)
     for channel in channels(wanted):
         if channel.name in facts.participants:
             removed = manual_changes.get(name_list(channel.name, "Application"), ManualChanges()).removed
             members = [name for name in facts.list_members(channel.name) if name not in removed]
-            yield from _check_member_keys(past, members, channel.name, channel.participants)
+            yield from _check_member_keys(recorded_state, members, channel.name, channel.participants)
         elif has_system_channel(wanted):
-            yield from _check_consortium(past, channel.name, channel.participants)
-    yield from dict.fromkeys(effect for one in planner.unsigned for effect in _describe_unsigned(past, one))
-    yield from _describe_channels(past, planned, wanted)
+            yield from _check_consortium(recorded_state, channel.name, channel.participants)
+    yield from dict.fromkeys(effect for one in planner.unsigned for effect in _describe_unsigned(recorded_state, one))
+    yield from _describe_channels(recorded_state, planned, wanted)
     if has_system_channel(wanted):
-        yield from _describe_remaining_consenters(past, wanted)
-    yield from _describe_batches(past, wanted)
-    yield from _check_users(past, facts, wanted)
-    yield from list_chaincode_effects(past, facts.definitions, wanted)
+        yield from _describe_remaining_consenters(recorded_state, wanted)
+    yield from _describe_batches(recorded_state, wanted)
+    yield from _check_users(recorded_state, facts, wanted)
+    yield from list_chaincode_effects(recorded_state, facts.definitions, wanted)
 
 
 def _make_refusal(channel: str, code: str, before: str, after: str, reason: str) -> Effect:
     return Effect(f"channel {channel}", before, after, "risk", f"{CHANNEL}{channel}", reason, code, channel)
 
 
-def _check_msp_ids(past: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
+def _check_msp_ids(recorded_state: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
     """Refuse to change an organization's MSP ID or to give it to another organization.
 
     An adopted organization is exempt from the first rule, so that its preset can be corrected to the ID it really has.
     """
-    previous_ids = {**facts.msp_ids, **list_stated_ids(past.applied)}
-    ids = list_stated_ids(wanted)
-    with_keys = list_organizations_with_keys(past)
+    previous_ids = {**facts.msp_ids, **list_custom_msp_ids(recorded_state.applied)}
+    ids = list_custom_msp_ids(wanted)
+    with_keys = list_organizations_with_keys(recorded_state)
     known_names = with_keys | {update.organization for update in facts.updates}
     owners = {find_msp_id(previous_ids, name): name for name in sorted(known_names)}
     for index, organization in enumerate(wanted.organizations):
@@ -110,12 +110,14 @@ def _check_msp_ids(past: PermanentFacts, facts: ChannelHistory, wanted: Network)
             yield Effect(path, "none", msp, "found", GENESIS, f"existing blocks already use this ID for {owners[msp]}")
 
 
-def _check_users(past: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
+def _check_users(recorded_state: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
     """Yield the effects of revoking users.
 
     A certificate keeps its permissions until it is revoked, which is permanent.
     """
-    previous_users = {organization.name: list_users(organization) for organization in past.deployed.organizations}
+    previous_users = {
+        organization.name: list_users(organization) for organization in recorded_state.deployed.organizations
+    }
     unmanaged = sorted(facts.participants.keys() - {channel.name for channel in channels(wanted)})
     for organization in wanted.organizations:
         if not organization.managed or organization.state != "new":
@@ -125,7 +127,7 @@ def _check_users(past: PermanentFacts, facts: ChannelHistory, wanted: Network) -
         if not revocations:
             continue
         yield from revocations
-        if "closed" not in (organization.exposure, past.joined.get(name, organization).exposure):
+        if "closed" not in (organization.exposure, recorded_state.joined.get(name, organization).exposure):
             sentence = f"{name} is open, so a revoked user can enrol again until you run `bevel-tui close`"
             yield make_effect("revocation-incomplete", name, sentence, "warning")
         missed = ", ".join(channel for channel in unmanaged if name in facts.list_members(channel))
@@ -146,13 +148,13 @@ def _describe_revocations(organization: Organization, previous: Mapping[str, Map
             yield make_effect("user-revoked", f"{name}/{user}", sentence, "risk", f"{USER}{name}/{user}")
 
 
-def _check_orderer_counts(past: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
+def _check_orderer_counts(recorded_state: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
     """Refuse changes to the number of orderers that a channel update cannot make.
 
     Updates require Fabric 2.5, and only work for organizations that already run orderers.
     """
     owners_by_channel = _list_consenter_owners(facts, wanted)
-    founding_owners = [owner_of(orderer) for orderer in list_orderers(past.founding)]
+    founding_owners = [owner_of(orderer) for orderer in list_orderers(recorded_state.founding)]
     for index, organization in enumerate(wanted.organizations):
         name = organization.name
         count = fabric_roles(organization).orderers
@@ -165,7 +167,7 @@ def _check_orderer_counts(past: PermanentFacts, facts: ChannelHistory, wanted: N
                 if name not in owners:
                     reason = f"{name} no longer runs orderers for {channel} and can only rejoin with peers"
                     yield _make_refusal(channel, "orderers-left", "0 orderers", str(count), reason)
-        elif count or name in list_organizations_with_keys(past):
+        elif count or name in list_organizations_with_keys(recorded_state):
             reason = _ORDERERS_OF_SYSTEM_CHANNEL if has_system_channel(wanted) else _ORDERERS_OF_CHANNELS
             yield Effect(
                 f"organizations[{index}].fabric.orderers", str(max(counts)), str(count), "found", GENESIS, reason
@@ -187,10 +189,10 @@ def _list_consenter_owners(facts: ChannelHistory, wanted: Network) -> dict[str, 
 
 
 def _check_member_keys(
-    past: PermanentFacts, members: Sequence[str], channel: str, wanted: Sequence[str]
+    recorded_state: PermanentFacts, members: Sequence[str], channel: str, wanted: Sequence[str]
 ) -> Iterator[Effect]:
     """Refuse to let an organization rejoin with new keys while the channel still has its old certificates."""
-    for name in sorted({*wanted} & {*members} - list_organizations_with_keys(past)):
+    for name in sorted({*wanted} & {*members} - list_organizations_with_keys(recorded_state)):
         reason = (
             f"{name} left the network, but {channel} still has its old certificates: use a different name for the "
             "organization, or create another channel"
@@ -198,9 +200,9 @@ def _check_member_keys(
         yield _make_refusal(channel, "old-certificates", ", ".join(members), ", ".join(wanted), reason)
 
 
-def _check_consortium(past: PermanentFacts, channel: str, participants: Sequence[str]) -> Iterator[Effect]:
+def _check_consortium(recorded_state: PermanentFacts, channel: str, participants: Sequence[str]) -> Iterator[Effect]:
     """Refuse a new Fabric 2.2 channel that has participants outside the system channel's consortium."""
-    outsiders = [name for name in participants if name not in channels(past.founding)[0].participants]
+    outsiders = [name for name in participants if name not in channels(recorded_state.founding)[0].participants]
     if outsiders:
         reason = (
             f"{', '.join(outsiders)} joined after the genesis was created: with Fabric 2.2, a new channel can include "
@@ -210,7 +212,7 @@ def _check_consortium(past: PermanentFacts, channel: str, participants: Sequence
         yield _make_refusal(channel, "outside-consortium", "none", ", ".join(participants), reason)
 
 
-def _describe_unsigned(past: PermanentFacts, unsigned: UnsignedUpdate) -> Iterator[Effect]:
+def _describe_unsigned(recorded_state: PermanentFacts, unsigned: UnsignedUpdate) -> Iterator[Effect]:
     """Yield the effect of an update that cannot be signed by a majority.
 
     A join is refused. A removal is skipped, with a warning in the run that requests it.
@@ -230,26 +232,28 @@ def _describe_unsigned(past: PermanentFacts, unsigned: UnsignedUpdate) -> Iterat
             "channel update. Create another channel"
         )
         yield _make_refusal(channel, "too-few-signers", voters, f"with {update.orderer or name}", reason)
-    elif name not in past.joined and past.is_complete:
+    elif name not in recorded_state.joined and recorded_state.is_complete:
         return  # the organization left in an earlier run
-    elif update.orderer and f"{name}/{update.orderer}" in list_orderers(past.applied):
+    elif update.orderer and f"{name}/{update.orderer}" in list_orderers(recorded_state.applied):
         sentence = (
             f"{name}/{update.orderer} remains a consenter of channel {channel} and counts as down: {shortfall}. "
             "The channel's orderers can no longer be changed"
         )
         yield make_effect("consenter-stays", name, sentence, "warning")
-    elif not update.orderer and any(c.name == channel and name in c.participants for c in channels(past.applied)):
+    elif not update.orderer and any(
+        c.name == channel and name in c.participants for c in channels(recorded_state.applied)
+    ):
         sentence = f"{name} remains in channel {channel} with valid keys: {shortfall}. No new organization can join the channel afterwards"
         yield make_effect("member-stays", name, sentence, "warning")
 
 
-def _describe_channels(past: PermanentFacts, planned: ChannelHistory, wanted: Network) -> Iterator[Effect]:
+def _describe_channels(recorded_state: PermanentFacts, planned: ChannelHistory, wanted: Network) -> Iterator[Effect]:
     names = {channel.name for channel in channels(wanted)}
     for name in planned.new_channels:
         yield make_effect(
             "channel-created", name, f"channel {name} is created for {', '.join(planned.participants[name])}"
         )
-    for channel in channels(past.applied):
+    for channel in channels(recorded_state.applied):
         if channel.name not in names and channel.name in planned.participants:
             sentence = f"bevel-tui no longer manages channel {channel.name}; it remains on its orderers and peers"
             yield make_effect("channel-unmanaged", channel.name, sentence, "warning")
@@ -258,17 +262,17 @@ def _describe_channels(past: PermanentFacts, planned: ChannelHistory, wanted: Ne
             yield _describe_update(update)
 
 
-def _describe_remaining_consenters(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+def _describe_remaining_consenters(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     remaining = {organization.name for organization in wanted.organizations}
-    for orderer in list_orderers(past.applied):
+    for orderer in list_orderers(recorded_state.applied):
         owner = owner_of(orderer)
         if owner not in remaining:
             sentence = f"{orderer} remains a consenter and counts as down: orderers cannot be removed with Fabric 2.2"
             yield make_effect("consenter-stays", owner, sentence, "warning")
 
 
-def _describe_batches(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    previous = {channel.name: channel.batch or Batch() for channel in channels(past.deployed)}
+def _describe_batches(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+    previous = {channel.name: channel.batch or Batch() for channel in channels(recorded_state.deployed)}
     for channel in channels(wanted):
         settings = dict(channel.batch or Batch()).items() if channel.name in previous else ()
         changes = [
@@ -294,15 +298,15 @@ def _describe_update(update: Update) -> Effect:
     return make_effect("member-leaves", name, f"{name} leaves channel {channel}")
 
 
-def bound(past: PermanentFacts, organization: str) -> str | None:
+def bound(recorded_state: PermanentFacts, organization: str) -> str | None:
     """Return why an organization cannot be moved, or None if it can.
 
     Its certificates are only valid for its current location, so it cannot move while a channel contains them.
     """
-    facts = read_facts(past)
+    facts = read_facts(recorded_state)
     names = [
         channel.name
-        for channel in channels(past.applied)
+        for channel in channels(recorded_state.applied)
         if organization in (*facts.list_members(channel.name), *map(owner_of, facts.list_consenters(channel.name)))
     ]
     if not names:
@@ -313,17 +317,19 @@ def bound(past: PermanentFacts, organization: str) -> str | None:
     )
 
 
-def check_version(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+def check_version(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Refuse a version change that would add or remove the system channel."""
-    if has_system_channel(past.founding) != has_system_channel(wanted):
-        old_version, new_version = (read_version(network).rpartition(".")[0] for network in (past.founding, wanted))
+    if has_system_channel(recorded_state.founding) != has_system_channel(wanted):
+        old_version, new_version = (
+            read_version(network).rpartition(".")[0] for network in (recorded_state.founding, wanted)
+        )
         reason = "Fabric 2.2 manages its channels with a system channel, which later versions do not have; Bevel has no chart that removes the system channel"
         yield Effect("platform.version", old_version, new_version, "never", GENESIS, reason)
 
 
-def check_state_database(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+def check_state_database(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Refuse to change the state database: a peer cannot switch, and all peers of a channel must use the same kind."""
-    old_database, new_database = map(read_state_database, (past.founding, wanted))
+    old_database, new_database = map(read_state_database, (recorded_state.founding, wanted))
     if old_database != new_database:
         reason = "the peers store their state in this database, and chaincode queries depend on it"
         yield Effect("platform.state_database", old_database, new_database, "found", GENESIS, reason)

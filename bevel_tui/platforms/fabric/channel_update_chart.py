@@ -11,7 +11,7 @@ delete_org_script). The image is the one that fabric-channel-join uses, which in
 from __future__ import annotations
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
-from bevel_tui.platforms.fabric.channel_update_scripts import make_script, read_keeping_script
+from bevel_tui.platforms.fabric.channel_update_scripts import make_script, read_store_script
 from bevel_tui.platforms.fabric.chart_facts import FabricChart, list_admin_msp_items
 from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import describe_pods, init_container, job_container
@@ -56,7 +56,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     keep = manifest_builders.container(
         "keep",
         shared_charts.ALPINE,
-        script=read_keeping_script().splitlines(),
+        script=read_store_script().splitlines(),
         env={"NAME": release, "NAMESPACE": namespace},
         mounts={"work": "/work"},
     )

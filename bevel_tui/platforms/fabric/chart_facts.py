@@ -53,7 +53,7 @@ class FabricChart(Chart):
         self.patches = step.patches
         self.version = self.text("global.version", "2.2.2" if step.chart == "fabric-channel-create" else "2.5.4")
         self.tools_image = f"{TOOLS_IMAGE}:{self.version}"
-        self.has_system_channel = not channel_participation(self.version)
+        self.has_system_channel = not uses_channel_participation(self.version)
         self.ingress_class = self.text("global.ingressClass", "haproxy")
 
     def build_labels(self, name: str, component: str, part_of: str) -> MutableObject:
@@ -107,12 +107,12 @@ class FabricChart(Chart):
         return shared_charts.cleanup_hook(self, name, labels, container)
 
 
-def asking_peer(chart: Chart, script: Sequence[str]) -> list[str]:
+def prepend_peer_wait(chart: Chart, script: Sequence[str]) -> list[str]:
     """Return a Job's script, preceded by a wait for the peer if the `peer_wait` patch is enabled."""
     return [*([PEER_WAIT_LINE] if PEER_WAIT in chart.step.patches else []), *script]
 
 
-def channel_participation(version: str) -> bool:
+def uses_channel_participation(version: str) -> bool:
     """Return whether a Fabric version uses channel participation instead of a system channel.
 
     Like the charts, this only looks for "2.5" in the version string.
@@ -149,7 +149,7 @@ def list_admin_msp_items(folder: str = "") -> list[MutableObject]:
     return [{"key": key, "path": f"{folder}{key}/{file}"} for key, file in ADMIN_MSP]
 
 
-def invoke_arguments(arguments: Iterable[str] | None) -> str:
+def format_invoke_arguments(arguments: Iterable[str] | None) -> str:
     """Format arguments as the elements of a JSON list, escaped so that they pass through the chart's script unchanged.
 
     The script wraps the text in brackets and evaluates the whole command. Quotes therefore need a backslash, and

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from bevel_tui.platforms.common.module_protocols import PublicText
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.fabric.names import channels, fabric_roles, find_msp_id, list_stated_ids
+from bevel_tui.platforms.fabric.names import channels, fabric_roles, find_msp_id, list_custom_msp_ids
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.steps import Endpoint
 
@@ -56,7 +56,7 @@ def _make_profile(
         elif is_own:
             peers[endpoint.host] = _node_settings(endpoint, texts)
     joined = [channel.name for channel in channels(network) if name in channel.participants]
-    msp = find_msp_id(list_stated_ids(network), name)
+    msp = find_msp_id(list_custom_msp_ids(network), name)
     return {
         "name": f"{network.name}-{name}",
         "version": "1.0.0",

@@ -30,7 +30,7 @@ from bevel_tui.platforms.fabric.channel_members import (
 )
 from bevel_tui.platforms.fabric.definitions import committed
 from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions
-from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_stated_ids, releases_by_role
+from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_custom_msp_ids, releases_by_role
 from bevel_tui.records.network import Network, Organization
 
 Releases = Mapping[str, Installed]
@@ -54,7 +54,7 @@ class ChannelHistory:
     used_numbers: Mapping[str, int] = field(default_factory=dict)
     #: whether the record was written by an older version, which did not distinguish planned from completed changes
     is_presumed: bool = False
-    #: like `list_stated_ids`, but including departed organizations, whose IDs are needed by the updates that remove
+    #: like `list_custom_msp_ids`, but including departed organizations, whose IDs are needed by the updates that remove
     #: them
     msp_ids: Mapping[str, str] = field(default_factory=dict)
 
@@ -67,24 +67,24 @@ class ChannelHistory:
         return consenters_of_channel(channel, self.consenters, self.updates)
 
 
-def channels_of(past: PermanentFacts) -> ChannelHistory:
+def get_channel_history(recorded_state: PermanentFacts) -> ChannelHistory:
     """Return the channel history exactly as recorded, for planning. It is empty for a new network."""
-    return past.ledger if isinstance(past.ledger, ChannelHistory) else ChannelHistory()
+    return recorded_state.ledger if isinstance(recorded_state.ledger, ChannelHistory) else ChannelHistory()
 
 
-def read_facts(past: PermanentFacts) -> ChannelHistory:
+def read_facts(recorded_state: PermanentFacts) -> ChannelHistory:
     """Return the channel history that the next deployment starts from.
 
     Changes still marked as planned count as done.
     """
-    return _mark_done(_upgrade_old_record(past), {"planned"})
+    return _mark_done(_upgrade_old_record(recorded_state), {"planned"})
 
 
-def _upgrade_old_record(past: PermanentFacts) -> ChannelHistory:
-    ledger = channels_of(past)
+def _upgrade_old_record(recorded_state: PermanentFacts) -> ChannelHistory:
+    ledger = get_channel_history(recorded_state)
     if not ledger.is_presumed:
         return ledger
-    definitions = committed.presume_definitions(ledger.definitions, past.applied)
+    definitions = committed.reconstruct_definitions(ledger.definitions, recorded_state.applied)
     return replace(ledger, definitions=definitions, is_presumed=False)
 
 
@@ -101,24 +101,24 @@ def _mark_done(ledger: ChannelHistory, states: set[State]) -> ChannelHistory:
     )
 
 
-def after(past: PermanentFacts, network: Network) -> ChannelHistory:
+def after(recorded_state: PermanentFacts, network: Network) -> ChannelHistory:
     """Return the history as it will be after deploying `network`."""
-    return plan_changes(past, network)[0]
+    return plan_changes(recorded_state, network)[0]
 
 
-def plan_changes(past: PermanentFacts, network: Network) -> tuple[ChannelHistory, UpdatePlanner]:
+def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[ChannelHistory, UpdatePlanner]:
     """Return the history after deploying `network`, and the planner, which lists any updates short of signatures."""
     wanted = {channel.name: channel.participants for channel in channels(network)}
-    facts = read_facts(past)
+    facts = read_facts(recorded_state)
     facts = _forget_channels(facts, facts.new_channels.keys() - wanted.keys())
     names = {organization.name for organization in network.organizations}
     planner = UpdatePlanner(
         network,
         _drop_departed_signers(facts.updates, names),
-        leaving={organization.name for organization, _ in past.leaving},
-        returning=names - list_organizations_with_keys(past),
+        leaving={organization.name for organization, _ in recorded_state.leaving},
+        returning=names - list_organizations_with_keys(recorded_state),
         used_numbers=facts.used_numbers,
-        manual_changes=find_manual_changes(past, network),
+        manual_changes=find_manual_changes(recorded_state, network),
     )
     planner.plan_members(facts.participants)
     planner.plan_orderers(facts.consenters)
@@ -133,26 +133,26 @@ def plan_changes(past: PermanentFacts, network: Network) -> tuple[ChannelHistory
         committed.plan_definitions(facts.definitions, network),
         {**facts.new_channels, **new_channels},
         used_numbers,
-        msp_ids={name: msp for name, msp in facts.msp_ids.items() if name not in names} | list_stated_ids(network),
+        msp_ids={name: msp for name, msp in facts.msp_ids.items() if name not in names} | list_custom_msp_ids(network),
     )
     return ledger, planner
 
 
-def find_manual_changes(past: PermanentFacts, network: Network) -> dict[str, ManualChanges]:
+def find_manual_changes(recorded_state: PermanentFacts, network: Network) -> dict[str, ManualChanges]:
     """Return the differences between the organizations on the ledger and those in the record, keyed by `name_list`.
 
     The result is empty if the network has several operators, because they query the ledger at different times but must
     plan the same signers.
     """
-    organizations = (*past.applied.organizations, *network.organizations)
-    if not past.listed.members or not all(organization.managed for organization in organizations):
+    organizations = (*recorded_state.applied.organizations, *network.organizations)
+    if not recorded_state.listed.members or not all(organization.managed for organization in organizations):
         return {}
-    facts = read_facts(past)
-    msp_ids = {**facts.msp_ids, **list_stated_ids(past.applied), **list_stated_ids(network)}
+    facts = read_facts(recorded_state)
+    msp_ids = {**facts.msp_ids, **list_custom_msp_ids(recorded_state.applied), **list_custom_msp_ids(network)}
     own_ids = {find_msp_id(msp_ids, organization.name) for organization in network.organizations}
     changes = {}
     for group, recorded, unsettled in _list_groups(facts):
-        listed = past.listed.members.get(group)
+        listed = recorded_state.listed.members.get(group)
         if listed is None:
             continue
         known_ids = own_ids | {find_msp_id(msp_ids, name) for name in (*recorded, *unsettled)}
@@ -171,9 +171,9 @@ def _list_groups(facts: ChannelHistory) -> Iterator[tuple[str, tuple[str, ...], 
         yield name_list(channel, "Orderer"), ordering, unsettled
 
 
-def list_organizations_with_keys(past: PermanentFacts) -> set[str]:
+def list_organizations_with_keys(recorded_state: PermanentFacts) -> set[str]:
     """Return the organizations in the last deployment, plus any that it did not finish removing."""
-    return {*past.joined, *(organization.name for organization in past.applied.organizations)}
+    return {*recorded_state.joined, *(organization.name for organization in recorded_state.applied.organizations)}
 
 
 def _drop_departed_signers(updates: Iterable[Update], names: set[str]) -> tuple[Update, ...]:
@@ -203,23 +203,26 @@ def _forget_channels(ledger: ChannelHistory, names: set[str]) -> ChannelHistory:
 # ---------------------------------------------------------------- settling the outcome of a run
 
 
-def settle(past: PermanentFacts, releases: Releases) -> ChannelHistory:
+def settle(recorded_state: PermanentFacts, releases: Releases) -> ChannelHistory:
     """Return the history updated with what really happened. `releases` are those of the last plan, keyed by step ID."""
-    ledger = _upgrade_old_record(past)
-    first = founder(past.applied)
-    genesis = releases_by_role(past.applied, first)["genesis"][0].name
+    ledger = _upgrade_old_record(recorded_state)
+    first = founder(recorded_state.applied)
+    genesis = releases_by_role(recorded_state.applied, first)["genesis"][0].name
     # without the releases, there is no way to tell which of an older version's planned changes failed
-    is_unseen = channels_of(past).is_presumed and not _find_release(past, releases, first, genesis).values
+    is_unseen = (
+        get_channel_history(recorded_state).is_presumed
+        and not _find_release(recorded_state, releases, first, genesis).values
+    )
     if is_unseen:
         return _mark_done(ledger, {"planned"})
-    if past.is_complete:
-        return _settle_complete_run(ledger, past.applied)
+    if recorded_state.is_complete:
+        return _settle_complete_run(ledger, recorded_state.applied)
     settled = replace(
         ledger,
-        updates=tuple(kept for update in ledger.updates for kept in _settle_update(past, releases, update)),
-        definitions=_settle_definitions(past, releases, ledger.definitions),
+        updates=tuple(kept for update in ledger.updates for kept in _settle_update(recorded_state, releases, update)),
+        definitions=_settle_definitions(recorded_state, releases, ledger.definitions),
     )
-    return _settle_channels(past, releases, settled)
+    return _settle_channels(recorded_state, releases, settled)
 
 
 def _settle_complete_run(ledger: ChannelHistory, applied: Network) -> ChannelHistory:
@@ -234,58 +237,71 @@ def _settle_complete_run(ledger: ChannelHistory, applied: Network) -> ChannelHis
     return replace(done, updates=_drop_departed_signers(done.updates, names), definitions=definitions)
 
 
-def _find_release(past: PermanentFacts, releases: Releases, organization: Organization, release: str) -> Installed:
-    return releases.get(identify_release(past.applied, organization, release), _UNSEEN)
+def _find_release(
+    recorded_state: PermanentFacts, releases: Releases, organization: Organization, release: str
+) -> Installed:
+    return releases.get(identify_release(recorded_state.applied, organization, release), _UNSEEN)
 
 
-def _settle_update(past: PermanentFacts, releases: Releases, update: Update) -> tuple[Update, ...]:
+def _settle_update(recorded_state: PermanentFacts, releases: Releases, update: Update) -> tuple[Update, ...]:
     """Return the update with its actual state.
 
     If none of its releases exists, return the update it replaced, if any.
     """
     if update.state == "done":
         return (update,)
-    organizations = {organization.name: organization for organization in past.add_leaving(past.applied).organizations}
+    organizations = {
+        organization.name: organization
+        for organization in recorded_state.add_leaving(recorded_state.applied).organizations
+    }
     progress = {
-        name: _find_release(past, releases, organizations[name], update.release).progress
+        name: _find_release(recorded_state, releases, organizations[name], update.release).progress
         for name in update.signers
         if name in organizations and organizations[name].managed
     }
     is_submitted = bool(update.signers) and progress.get(update.signers[-1]) == "done"
-    has_every_signer = organizations.keys() >= set(update.signers) or channels_of(past).is_presumed
+    has_every_signer = organizations.keys() >= set(update.signers) or get_channel_history(recorded_state).is_presumed
     if is_submitted or (has_every_signer and set(progress.values()) <= {"done"}):
         return (replace(update, state="done", replaces=None),)
     # operators see different releases, but must all assign the same number to the next update
-    if update.state == "unknown" or _concerns_other_operators(past, update) or "absent" not in progress.values():
+    if (
+        update.state == "unknown"
+        or _concerns_other_operators(recorded_state, update)
+        or "absent" not in progress.values()
+    ):
         return (replace(update, state="unknown"),)
     if all(progress.get(name) == "absent" for name in update.signers):
         return withdraw_update(update)
     return (replace(update, state="prepared"),)
 
 
-def _concerns_other_operators(past: PermanentFacts, update: Update) -> bool:
-    ledger = channels_of(past)
+def _concerns_other_operators(recorded_state: PermanentFacts, update: Update) -> bool:
+    ledger = get_channel_history(recorded_state)
     parties = {*ledger.list_members(update.channel), *map(owner_of, ledger.list_consenters(update.channel))}
     parties.discard(update.organization)
-    organizations = past.add_leaving(past.applied).organizations
+    organizations = recorded_state.add_leaving(recorded_state.applied).organizations
     return any(organization.name in parties and not organization.managed for organization in organizations)
 
 
-def _settle_definitions(past: PermanentFacts, releases: Releases, definitions: Definitions) -> dict[str, Definition]:
+def _settle_definitions(
+    recorded_state: PermanentFacts, releases: Releases, definitions: Definitions
+) -> dict[str, Definition]:
     jobs = {
         (release.chart, f"{release.chaincode}/{release.channel}"): _find_release(
-            past, releases, organization, release.name
+            recorded_state, releases, organization, release.name
         )
-        for organization in past.applied.organizations
-        for release in releases_by_role(past.applied, organization).get("chaincode", ())
+        for organization in recorded_state.applied.organizations
+        for release in releases_by_role(recorded_state.applied, organization).get("chaincode", ())
     }
     settled: dict[str, Definition] = {}
     for place, tried in definitions.items():
         commit = jobs.get(("fabric-chaincode-commit", place))
         init_call = jobs.get(("fabric-chaincode-invoke", place))
-        if tried.state == "done" or (channels_of(past).is_presumed and commit is None):
+        if tried.state == "done" or (get_channel_history(recorded_state).is_presumed and commit is None):
             settled[place] = replace(tried, state="done")
-        elif definition := committed.settle_definition(tried, commit or _UNSEEN, channels_of(past).msp_ids):
+        elif definition := committed.settle_definition(
+            tried, commit or _UNSEEN, get_channel_history(recorded_state).msp_ids
+        ):
             settled[place] = definition
         # a completed invoke release may belong to an earlier definition
         if place in settled and init_call and (init_call.progress != "done" or tried.state != "done"):
@@ -293,27 +309,30 @@ def _settle_definitions(past: PermanentFacts, releases: Releases, definitions: D
     return settled
 
 
-def _settle_channels(past: PermanentFacts, releases: Releases, ledger: ChannelHistory) -> ChannelHistory:
+def _settle_channels(recorded_state: PermanentFacts, releases: Releases, ledger: ChannelHistory) -> ChannelHistory:
     """Drop new channels that never got a genesis block.
 
     With several operators, every channel counts as created, because the other operators would not drop it.
     """
-    if not all(organization.managed for organization in past.applied.organizations):
+    if not all(organization.managed for organization in recorded_state.applied.organizations):
         return replace(ledger, new_channels={})
     new_channels: dict[str, State] = {}
-    for name in ledger.new_channels.keys() - {channel.name for channel in channels(past.founding)}:
-        if _read_creation_progress(past, releases, name) == {"absent"}:
-            has_block = _find_release(past, releases, founder(past.applied), f"genesis-{name}").progress != "absent"
+    for name in ledger.new_channels.keys() - {channel.name for channel in channels(recorded_state.founding)}:
+        if _read_creation_progress(recorded_state, releases, name) == {"absent"}:
+            has_block = (
+                _find_release(recorded_state, releases, founder(recorded_state.applied), f"genesis-{name}").progress
+                != "absent"
+            )
             new_channels[name] = "prepared" if has_block else ledger.new_channels[name]
     never_created = {name for name, state in new_channels.items() if state == "planned"}
     return _forget_channels(replace(ledger, new_channels=new_channels), never_created)
 
 
-def _read_creation_progress(past: PermanentFacts, releases: Releases, channel: str) -> set[str]:
+def _read_creation_progress(recorded_state: PermanentFacts, releases: Releases, channel: str) -> set[str]:
     return {
-        _find_release(past, releases, organization, channel).progress
-        for organization in past.applied.organizations
-        for release in releases_by_role(past.applied, organization).get("channel", ())
+        _find_release(recorded_state, releases, organization, channel).progress
+        for organization in recorded_state.applied.organizations
+        for release in releases_by_role(recorded_state.applied, organization).get("channel", ())
         if release.name == channel
     }
 
@@ -321,9 +340,9 @@ def _read_creation_progress(past: PermanentFacts, releases: Releases, channel: s
 # ---------------------------------------------------------------- serialization
 
 
-def grew(past: PermanentFacts) -> bool:
+def grew(recorded_state: PermanentFacts) -> bool:
     """Return whether the network has changed so much that a member needs this history in addition to the preset."""
-    ledger = channels_of(past)
+    ledger = get_channel_history(recorded_state)
     return bool(ledger.updates) or any(definition.first > 1 for definition in ledger.definitions.values())
 
 

@@ -24,12 +24,12 @@ BEVEL_PEER = "ghcr.io/hyperledger/bevel-fabric-peer"
 BEVEL_TOOLS = "ghcr.io/hyperledger/bevel-fabric-tools"
 
 #: to be followed by ``peer``, ``orderer`` or ``ccenv`` and the version
-MAKERS_PREFIX = "docker.io/hyperledger/fabric-"
+UPSTREAM_PREFIX = "docker.io/hyperledger/fabric-"
 #: Ubuntu with bash, but without curl and jq [fabric-ca: images/fabric-ca/Dockerfile]
-CA_IMAGE = f"{MAKERS_PREFIX}ca:{read_current('fabric-ca')}"
+CA_IMAGE = f"{UPSTREAM_PREFIX}ca:{read_current('fabric-ca')}"
 #: Ubuntu with the Fabric binaries, Go, bash, curl, jq and openssl, but without kubectl and git [fabric:
 #: images/tools/Dockerfile]
-FABRIC_TOOLS_IMAGE = f"{MAKERS_PREFIX}tools:2.5.16"
+FABRIC_TOOLS_IMAGE = f"{UPSTREAM_PREFIX}tools:2.5.16"
 #: the CouchDB series that Fabric 2.5.16 and 3.1.5 are tested with
 COUCHDB_IMAGE = f"docker.io/library/couchdb:{read_current('couchdb')}"
 CONSOLE_IMAGE = "ghcr.io/hyperledger-labs/fabric-console:v1.0.9-48"
@@ -45,17 +45,17 @@ def read_version(network: Network) -> str:
     return network.platform.read_version()
 
 
-def has_makers_nodes(network: Network) -> bool:
+def has_upstream_nodes(network: Network) -> bool:
     """Return whether the network's orderers, peers and databases use the upstream images."""
     return read_version(network) not in BEVEL_VERSIONS
 
 
-def has_makers_tools(network: Network) -> bool:
+def has_upstream_tools(network: Network) -> bool:
     """Return whether the network's CAs and Jobs use the upstream images.
 
     With those images, the pods download nothing and can run under any user ID.
     """
-    return network.has_current_defaults or has_makers_nodes(network)
+    return network.has_current_defaults or has_upstream_nodes(network)
 
 
 def chart_version(network: Network) -> str:
@@ -63,14 +63,14 @@ def chart_version(network: Network) -> str:
 
     The charts treat any version that doesn't contain "2.5" as 2.2, so the tags of upstream images are set separately.
     """
-    return BEVEL_VERSIONS[-1] if has_makers_nodes(network) else read_version(network)
+    return BEVEL_VERSIONS[-1] if has_upstream_nodes(network) else read_version(network)
 
 
 def choose_tools_image(network: Network) -> str:
     """Return the image for pods that run peer, configtxlator or osnadmin."""
-    return FABRIC_TOOLS_IMAGE if has_makers_tools(network) else f"{BEVEL_TOOLS}:{read_version(network)}"
+    return FABRIC_TOOLS_IMAGE if has_upstream_tools(network) else f"{BEVEL_TOOLS}:{read_version(network)}"
 
 
 def choose_ca_image(network: Network) -> str:
     """Return the image for pods that run fabric-ca-client."""
-    return CA_IMAGE if has_makers_tools(network) else f"{BEVEL_CA}:latest"
+    return CA_IMAGE if has_upstream_tools(network) else f"{BEVEL_CA}:latest"

@@ -21,11 +21,11 @@ ROLES = ("orderer",)
 _ADVICE = "first reduce the number of orderers in the organization that is leaving, then deploy"
 
 
-def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
+def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
     """Yield two memberships per channel: the consenters that must accept the updates, and the consenters afterwards."""
-    facts = read_facts(past)
-    planned, planner = plan_changes(past, wanted)
-    signers = {organization.name for organization in past.add_leaving(wanted).organizations}
+    facts = read_facts(recorded_state)
+    planned, planner = plan_changes(recorded_state, wanted)
+    signers = {organization.name for organization in recorded_state.add_leaving(wanted).organizations}
     updated_channels = _list_updated_channels(planned, planner)
     for channel in (channel.name for channel in channels(wanted) if channel.name in facts.participants):
         before = _list_consenters(facts, channel, signers)
@@ -39,7 +39,7 @@ def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membersh
             count_needed=count_majority,
             has_updates=channel in updated_channels,
             advice=_ADVICE,
-            keeps_leavers=False,
+            keeps_departed_members=False,
             code="too-few-consenters",
             subject=channel,
             consent=f"{CHANNEL}{channel}",

@@ -31,14 +31,14 @@ def fabric_roles(organization: Organization) -> FabricRoles:
     return organization.nodes("fabric", FabricRoles)
 
 
-def list_stated_ids(network: Network) -> dict[str, str]:
+def list_custom_msp_ids(network: Network) -> dict[str, str]:
     """Return the MSP IDs that the preset sets to something other than Bevel's default, keyed by organization."""
     ids = {organization.name: fabric_roles(organization).msp_id for organization in network.organizations}
     return {name: stated for name, stated in ids.items() if stated and stated != find_msp_id({}, name)}
 
 
 def find_msp_id(stated_ids: Mapping[str, str], organization: str) -> str:
-    """Return the MSP ID of an organization, even one that has left. `stated_ids` comes from `list_stated_ids`."""
+    """Return the MSP ID of an organization, even one that has left. `stated_ids` comes from `list_custom_msp_ids`."""
     return stated_ids.get(organization, f"{organization}MSP")
 
 

@@ -13,7 +13,7 @@ BIND_COUCHDB_LOCALLY = r"printf '[chttpd]\\nbind_address = 127.0.0.1\\n' > /opt/
 COUCHDB_PORT = r"^  - protocol: TCP\n    name: couchdb\n(?:    .*\n)+?    \{\{- end \}\}\n"
 
 #: logged by ``approval_check.sh`` when the approval already exists
-KEPT_APPROVAL_LINE = 'echo "Channel ${CHANNEL_NAME} already has the approval of ${CORE_PEER_LOCALMSPID}, skipping..."'
+APPROVAL_EXISTS_LINE = 'echo "Channel ${CHANNEL_NAME} already has the approval of ${CORE_PEER_LOCALMSPID}, skipping..."'
 
 _LIST_CHANNELS = (
     'osnadmin channel list -o "${ORDERER_URL}" --ca-file "${OSN_TLS_CA_ROOT_CERT}" '

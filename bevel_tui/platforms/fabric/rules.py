@@ -35,7 +35,7 @@ def check_organization_names(network: Network) -> Iterator[PresetProblem]:
 
 def check_msp_ids(network: Network) -> Iterator[PresetProblem]:
     """Check that MSP IDs are unique, because channels identify organizations by them."""
-    stated_ids = names.list_stated_ids(network)
+    stated_ids = names.list_custom_msp_ids(network)
     owners: dict[str, str] = {}
     for i, organization in enumerate(network.organizations):
         msp = names.find_msp_id(stated_ids, organization.name)

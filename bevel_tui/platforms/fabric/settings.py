@@ -332,7 +332,7 @@ class Fabric(PlatformSettings):
         return version
 
     def choose_probe_image(self, network: Network) -> str | None:
-        return images.FABRIC_TOOLS_IMAGE if images.has_makers_tools(network) else None
+        return images.FABRIC_TOOLS_IMAGE if images.has_upstream_tools(network) else None
 
 
 class FabricRoles(Model):

@@ -9,7 +9,7 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     IMAGES,
     BevelYaml,
     ImportedPlatform,
-    YamlReading,
+    YamlImport,
     YamlValue,
     YamlWriting,
 )
@@ -19,7 +19,7 @@ from bevel_tui.platforms.indy.names import indy_roles
 _ADDRESS = re.compile(r"(\d{1,3}\.){3}\d{1,3}")
 
 
-def read(reading: YamlReading) -> ImportedPlatform:
+def read(reading: YamlImport) -> ImportedPlatform:
     """Read the settings of an Indy network."""
     part = ImportedPlatform({"type": "indy"}, "indy", {}, founds=lambda node: bool(_read_single(node, "trustee")))
     version = reading.network.text("version")

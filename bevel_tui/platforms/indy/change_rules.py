@@ -18,14 +18,14 @@ _REASONS = {
 }
 
 
-def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Yield an effect for each identity that cannot be added to the running network.
 
     An existing organization cannot get more identities, because a single Job creates all its keys when it joins.
     Trustees can only be defined in the genesis.
     """
     for index, organization in enumerate(wanted.organizations):
-        joined = past.joined.get(organization.name)
+        joined = recorded_state.joined.get(organization.name)
         old_roles = indy_roles(joined) if joined is not None else IndyRoles()
         roles = indy_roles(organization)
         for field in ("trustee",) if joined is None else ("trustee", "stewards", "endorser"):
@@ -42,12 +42,12 @@ def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
                 )
 
 
-def bound(past: PermanentFacts, organization: str) -> str | None:
+def bound(recorded_state: PermanentFacts, organization: str) -> str | None:
     """Return why an organization cannot move, or None if it has no nodes and therefore can.
 
     The pool rejects a known node name with a different key. [indy-plenum: server/request_handlers/node_handler.py]
     """
-    joined = past.joined.get(organization)
+    joined = recorded_state.joined.get(organization)
     if joined is None or not indy_roles(joined).stewards:
         return None
     return (

@@ -8,16 +8,16 @@ from bevel_tui.platforms.common.checks import Checks
 from bevel_tui.platforms.common.exposure import find_secret_readers
 from bevel_tui.platforms.indy import pool_agreement
 from bevel_tui.platforms.indy.names import CLIENTS
-from bevel_tui.platforms.indy.probes import pool_member, zmq_greeting
+from bevel_tui.platforms.indy.probes import probe_pool_member, probe_zmq_greeting
 from bevel_tui.platforms.indy.transaction import prove
-from bevel_tui.reachability.ledger_questions import ProtocolProbe
+from bevel_tui.reachability.ledger_probes import ProtocolProbe
 from bevel_tui.reachability.protocols.streams import ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.steps import Endpoint
 
 
 async def _probe_greeting(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
-    return await zmq_greeting(target)
+    return await probe_zmq_greeting(target)
 
 
 async def _probe_ledger(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
@@ -27,7 +27,7 @@ async def _probe_ledger(endpoint: Endpoint, target: Target, trust: Trust | None)
     greeting.
     """
     verkey = None if trust is None else public_key(trust.pem, endpoint.release)
-    return await zmq_greeting(target) if verkey is None else await pool_member(target, verkey)
+    return await probe_zmq_greeting(target) if verkey is None else await probe_pool_member(target, verkey)
 
 
 def public_key(text: str, steward: str) -> str | None:

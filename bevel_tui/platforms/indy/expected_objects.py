@@ -29,7 +29,7 @@ LEDGER_TXN = "ghcr.io/hyperledger/bevel-indy-ledger-txn:latest"
 #: patch: the genesis Job accepts an existing genesis with the same content
 GENESIS_ONCE = "genesis-once"
 #: patch: an interrupted key Job resumes with the keys from its first run
-KEYS_OF_ONE_RUN = "indy-keys-of-one-run"
+RESUMABLE_KEYS = "indy-keys-of-one-run"
 #: patch: registering an identity succeeds if it is already on the ledger
 REGISTERED_ONCE = "indy-registered-once"
 
@@ -97,7 +97,7 @@ def _list_identities(chart: Chart) -> list[tuple[str, str]]:
 
 def _make_keys(chart: Chart) -> list[MutableObject]:
     image = chart.text("image.keyUtils", "ghcr.io/hyperledger/bevel-indy-key-mgmt:1.12.6")
-    write_command = "keysToWrite" if KEYS_OF_ONE_RUN in chart.step.patches else "writeAllSecret"
+    write_command = "keysToWrite" if RESUMABLE_KEYS in chart.step.patches else "writeAllSecret"
     calls = [
         f"{kind}_json=$(generate_identity {name} {kind}) && {write_command} {name}"
         for name, kind in _list_identities(chart)
@@ -107,7 +107,7 @@ def _make_keys(chart: Chart) -> list[MutableObject]:
     script = removed if chart.on("settings.removeKeysOnDelete", True) else ["true"]
     cleanup = manifest_builders.container("cleanup-keys", image, script=script, mounts=PACKAGES_MOUNT)
     return [
-        *shared_charts.first_of_namespace(chart),
+        *shared_charts.build_namespace_objects(chart),
         _make_cleanup_hook(chart, "key-mgmt-cleanup", cleanup, [shared_charts.packages_volume()], backoff=3),
         _make_script_job(chart, "indy-key-mgmt-job", labels, "generate-keys", image, calls, backoff=3),
     ]

@@ -20,19 +20,19 @@ from bevel_tui.records.network import Network
 _KEY = "pool-ports.json"
 
 
-def list_ports(past: PermanentFacts) -> PortMap:
+def list_ports(recorded_state: PermanentFacts) -> PortMap:
     """Return the first port of each node that the pool may currently list, keyed by (cluster, namespace, release)."""
     # earlier versions did not store ports but assigned them by position, and the genesis has the original ones
-    return dict(past.ledger or {**p2p_ports(past.applied), **p2p_ports(past.founding)})
+    return dict(recorded_state.ledger or {**p2p_ports(recorded_state.applied), **p2p_ports(recorded_state.founding)})
 
 
-def after(past: PermanentFacts, network: Network) -> PortMap:
+def after(recorded_state: PermanentFacts, network: Network) -> PortMap:
     """Return the first port of every past and planned node, keyed by (cluster, namespace, release).
 
     New nodes get the lowest free ports. As in `names_and_ports.p2p_ports`, ports are allocated past the end of the
     range if it is too short.
     """
-    ports = list_ports(past)
+    ports = list_ports(recorded_state)
     preserved_ports = given_ports(network)
     low = p2p_range(network).start
     for node in p2p_ports(network):
@@ -48,24 +48,32 @@ def after(past: PermanentFacts, network: Network) -> PortMap:
     return ports
 
 
-def settle(past: PermanentFacts, releases: Mapping[str, Installed]) -> object:
+def settle(recorded_state: PermanentFacts, releases: Mapping[str, Installed]) -> object:
     """Return the history without the nodes that a failed deployment never installed.
 
     If the network has other operators, keep all nodes, because their histories would still include them.
     """
-    if past.completed is None or not all(organization.managed for organization in past.applied.organizations):
-        return past.ledger
-    added = p2p_ports(past.applied).keys() - p2p_ports(past.completed).keys() - p2p_ports(past.founding).keys()
+    if recorded_state.completed is None or not all(
+        organization.managed for organization in recorded_state.applied.organizations
+    ):
+        return recorded_state.ledger
+    added = (
+        p2p_ports(recorded_state.applied).keys()
+        - p2p_ports(recorded_state.completed).keys()
+        - p2p_ports(recorded_state.founding).keys()
+    )
     absent = {step_id for step_id, release in releases.items() if release.progress == "absent"}
     return {
-        node: port for node, port in list_ports(past).items() if not (node in added and release_id(*node) in absent)
+        node: port
+        for node, port in list_ports(recorded_state).items()
+        if not (node in added and release_id(*node) in absent)
     }
 
 
-def grew(past: PermanentFacts) -> bool:
+def grew(recorded_state: PermanentFacts) -> bool:
     """Return whether members need the recorded state, because the ports differ from what the preset alone implies."""
-    ports = after(past, past.applied)
-    return any(ports[node] != port for node, port in p2p_ports(past.applied).items())
+    ports = after(recorded_state, recorded_state.applied)
+    return any(ports[node] != port for node, port in p2p_ports(recorded_state.applied).items())
 
 
 def to_data(ledger: PortMap) -> dict[str, str]:

@@ -21,20 +21,23 @@ ROLES = ("steward",)
 _ADVICE = "first add stewards, or have a trustee demote these nodes (a NODE transaction with empty `services`)"
 
 
-def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
+def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
     """Yield the pool's membership: every steward that has ever joined, plus those that are joining now.
 
     A steward's keys are retained for as long as its organization exists.
     """
     owners = {
         (owner.cluster, namespace_of(network, owner), release.name): owner.name
-        for network in (past.founding, past.deployed, past.applied, wanted)
+        for network in (recorded_state.founding, recorded_state.deployed, recorded_state.applied, wanted)
         for owner, release in names_and_ports.nodes(network)
     }
-    listed = history.list_ports(past)
-    with_keys = {*past.joined, *(owner.name for one in (past.deployed, past.applied) for owner in one.organizations)}
+    listed = history.list_ports(recorded_state)
+    with_keys = {
+        *recorded_state.joined,
+        *(owner.name for one in (recorded_state.deployed, recorded_state.applied) for owner in one.organizations),
+    }
     members: dict[tuple[str, str], Member] = {}
-    for place in history.after(past, wanted):
+    for place in history.after(recorded_state, wanted):
         owner = owners.get(place) or place[2].rpartition("-steward-")[0]
         members.setdefault(
             (owner, place[2]), Member(owner, place[2], has_key=owner in with_keys or place not in listed)

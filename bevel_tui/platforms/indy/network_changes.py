@@ -12,6 +12,6 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.steps import Step
 
 
-def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
+def steps(network: Network, recorded_state: PermanentFacts, ports: PortMap) -> list[Step]:
     """Return all steps except those for the gateways. `ports` is ignored in favour of the pool's recorded ports."""
-    return list(planner.steps(network, history.after(past, network), past))
+    return list(planner.steps(network, history.after(recorded_state, network), recorded_state))

@@ -24,7 +24,7 @@ from bevel_tui.platforms.common.organizations import founder, is_joining, place_
 from bevel_tui.platforms.common.pod_policy import apply_pod_policy
 from bevel_tui.platforms.common.step_ids import address_step_id, handoff_id
 from bevel_tui.platforms.indy import expected_objects
-from bevel_tui.platforms.indy.expected_objects import GENESIS, KEYS_OF_ONE_RUN, REGISTERED_ONCE
+from bevel_tui.platforms.indy.expected_objects import GENESIS, REGISTERED_ONCE, RESUMABLE_KEYS
 from bevel_tui.platforms.indy.expected_pods import BEHAVIOURS
 from bevel_tui.platforms.indy.names import CLIENTS, indy_roles, releases, trustee_of
 from bevel_tui.platforms.indy.patches import table
@@ -46,7 +46,7 @@ behaviours = BEHAVIOURS
 manifests = expected_objects.manifests
 
 #: patches that bevel-tui 0.1.0 did not apply
-_LATER_PATCHES = frozenset({KEYS_OF_ONE_RUN, REGISTERED_ONCE})
+_LATER_PATCHES = frozenset({RESUMABLE_KEYS, REGISTERED_ONCE})
 #: the key chart's Jobs would otherwise install curl from an end-of-life Ubuntu release, and download kubectl
 _KEY_CONTAINERS = {
     "ghcr.io/hyperledger/bevel-indy-key-mgmt": ContainerChange(programs=("kubectl", "curl")),

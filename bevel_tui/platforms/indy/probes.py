@@ -19,7 +19,7 @@ _FIRST = 0xFF
 _LAST = 0x7F
 
 
-async def zmq_greeting(target: Target) -> ProbeResult:
+async def probe_zmq_greeting(target: Target) -> ProbeResult:
     """Connect and wait for the ZeroMQ greeting, which Indy nodes send on both of their ports."""
     phases: dict[str, float] = {}
     place = f"port {target.port}"
@@ -43,12 +43,12 @@ _GET_TXN = "3"
 _ANONYMOUS_DID = "LibindyDid111111111111"
 
 
-async def pool_member(target: Target, verkey: str) -> ProbeResult:
+async def probe_pool_member(target: Target, verkey: str) -> ProbeResult:
     """Probe a node by requesting the first transaction of its domain ledger.
 
     The response also includes the ledger's size and root hash. `verkey` is the node's key in the genesis.
     """
-    greeted = await zmq_greeting(target)
+    greeted = await probe_zmq_greeting(target)
     asked_at = time.monotonic()
     response = await request_transaction(target, verkey, "domain", 1, greeted.phases)
     try:

@@ -14,15 +14,15 @@ from bevel_tui.platforms.common.base58 import encode
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.pod_commands import (
     Mount,
-    PodAnswer,
     PodCommand,
+    PodOutput,
     PodRunner,
     nothing_sent,
     report_pod_problem,
 )
 from bevel_tui.platforms.indy.expected_objects import LEDGER_TXN
 from bevel_tui.platforms.indy.names import indy_roles
-from bevel_tui.reachability.ledger_questions import TRANSACTION
+from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.text.shell import read_script
 from bevel_tui.tasks import gather_all
@@ -90,7 +90,7 @@ def _choose_readers(ours: Sequence[Organization], trustee: Organization) -> dict
 
 
 def _evaluate_pod_results(
-    trustee: Organization, answers: Mapping[str, PodAnswer], identity: tuple[str, str], took: float
+    trustee: Organization, answers: Mapping[str, PodOutput], identity: tuple[str, str], took: float
 ) -> CheckResult:
     """Report whether every cluster could read the identity, ignoring clusters that rejected the pod."""
     did, verkey = identity
@@ -149,7 +149,7 @@ def _make_command(
     )
 
 
-def _find_error_message(answer: PodAnswer) -> str:
+def _find_error_message(answer: PodOutput) -> str:
     """Extract indy-cli's error message, skipping the line after it that refers to the script.
 
     [indy-sdk: cli/src/main.rs]

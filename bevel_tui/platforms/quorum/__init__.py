@@ -6,7 +6,12 @@ import json
 from collections.abc import Mapping
 
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum, QuorumRoles
-from bevel_tui.platforms.ethereum.shared_record import MODULES, NODE_VOLUMES, ONLY_IN_NODE_VOLUMES, describe_platform
+from bevel_tui.platforms.ethereum.shared_definition import (
+    MODULES,
+    NODE_VOLUMES,
+    ONLY_IN_NODE_VOLUMES,
+    describe_platform,
+)
 
 #: in KiB [quorum: params/config.go, IsValid]
 _CODE_SIZE = range(24, 129)

@@ -11,8 +11,8 @@ from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.shared_names import whole_name
 from bevel_tui.platforms.ethereum.expected import expected_objects as ethereum
 from bevel_tui.platforms.ethereum.expected.expected_objects import (
-    ENTER_PEERS,
-    PEERS_AT_ONCE,
+    ADD_PEER_FUNCTION,
+    CONCURRENT_PEER_UPDATES,
     QUORUM,
     enode_address,
     tessera_name,
@@ -33,7 +33,7 @@ WS_UPGRADE = "quorum-ws-upgrade"
 PTM_URL = "quorum-ptm-url"
 DATA_VOLUME = "quorum-data-volume"
 GENESIS_FUNCTION = "quorum-genesis-function"
-KEPT_GENESIS = "quorum-kept-genesis"
+PRESERVE_GENESIS = "quorum-kept-genesis"
 #: what the genesis Job prints when it has nothing to do
 KEPT = "The genesis and the keys of its validators are there already."
 
@@ -68,7 +68,7 @@ def _genesis_script(chart: Chart) -> list[str]:
     empty = chart.text(f"{raw}.config.algorithm.emptyBlockPeriod", "60")
     size = chart.text(f"{raw}.contractSizeLimit", "2.147483647e+09")
     return [
-        *([KEPT] if KEPT_GENESIS in chart.step.patches else []),
+        *([KEPT] if PRESERVE_GENESIS in chart.step.patches else []),
         ethereum.genesis_tool(chart, f"--emptyBlockPeriod {empty}", f"--maxCodeSize {size}"),
         f'secret_name="quorum-node-validator-${{i}}-{chart.namespace}-keys"',
         *(["safeWriteGenesis() { return 0; }"] if chart.hashicorp or GENESIS_FUNCTION in chart.step.patches else []),
@@ -112,7 +112,7 @@ def _key_script(chart: Chart) -> list[str]:
         f"quorum-genesis-tool --validators 0 --members 1 --bootnodes 0 --accountPassword {password}",
         # the script never sets this variable; the directory is in `dir`
         'readSecretData "$current_validator_dir"',
-        *([ENTER_PEERS] if PEERS_AT_ONCE in chart.step.patches else []),
+        *([ADD_PEER_FUNCTION] if CONCURRENT_PEER_UPDATES in chart.step.patches else []),
         f'newStaticNode="enode://$node_key_pub@"{enode_address(chart)}"?discport=0"',
     ]
 

@@ -14,22 +14,22 @@ from bevel_tui.platforms.common.step_ids import secret_id
 from bevel_tui.platforms.ethereum.history import validators_of
 from bevel_tui.platforms.ethereum.names import list_validators
 from bevel_tui.platforms.ethereum.passwords import plan_keys
-from bevel_tui.platforms.ethereum.validator_votes import plan_votes, plan_with_first_genesis
+from bevel_tui.platforms.ethereum.validator_votes import plan_votes, plan_with_original_genesis
 from bevel_tui.platforms.quorum import planner
 from bevel_tui.platforms.quorum.expected_objects import keys_name
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import ObjectRef, Step
 
 
-def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
+def steps(network: Network, recorded_state: PermanentFacts, ports: PortMap) -> list[Step]:
     """Return all steps for a network with the given history, except the gateway steps."""
     first = founder(network)
-    founding_count = validators_of(past.founding)
+    founding_count = validators_of(recorded_state.founding)
     namespace = namespace_of(network, first)
     later_nodes = list_validators(network, first, validators_of(network))[founding_count:]
     nodes_by_step = {identify_release(network, first, node.name): node.name for node in later_nodes}
     planned: list[Step] = []
-    for step in plan_with_first_genesis(planner.steps, network, past, ports):
+    for step in plan_with_original_genesis(planner.steps, network, recorded_state, ports):
         node = nodes_by_step.get(step.id)
         if node:
             # for a node that is not in the genesis, the hook would create empty keys
@@ -38,7 +38,7 @@ def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
             planned += [keys, replace(step, needs=(*step.needs, keys.id))]
         else:
             planned.append(step)
-    return planned + plan_votes(network, past, _locate_address)
+    return planned + plan_votes(network, recorded_state, _locate_address)
 
 
 def _locate_address(namespace: str, node: str) -> tuple[ObjectRef, str]:

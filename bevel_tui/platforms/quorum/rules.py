@@ -11,7 +11,7 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import PresetProblem, error, warning
 
 #: members are numbered from 0, and `member-x-1` is a substring of `member-x-10`
-MOST_WITH_TESSERA = 10
+MAX_TESSERA_MEMBERS = 10
 
 
 def check_consensus(network: Network) -> Iterator[PresetProblem]:
@@ -39,11 +39,11 @@ def check_tessera_members(network: Network) -> Iterator[PresetProblem]:
     if read_settings(network).transaction_manager == "none":
         return
     for i, organization in enumerate(network.organizations):
-        if names.ethereum_roles(network, organization).members > MOST_WITH_TESSERA:
+        if names.ethereum_roles(network, organization).members > MAX_TESSERA_MEMBERS:
             yield error(
                 "members-many",
                 ("organizations", i, "quorum", "members"),
-                f"at most {MOST_WITH_TESSERA} with tessera: Bevel's hooks remove transaction managers by matching part of "
+                f"at most {MAX_TESSERA_MEMBERS} with tessera: Bevel's hooks remove transaction managers by matching part of "
                 f"their address, so removing member-{organization.name}-1 would also remove "
                 f"member-{organization.name}-10",
             )

@@ -6,7 +6,7 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     IMAGES,
     BevelYaml,
     ImportedPlatform,
-    YamlReading,
+    YamlImport,
     YamlValue,
     YamlWriting,
 )
@@ -24,7 +24,7 @@ VALIDATORS = ("validator", "bootnode")
 _APPLICATION = "belongs to the Inteli application, which is not in Bevel's charts"
 
 
-def read(reading: YamlReading) -> ImportedPlatform:
+def read(reading: YamlImport) -> ImportedPlatform:
     """Read the settings of a Substrate network."""
     config = reading.network.get("config")
     part = ImportedPlatform({"type": "substrate"}, "substrate", {}, founds=_has_validators)
@@ -52,7 +52,7 @@ def _has_validators(organization: YamlValue) -> bool:
     return any(peer.text("type") in VALIDATORS for peer in organization.get("services").items("peers"))
 
 
-def _read_organization(reading: YamlReading, part: ImportedPlatform, organization: YamlValue) -> None:
+def _read_organization(reading: YamlImport, part: ImportedPlatform, organization: YamlValue) -> None:
     name = organization.text("name")
     if organization.get("auth").text("type", "NONE") != "NONE":
         organization.get("auth").whole()

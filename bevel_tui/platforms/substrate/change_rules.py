@@ -10,12 +10,14 @@ from bevel_tui.records.effects import GENESIS, Effect
 from bevel_tui.records.network import Network
 
 
-def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Yield an effect for each organization with new nodes.
 
     The genesis lists all validators, members and permitted nodes, and Bevel has no chart for adding more.
     """
-    founding_keys = {key for organization in past.founding.organizations for key in key_releases(organization)}
+    founding_keys = {
+        key for organization in recorded_state.founding.organizations for key in key_releases(organization)
+    }
     for index, organization in enumerate(wanted.organizations):
         new = [key for key in key_releases(organization) if key not in founding_keys]
         if new:
@@ -30,6 +32,6 @@ def list_effects(past: PermanentFacts, wanted: Network) -> Iterator[Effect]:
             )
 
 
-def bound(past: PermanentFacts, organization: str) -> str | None:
+def bound(recorded_state: PermanentFacts, organization: str) -> str | None:
     """Return None, because only organizations in the genesis are tied to their cluster and namespace."""
     return None

@@ -80,7 +80,7 @@ def _make_keys(chart: Chart) -> list[MutableObject]:
     volumes = [shared_charts.packages_volume(), *list_vault_volumes(chart)]
     job = build_job(chart, f"{release}-generate-keys", labels, container, backoff=1, volumes=volumes)
     tags = chart.on("tags.bevel-vault-mgmt") and chart.on("tags.bevel-scripts")
-    objects = shared_charts.first_of_namespace(chart) if tags else []
+    objects = shared_charts.build_namespace_objects(chart) if tags else []
     return [*objects, job, _make_cleanup_hook(chart, f'secret "{keys_secret(release)}"')]
 
 

@@ -22,10 +22,10 @@ ROLES = ("validator", "member")
 _ADVICE = "the genesis lists the validators, so keep enough of them in the preset"
 
 
-def list_memberships(past: PermanentFacts, wanted: Network) -> Iterator[Membership]:
+def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
     """Yield one membership for the validators and one for the permitted member nodes, which need no quorum."""
     for role in ("validator", "member"):
-        members = list_permanent_members(past, list_nodes(past.founding, role))
+        members = list_permanent_members(recorded_state, list_nodes(recorded_state.founding, role))
         is_voting = role == "validator"
         yield Membership(
             service="block finalization",

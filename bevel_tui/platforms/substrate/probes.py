@@ -16,7 +16,7 @@ from typing import NamedTuple
 from bevel_tui.platforms.common.checks import health_address, with_health
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_PROGRAM, HostQuestion
+from bevel_tui.reachability.probe_pod.script import NO_ANSWER, NO_TOOL, HostProbe
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.text.shell import kubectl
@@ -29,12 +29,12 @@ HALTED = 90.0
 _METHOD = "system_health"
 
 
-def questions(endpoints: Sequence[Endpoint]) -> list[HostQuestion]:
+def questions(endpoints: Sequence[Endpoint]) -> list[HostProbe]:
     """Return the requests that the probe pod should send, skipping nodes that can be queried through the gateway."""
-    return [HostQuestion(host, (("health", port),)) for host, port in map(health_address, with_health(endpoints))]
+    return [HostProbe(host, (("health", port),)) for host, port in map(health_address, with_health(endpoints))]
 
 
-def judge(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
+def evaluate(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
     """Return a health result for each node. `others` is the number of other nodes in the network."""
     return [_evaluate_node(report, endpoint, others) for endpoint in with_health(endpoints)]
 
@@ -42,7 +42,7 @@ def judge(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> list
 def may_heal(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
     """Return whether a retry may help, because some node is not healthy yet."""
     is_stalled = others > 0 and any(node.age > HALTED for node in _find_finalized_blocks(report, endpoints))
-    return is_stalled or any(result.status in ("failed", "warning") for result in judge(report, endpoints, others))
+    return is_stalled or any(result.status in ("failed", "warning") for result in evaluate(report, endpoints, others))
 
 
 class FinalizedBlock(NamedTuple):
@@ -148,7 +148,7 @@ def _evaluate_node(report: PodReport, endpoint: Endpoint, others: int) -> CheckR
     if report.probe_log is None:
         return result("skipped", f"not checked: {report.skipped}")
     answers = report.probe_log.answers(host, port)
-    if set(answers) == {NO_PROGRAM}:
+    if set(answers) == {NO_TOOL}:
         return result("skipped", "not checked: the probe image does not include curl")
     node_health = next(filter(None, map(_parse_health, answers)), None)
     if node_health is None:
@@ -168,7 +168,7 @@ def _evaluate_node(report: PodReport, endpoint: Endpoint, others: int) -> CheckR
 def _describe_failed_query(answers: Sequence[str]) -> str:
     if not answers:
         return "its Service has no address"
-    response = next((answer for answer in answers if answer not in (NO_ANSWER, NO_PROGRAM)), "")
+    response = next((answer for answer in answers if answer not in (NO_ANSWER, NO_TOOL)), "")
     return f"it responded with {response[:60]!r}" if response else "no response"
 
 

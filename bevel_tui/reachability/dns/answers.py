@@ -36,7 +36,7 @@ _WORDS: dict[str, str] = {
 }
 
 
-def words_of(outcome: Outcome) -> str:
+def describe_outcome(outcome: Outcome) -> str:
     """Return a human-readable description of a query outcome."""
     return _WORDS.get(outcome, outcome)
 
@@ -117,7 +117,7 @@ class Answer:
         if self.outcome == "answer":
             return f"{' '.join(self.addresses) or 'alias'}{_describe_chain(self.chain)}"
         cache_note = f", cached for {self.negative_ttl} s" if self.negative_ttl and self.outcome == "nxdomain" else ""
-        return f"{words_of(self.outcome)}{f' ({self.detail})' if self.detail else ''}{cache_note}"
+        return f"{describe_outcome(self.outcome)}{f' ({self.detail})' if self.detail else ''}{cache_note}"
 
 
 #: the reasons why no authoritative server was found, as codes of the `dns-zone` check
@@ -176,8 +176,8 @@ class Lookup:
         if self.outcome == "answer":
             return f"{' '.join(self.addresses)}{_describe_chain(self.chain)}"
         if self.outcome == "no-authority" and self.zone.problem:
-            return f"{words_of(self.outcome)}: {self.zone.problem}"
-        return words_of(self.outcome)
+            return f"{describe_outcome(self.outcome)}: {self.zone.problem}"
+        return describe_outcome(self.outcome)
 
 
 def merge_answers(name: str, zone: Zone, answers: Sequence[Answer]) -> Lookup:

@@ -16,7 +16,7 @@ from bevel_tui.reachability.dns.explain_wrong_answers import TargetMismatch
 from bevel_tui.reachability.dns.private_zones import PROBE_LABEL
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns.zones import ZoneFacts
-from bevel_tui.reachability.dns_records import leads_there, normalize_address, normalize_addresses
+from bevel_tui.reachability.dns_records import normalize_address, normalize_addresses, resolves_to_gateway
 from bevel_tui.reachability.gateway_addresses import is_private
 from bevel_tui.reachability.remedies import Remedies
 from bevel_tui.records.checks import CheckStatus
@@ -67,7 +67,7 @@ class NameChecks:
         """Check that the host's zone is delegated, served and correctly signed."""
         zone = await self.resolver.zone(host)
         facts = await zones.survey_zone(self.resolver.wire, zone)
-        verdict = zones.judge(facts)
+        verdict = zones.evaluate(facts)
         if zone.name is not None:
             self._zones[zone.name] = facts
         if not verdict.passed:
@@ -213,7 +213,9 @@ class NameChecks:
         behind = await self._gateway_addresses()
 
         def is_right(lookup: Lookup) -> bool:
-            return bool(lookup.addresses) and leads_there(lookup.addresses, lookup.chain, self.addresses, behind)
+            return bool(lookup.addresses) and resolves_to_gateway(
+                lookup.addresses, lookup.chain, self.addresses, behind
+            )
 
         return await self.resolver.lookup(host, accept=is_right if self.addresses else None, is_in_use=True)
 

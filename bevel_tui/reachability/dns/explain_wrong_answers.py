@@ -11,7 +11,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from bevel_tui.reachability.dns.answers import Answer, Lookup
-from bevel_tui.reachability.dns_records import is_ip, leads_there, normalize_address, normalize_addresses
+from bevel_tui.reachability.dns_records import is_ip, normalize_address, normalize_addresses, resolves_to_gateway
 from bevel_tui.reachability.gateway_addresses import choose_addresses, is_private
 from bevel_tui.reachability.remedies import NO_AUTHORITY_REMEDY, Remedies
 from bevel_tui.records.problem import Problem
@@ -136,7 +136,7 @@ def target_fault(mismatch: TargetMismatch, remedies: Remedies) -> Problem | None
     answered = normalize_addresses(mismatch.answered)
     right = {normalize_address(address) for address in (*mismatch.expected, *mismatch.behind) if is_ip(address)}
     gateway_names = [name for name in mismatch.expected if not is_ip(name)]
-    if leads_there(mismatch.answered, mismatch.chain, mismatch.expected, mismatch.behind):
+    if resolves_to_gateway(mismatch.answered, mismatch.chain, mismatch.expected, mismatch.behind):
         return _find_missing_gateway_address(mismatch, answered, right, gateway_names, remedies)
     if gateway_names and not mismatch.behind:
         summary = f"the gateway's own name {gateway_names[0]} has no address, so no name can resolve to the gateway"

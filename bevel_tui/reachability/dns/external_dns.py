@@ -128,7 +128,7 @@ class ExternalDnsController:
         inside = not filters or any(is_in_domain(domain, domain_filter) for domain_filter in filters)
         return inside and not any(is_in_domain(domain, excluded_domain) for excluded_domain in without)
 
-    def overlooks_zone(self, zone: str) -> bool:
+    def excludes_zone(self, zone: str) -> bool:
         """Return whether the domain filters exclude a hosted zone, in which case external-dns silently skips its
         records.
         """
@@ -240,7 +240,7 @@ def _matches_pattern(pattern: str, domain: str) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class ExternalDnsFacts:
-    """Everything that `judge` needs to know about external-dns in one cluster.
+    """Everything that `evaluate` needs to know about external-dns in one cluster.
 
     - `may_list` is whether the controller may list Services, or None if the API server did not report it.
     - `annotated` holds the names on the gateway's Service, and `metadata` its labels and annotations, if known.
@@ -296,7 +296,7 @@ def choose_controller(
     return max(controllers, key=rank, default=None)
 
 
-def reason_to_keep(controller: ExternalDnsController, domain: str) -> str | None:
+def explain_retained_record(controller: ExternalDnsController, domain: str) -> str | None:
     """Return the reason why the controller would not delete a record that no Service lists any more, or None if it
     would.
     """
@@ -313,7 +313,7 @@ def reason_to_keep(controller: ExternalDnsController, domain: str) -> str | None
     return None
 
 
-def judge(facts: ExternalDnsFacts) -> CheckOutcome:
+def evaluate(facts: ExternalDnsFacts) -> CheckOutcome:
     """Check whether external-dns will create the record, and report the first obstacle if it won't."""
     controller = choose_controller(
         facts.controllers, facts.domain, facts.service, facts.metadata, is_private=facts.is_private
@@ -377,7 +377,7 @@ def _evaluate_records(facts: ExternalDnsFacts, controller: ExternalDnsController
         return _make_failure("external-dns-owner-shared", summary, remedy)
     if facts.error:
         return _explain_logged_error(facts, controller)
-    if facts.zone and not facts.exists and controller.overlooks_zone(facts.zone):
+    if facts.zone and not facts.exists and controller.excludes_zone(facts.zone):
         # Only a warning, because the domain may have a hosted zone that is not visible from this machine.
         summary = f"{facts.domain} is in the zone {facts.zone}, which the domain filters of external-dns {name} exclude"
         remedy = (

@@ -30,7 +30,7 @@ _FIRST_PAUSE = 5.0
 _LONGEST_PAUSE = 60.0
 
 #: resolves names in a pod; None if no pod can run
-AskPod = Callable[[Sequence[str]], Awaitable[Mapping[str, tuple[str, ...]] | None]]
+PodLookup = Callable[[Sequence[str]], Awaitable[Mapping[str, tuple[str, ...]] | None]]
 
 
 def make_random_name(domain: str) -> str:
@@ -153,7 +153,7 @@ class PodNames:
 
     def __init__(
         self,
-        ask: AskPod,
+        ask: PodLookup,
         hosts: Iterable[str],
         gateway_names: Iterable[str],
         *,

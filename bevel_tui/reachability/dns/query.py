@@ -110,7 +110,7 @@ class DnsClient:
         soa = _find_soa((*message.answer, *message.authority))
         return soa[0] if soa else None
 
-    async def has_signed_gaps(self, server: Server, name: str) -> bool:
+    async def has_signed_denial(self, server: Server, name: str) -> bool:
         """Return whether the zone denies a name with a signed range (NSEC or NSEC3), which resolvers may cache as a
         whole (RFC 8198).
         """

@@ -43,7 +43,7 @@ class Resolver:
     - Names in `hosts_file` are resolved without querying any server. None disables the hosts file.
     - `domains` maps each domain of local clusters to the address of all its names. Only pods have a DNS server for
       these.
-    - `asks_system` is whether the operating system may know resolvers that are not in `recursive`.
+    - `uses_system_resolver` is whether the operating system may know resolvers that are not in `recursive`.
     - `pods` is the last resort. If it is None, no pod is started.
     """
 
@@ -53,7 +53,7 @@ class Resolver:
     timeout: float = 2.0
     hosts_file: Path | None = None
     domains: Mapping[str, str] = field(default_factory=dict)
-    asks_system: bool = False
+    uses_system_resolver: bool = False
     pods: PodNames | None = None
     _zones: dict[str, Zone] = field(default_factory=dict)
     _walked: dict[str, Zone] = field(default_factory=dict)
@@ -74,7 +74,7 @@ class Resolver:
         given_addresses = {(server.address, server.port) for server in given_servers}
         system = tuple(server for server in system_servers() if (server.address, server.port) not in given_addresses)
         recursive = (*system, *given_servers)
-        return cls(dialer, (), recursive, timeout, find_path(), asks_system=sys.platform == "darwin")
+        return cls(dialer, (), recursive, timeout, find_path(), uses_system_resolver=sys.platform == "darwin")
 
     def is_in_hosts_file(self, name: str) -> bool:
         """Return whether a name is in this machine's hosts file, in which case no DNS server is queried for it."""
@@ -125,7 +125,7 @@ class Resolver:
         private = await look_up_privately(self.wire, self.recursive, public, is_in_use=is_in_use)
         if private is not None and accept(private):
             return private
-        if self.asks_system and (system := await look_up_in_system(public.name)) and accept(system):
+        if self.uses_system_resolver and (system := await look_up_in_system(public.name)) and accept(system):
             return system
         if accept(public):
             return public
@@ -164,7 +164,7 @@ class Resolver:
         if self.pods is None:
             return None
         is_risky = public.outcome == "nxdomain" and not self.pods.expects_private_zone
-        if is_risky and await self.wire.has_signed_gaps(public.answers[0].server, public.name):
+        if is_risky and await self.wire.has_signed_denial(public.answers[0].server, public.name):
             return None
         return await self.pods.look_up(public.name)
 

@@ -17,7 +17,7 @@ from typing import Literal, Protocol
 from bevel_tui.reachability.dns.answers import Answer, Lookup, Server
 from bevel_tui.reachability.dns.explain_wrong_answers import PROXY_ADVICE, is_proxied, resolver_fault
 from bevel_tui.reachability.dns.private_zones import PROBE_LABEL
-from bevel_tui.reachability.dns_records import is_ip, leads_there, records, zone_lines
+from bevel_tui.reachability.dns_records import is_ip, records, resolves_to_gateway, zone_lines
 from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, choose_addresses, describe_unpublishable
 from bevel_tui.records.events import DnsChange, DnsRecord
 from bevel_tui.records.text import address_names
@@ -26,7 +26,7 @@ from bevel_tui.tasks import gather_or_stop
 Mode = Literal["manual", "external-dns", "rfc2136", "skip"]
 
 #: how many seconds to wait for recursive resolvers to expire answers that predate the records
-PATIENCE = 300.0
+TIMEOUT_SECONDS = 300.0
 
 
 class GateResolver(Protocol):
@@ -94,7 +94,7 @@ async def gate(
     ttl: int = 300,
     first: float = 1.0,
     longest: float = 15.0,
-    patience: float = PATIENCE,
+    wait_timeout: float = TIMEOUT_SECONDS,
     sleep: Callable[[float], Awaitable[None]] = asyncio.sleep,
 ) -> AsyncIterator[GateState]:
     """Poll DNS, and yield the state immediately and after each change. The last state is `ready`.
@@ -103,21 +103,21 @@ async def gate(
       hostname.
     - `first` and `longest` bound the seconds between rounds. The interval grows by half each round, and resets to
       `first` after a change, because the user is probably editing the records.
-    - `patience` is how many seconds resolvers get to expire stale answers, counted from when the authoritative servers
+    - `wait_timeout` is how many seconds resolvers get to expire stale answers, counted from when the authoritative servers
       first agree. If it is 0, the gate does not wait for resolvers.
 
-    In mode ``skip``, the gate is ready immediately and sends no queries, unless `patience` is 0 and the domain embeds
+    In mode ``skip``, the gate is ready immediately and sends no queries, unless `wait_timeout` is 0 and the domain embeds
     an address that the gateway does not have. The gate has no timeout, so the caller must apply one.
     """
     if mode == "skip":
-        yield _evaluate_without_queries(domain, expected, patience)
+        yield _evaluate_without_queries(domain, expected, wait_timeout)
         return
     wanted_records = records(domain, expected, ttl, hosts, mode)
     names = tuple(dict.fromkeys(host for host in hosts if not is_ip(host))) or (f"{PROBE_LABEL}.{domain}",)
     unanswered = GateState(domain, False, wanted_records, zone_lines(wanted_records))
     last: GateState | None = None
     pause = first
-    tracker = _ResolverTracker(resolver, patience)
+    tracker = _ResolverTracker(resolver, wait_timeout)
     while True:
         state, agreed = await _query_authorities(unanswered, names, expected, resolver, mode)
         late = 0
@@ -138,10 +138,10 @@ async def gate(
         pause = min(pause * 1.5, longest)
 
 
-def _evaluate_without_queries(domain: str, expected: Sequence[str], patience: float) -> GateState:
+def _evaluate_without_queries(domain: str, expected: Sequence[str], wait_timeout: float) -> GateState:
     address = address_names.read_address(domain)
     has_moved = address is not None and all(map(is_ip, expected)) and address not in expected
-    if patience == 0 and has_moved:
+    if wait_timeout == 0 and has_moved:
         problem = f"the gateway to regain the address {address}, which the hostnames contain"
         return GateState(domain, False, addresses=tuple(expected), waiting_for=problem)
     return GateState(domain, True, addresses=tuple(expected))
@@ -153,9 +153,9 @@ class _ResolverTracker:
     A name is not queried again after all resolvers have answered it correctly.
     """
 
-    def __init__(self, resolver: GateResolver, patience: float) -> None:
+    def __init__(self, resolver: GateResolver, wait_timeout: float) -> None:
         self._resolver = resolver
-        self._patience = patience
+        self._patience = wait_timeout
         self._deadline: float | None = None
         self._done: set[str] = set()
         #: resolver -> its correct answer, and its wrong answer for each name
@@ -294,7 +294,7 @@ def _leads_to_gateway(lookup: Lookup, expected: Sequence[str], behind: Sequence[
         if chain and not addresses:  # the alias points outside the zone
             addresses = lookup.addresses
             chain = (*chain, *lookup.chain)
-        if answer.outcome != "answer" or not leads_there(addresses, chain, expected, behind):
+        if answer.outcome != "answer" or not resolves_to_gateway(addresses, chain, expected, behind):
             return False
     return bool(definite)
 

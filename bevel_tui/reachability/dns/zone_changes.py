@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from bevel_tui.reachability.dns.answers import Lookup, Server
 from bevel_tui.reachability.dns.private_zones import PROBE_LABEL, make_random_name
 from bevel_tui.reachability.dns.resolver import Resolver
-from bevel_tui.reachability.dns_records import is_in_domain, is_ip, leads_there
+from bevel_tui.reachability.dns_records import is_in_domain, is_ip, resolves_to_gateway
 from bevel_tui.reachability.gateway_addresses import is_aws_name
 from bevel_tui.records.events import DnsChange, DnsRecord
 from bevel_tui.tasks import gather_or_stop
@@ -120,7 +120,7 @@ def _list_values(records: Sequence[DnsRecord]) -> set[tuple[str, str]]:
 
 def _is_equivalent_alias(present: Sequence[DnsRecord], wanted: Sequence[DnsRecord], gateway: Sequence[str]) -> bool:
     values = [record.value for record in present]
-    return is_aws_name(wanted[0].value) and all(map(is_ip, values)) and leads_there(values, (), gateway, ())
+    return is_aws_name(wanted[0].value) and all(map(is_ip, values)) and resolves_to_gateway(values, (), gateway, ())
 
 
 def _is_host(name: str, names: Sequence[str]) -> bool:
@@ -204,4 +204,4 @@ async def _read_name(resolver: Resolver, name: str, addresses: Sequence[str], *,
 
 
 def _points_to(lookup: Lookup, addresses: Sequence[str]) -> bool:
-    return leads_there(lookup.addresses, lookup.chain, addresses, ())
+    return resolves_to_gateway(lookup.addresses, lookup.chain, addresses, ())

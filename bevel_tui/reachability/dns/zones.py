@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Literal
 
 from bevel_tui.reachability.check_kind import CheckOutcome
-from bevel_tui.reachability.dns.answers import Server, Zone, words_of
+from bevel_tui.reachability.dns.answers import Server, Zone, describe_outcome
 from bevel_tui.reachability.dns.dnssec import UNSIGNED, SignatureResult, check_signatures
 from bevel_tui.reachability.dns.query import DnsClient
 from bevel_tui.reachability.remedies import NO_AUTHORITY_REMEDY
@@ -69,7 +69,9 @@ async def _query_server(wire: DnsClient, server: Server, zone: str) -> ServedZon
     message = reply.message
     if message is None:
         state: State = "lame" if reply.outcome == "refused" else "silent"
-        return ServedZone(server, state, f"{words_of(reply.outcome)}{f' ({reply.detail})' if reply.detail else ''}")
+        return ServedZone(
+            server, state, f"{describe_outcome(reply.outcome)}{f' ({reply.detail})' if reply.detail else ''}"
+        )
     soa = next((r for r in message.answer if r.rdtype == dns.rdatatype.SOA), None)
     if soa is None or not message.flags & dns.flags.AA:
         rcode = message.rcode()
@@ -88,7 +90,7 @@ async def _query_server(wire: DnsClient, server: Server, zone: str) -> ServedZon
     return ServedZone(server, "serves", words, record.serial, names)
 
 
-def judge(facts: ZoneFacts) -> CheckOutcome:
+def evaluate(facts: ZoneFacts) -> CheckOutcome:
     """Evaluate a zone. Faults that break name resolution take priority over warnings."""
     zone = facts.zone
     if not zone.servers:

@@ -15,7 +15,7 @@ from typing import Literal
 from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns_records import is_ip, normalize_addresses
 from bevel_tui.reachability.probe_pod.host_facts import describe_hosts
-from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostQuestion, ProbeLog, Try
+from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostProbe, ProbeLog, Try
 from bevel_tui.records.checks import FORWARDED_FACT, CheckResult, split_target
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
@@ -80,7 +80,7 @@ def results_by_cluster(results: Iterable[CheckResult]) -> dict[str, LocalResults
     return seen_by_cluster
 
 
-def questions(endpoints: Iterable[Endpoint], here: LocalResults) -> tuple[HostQuestion, ...]:
+def questions(endpoints: Iterable[Endpoint], here: LocalResults) -> tuple[HostProbe, ...]:
     """Return what a pod should test for one cluster: each resolvable host, each gateway port once, and each
     certificate.
 
@@ -101,11 +101,11 @@ def questions(endpoints: Iterable[Endpoint], here: LocalResults) -> tuple[HostQu
             host_tries.append(("tcp", port))
         if endpoint.over_tls and (host, port) in here.certificates and ("tls", port) not in host_tries:
             host_tries.append(("tls", port))
-    return tuple(HostQuestion(host, tuple(tries_of_host)) for host, tries_of_host in tries.items())
+    return tuple(HostProbe(host, tuple(tries_of_host)) for host, tries_of_host in tries.items())
 
 
-def find_troubles(
-    asked: Sequence[HostQuestion], probe_log: ProbeLog, here: LocalResults
+def find_path_failures(
+    asked: Sequence[HostProbe], probe_log: ProbeLog, here: LocalResults
 ) -> tuple[list[PodFailure], list[str]]:
     """Return the failures on one path, and notes about harmless differences."""
     wrong: list[PodFailure] = []
@@ -182,9 +182,9 @@ class PodReport:
         return self.problem.cause if self.problem is not None else ""
 
 
-def judge(
+def evaluate(
     reports: Sequence[PodReport],
-    asked: Mapping[str, Sequence[HostQuestion]],
+    asked: Mapping[str, Sequence[HostProbe]],
     here: Mapping[str, LocalResults],
     *,
     only: str | None = None,
@@ -212,7 +212,7 @@ def judge(
     return [*(_evaluate_pod(report) for report in selected_reports), *paths]
 
 
-def may_heal(report: PodReport, asked: Mapping[str, Sequence[HostQuestion]], here: Mapping[str, LocalResults]) -> bool:
+def may_heal(report: PodReport, asked: Mapping[str, Sequence[HostProbe]], here: Mapping[str, LocalResults]) -> bool:
     """Return whether a retry could help, which is the case if the pod saw a failure that this machine did not."""
     return any(
         failure.key.removeprefix("tcp ") not in here.get(to, LocalResults()).dead
@@ -222,12 +222,12 @@ def may_heal(report: PodReport, asked: Mapping[str, Sequence[HostQuestion]], her
 
 
 def _find_failures_by_target(
-    report: PodReport, asked: Mapping[str, Sequence[HostQuestion]], here: Mapping[str, LocalResults]
+    report: PodReport, asked: Mapping[str, Sequence[HostProbe]], here: Mapping[str, LocalResults]
 ) -> dict[str, tuple[list[PodFailure], list[str]]]:
     if report.probe_log is None:
         return {}
     return {
-        to: find_troubles(cluster_questions, report.probe_log, here.get(to, LocalResults()))
+        to: find_path_failures(cluster_questions, report.probe_log, here.get(to, LocalResults()))
         for to, cluster_questions in asked.items()
         if cluster_questions
     }

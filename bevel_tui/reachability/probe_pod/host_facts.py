@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
-from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostQuestion, ProbeLog
+from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostProbe, ProbeLog
 from bevel_tui.records.checks import HOST_FACT
 
 
 def describe_hosts(
-    questions: Iterable[HostQuestion],
+    questions: Iterable[HostProbe],
     log: ProbeLog,
     ports: Mapping[str, Collection[int]],
     certificates: Mapping[tuple[str, int], str],

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from bevel_tui.reachability.probe_pod.script import PARALLEL, SCRIPT, HostQuestion
+from bevel_tui.reachability.probe_pod.script import PARALLEL, SCRIPT, HostProbe
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.restricted_job import restricted_job
 
@@ -16,7 +16,7 @@ CONTAINER = "probe"
 START = 90.0
 
 
-def longest_duration(questions: Sequence[HostQuestion], timeout: float) -> float:
+def longest_duration(questions: Sequence[HostProbe], timeout: float) -> float:
     """Return the worst-case run time of a started pod in seconds, assuming that every request times out."""
     longest = max((2.0 + 2.0 * timeout * max(len(q.tries), 1) for q in questions), default=0.0)
     return longest * (1 + (len(questions) - 1) // PARALLEL) if questions else 0.0
@@ -27,7 +27,7 @@ def job(
     namespace: str,
     labels: Mapping[str, str],
     image: str,
-    questions: Sequence[HostQuestion],
+    questions: Sequence[HostProbe],
     *,
     timeout: float,
 ) -> MutableObject:

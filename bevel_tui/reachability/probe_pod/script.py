@@ -25,7 +25,7 @@ Word = Literal["open", "refused", "timeout", "unreachable"]
 #: of an Ethereum node and its peers.
 Try = Literal["tcp", "tls", "health", "eth", "healthz", "upcheck", "http", "managers", "peers"]
 #: logged in place of a response if the image has no suitable tool, or if there was no response
-NO_PROGRAM = "unknown"
+NO_TOOL = "unknown"
 NO_ANSWER = "-"
 #: logged in place of a fingerprint if the handshake timed out
 TIMED_OUT = "timeout"
@@ -44,7 +44,7 @@ SCRIPT = (
 
 
 @dataclass(frozen=True, slots=True)
-class HostQuestion:
+class HostProbe:
     """A host for a pod to resolve, and the tests to run on each of its addresses, such as ``("tcp", 443)``."""
 
     host: str
@@ -56,7 +56,7 @@ class HostQuestion:
         return "/".join((self.host, *(f"{kind}:{port}" for kind, port in self.tries)))
 
     @classmethod
-    def parse(cls, argument: str) -> HostQuestion:
+    def parse(cls, argument: str) -> HostProbe:
         """Parse one of the script's arguments. Raise ValueError if it is invalid."""
         host, *tries = argument.split("/")
         parsed_tries: list[tuple[Try, int]] = []

@@ -13,7 +13,7 @@ from bevel_tui.reachability.protocols.streams import ProbeError, Streams, Target
 from bevel_tui.reachability.protocols.tls import (
     Trust,
     context,
-    names_any_of,
+    covers_any_host,
     served_certificate,
     wrong_certificate_error,
 )
@@ -41,7 +41,7 @@ async def _open_streams(
         async with secured(target, context(trust, ("http/1.1",)), phases, sni=target.host) as streams:
             if trust is not None and trust.names:
                 certificate = served_certificate(streams[1])
-                if certificate is None or not names_any_of(certificate, (target.host, *trust.names)):
+                if certificate is None or not covers_any_host(certificate, (target.host, *trust.names)):
                     raise ProbeError("wrong-name", f"the certificate is not valid for {target.host}", phases=phases)
             yield streams
     except ssl.SSLCertVerificationError as error:
@@ -56,7 +56,7 @@ def quote_response(response: Response, target: Target) -> tuple[str, ...]:
     return tuple(lines)
 
 
-def must_be_served(response: Response, target: Target, phases: dict[str, float]) -> None:
+def raise_for_gateway_error(response: Response, target: Target, phases: dict[str, float]) -> None:
     """Raise ProbeError if the response shows that the gateway (HAProxy or Envoy) did not deliver the request to the
     component.
 

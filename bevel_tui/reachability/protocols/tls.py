@@ -61,7 +61,7 @@ async def tls(target: Target, trust: Trust | None, *, alpn: tuple[str, ...] = ()
     if trust is None:
         summary = "the TLS handshake succeeded (not verified, because no CA certificate is available)"
         return ProbeResult(summary, evidence, phases, facts=facts)
-    if certificate and trust.names and not names_any_of(certificate, (target.host, *trust.names)):
+    if certificate and trust.names and not covers_any_host(certificate, (target.host, *trust.names)):
         summary = f"the certificate is not valid for {target.host}: it was issued for {', '.join(certificate.names) or 'no hostname'}"
         raise ProbeError("wrong-name", summary, evidence=evidence, phases=phases)
     days_left = certificates.days_left(certificate) if certificate else None
@@ -89,7 +89,7 @@ def served_certificate(writer: asyncio.StreamWriter) -> ServerCertificate | None
     return certificates.read(der) if der else None
 
 
-def names_any_of(certificate: ServerCertificate, hosts: tuple[str, ...]) -> bool:
+def covers_any_host(certificate: ServerCertificate, hosts: tuple[str, ...]) -> bool:
     """Return whether the certificate is valid for any of the hosts. A wildcard matches exactly one label (RFC 6125)."""
     names = {name.lower() for name in certificate.names}
     return any(host in names or f"*.{host.partition('.')[2]}" in names for host in (h.lower() for h in hosts))
@@ -102,7 +102,9 @@ def _is_default_certificate(served: ServerCertificate, anonymous: ServerCertific
     """
     if served.known_default:
         return True
-    return not names_any_of(served, (host,)) and anonymous is not None and anonymous.fingerprint == served.fingerprint
+    return (
+        not covers_any_host(served, (host,)) and anonymous is not None and anonymous.fingerprint == served.fingerprint
+    )
 
 
 async def wrong_certificate_error(

@@ -282,7 +282,7 @@ def _make_failure(
 
 
 #: reads a cluster's current routes, or returns None if they cannot be read
-ReadEdge = Callable[[], Awaitable[RouteObjects | None]]
+ReadRoutes = Callable[[], Awaitable[RouteObjects | None]]
 #: the outcome when there is nothing to compare: the check passes, and no result is reported
 UNKNOWN = CheckOutcome("ok", "")
 
@@ -300,7 +300,7 @@ class ObjectChecks:
     objects, and each result is reported once.
     """
 
-    read: ReadEdge | None
+    read: ReadRoutes | None
     ask: SharedCheck
     addresses: tuple[str, ...]
     kubectl: str

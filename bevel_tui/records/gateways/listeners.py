@@ -86,7 +86,7 @@ def list_certificates(gateway: Object, listener: Object) -> list[tuple[str, str]
     return [(ref.text("namespace") or own_namespace, ref.text("name")) for ref in refs]
 
 
-def find_carrier(gateway: Object, need: RouteNeed) -> Object | None:
+def find_matching_listener(gateway: Object, need: RouteNeed) -> Object | None:
     """Return the listener for a required route if its protocol and certificate match, or None.
 
     This does not check whether the listener accepts routes from the namespace.
@@ -103,7 +103,7 @@ def find_carrier(gateway: Object, need: RouteNeed) -> Object | None:
 
 def is_served(gateway: Object, need: RouteNeed, labels: NamespaceLabels) -> bool:
     """Return whether the Gateway has a matching listener that accepts the required route."""
-    listener = find_carrier(gateway, need)
+    listener = find_matching_listener(gateway, need)
     return listener is not None and is_admitted(gateway, listener, choose_kind(need), need.namespace, labels)
 
 
@@ -112,7 +112,7 @@ def find_admitting_labels(gateway: Object, need: RouteNeed, labels: NamespaceLab
 
     Empty if adding labels cannot help.
     """
-    selector = JsonView(find_carrier(gateway, need)).part("allowedRoutes", "namespaces", "selector")
+    selector = JsonView(find_matching_listener(gateway, need)).part("allowedRoutes", "namespaces", "selector")
     wanted = dict(selector.mapping("matchLabels"))
     for rule in selector.parts("matchExpressions"):
         if rule.text("operator") in ("In", "Exists"):
@@ -199,14 +199,14 @@ def find_listener_status(gateway: Object, name: str) -> Object:
     return next((status.json for status in statuses if status["name"] == name), {})
 
 
-def list_refused_listeners(gateway: Object, needs: Sequence[RouteNeed]) -> list[str]:
+def list_rejected_listeners(gateway: Object, needs: Sequence[RouteNeed]) -> list[str]:
     """Return one line for each required listener that the controller has rejected.
 
     For a listener with a certificate, only conflicts count, because some controllers reject it until its Secret exists.
     """
     lines = {}
     for need in needs:
-        name = JsonView(find_carrier(gateway, need)).text("name")
+        name = JsonView(find_matching_listener(gateway, need)).text("name")
         reason = _describe_rejection(JsonView(find_listener_status(gateway, name)), need)
         if reason:
             lines[name] = f"{name} ({reason})"

@@ -31,7 +31,7 @@ READY = Readiness("ready")
 MISSING = Readiness("pending", "not there yet")
 
 
-def judge_readiness(kind: str, obj: Object | None) -> Readiness:
+def evaluate_readiness(kind: str, obj: Object | None) -> Readiness:
     """Return the readiness of an object of the given kind. Pass None as `obj` if the object does not exist."""
     if obj is None:
         return MISSING

@@ -83,7 +83,7 @@ _FORMS: tuple[tuple[str, re.Pattern[str]], ...] = (
 )
 
 
-def has_hint_of_secret(text: str) -> bool:
+def may_contain_secret(text: str) -> bool:
     """Return whether the text might contain a secret in a known format. This is much faster than masking it."""
     return any(map(text.lower().__contains__, _HINTS))
 
@@ -118,7 +118,7 @@ class Redaction:
             while start >= 0:
                 yield start, start + len(value), "secret from the preset"
                 start = text.find(value, start + len(value))
-        for kind, form in _FORMS if has_hint_of_secret(text) else ():
+        for kind, form in _FORMS if may_contain_secret(text) else ():
             for match in form.finditer(text):
                 yield match.start() + len(match.groupdict().get("keep") or ""), match.end(), kind
 

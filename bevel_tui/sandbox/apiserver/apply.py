@@ -196,7 +196,7 @@ def check_typed(config: MutableObject, type_: Type, group: str, *, custom: bool)
     This covers unknown fields, values of the wrong type and duplicate list items. `config` must be the configuration as
     the client sent it.
     """
-    texts = [] if custom else structure.find_misfits(config, type_)
+    texts = [] if custom else structure.find_schema_errors(config, type_)
     for path, element in fieldset.duplicates(config, type_):
         texts.append(f"{fieldset.format_path(path)}: duplicate entries for key {fieldset.format_path((element,))}")
     if not texts:
@@ -210,7 +210,7 @@ def check_typed(config: MutableObject, type_: Type, group: str, *, custom: bool)
     raise ApiRefusal(500, f"failed to create typed patch object {object_description}: {error_list}", reason="")
 
 
-def same_but_for_times(left: MutableObject, right: MutableObject) -> bool:
+def is_equal_ignoring_times(left: MutableObject, right: MutableObject) -> bool:
     """Return whether two versions of an object are equal apart from the timestamps in managedFields."""
     return _without_times(left) == _without_times(right)
 

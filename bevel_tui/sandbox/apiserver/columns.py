@@ -22,7 +22,7 @@ class Column(NamedTuple):
     wide: bool = False
 
 
-def member_cell(*keys: str, default: object = None) -> Cell:
+def field_cell(*keys: str, default: object = None) -> Cell:
     """Return a cell function that reads the field at the given path."""
 
     def cell(obj: MutableObject) -> object:
@@ -214,7 +214,7 @@ def _format_endpoints(obj: MutableObject) -> str:
     return ",".join(endpoints)
 
 
-NAME = Column("Name", member_cell("metadata", "name"))
+NAME = Column("Name", field_cell("metadata", "name"))
 AGE = Column("Age", lambda obj: format_age(obj["metadata"].get("creationTimestamp")))
 _TEMPLATE = (
     Column("Containers", _containers_cell("name"), wide=True),
@@ -222,7 +222,7 @@ _TEMPLATE = (
     Column("Selector", _labels_cell("spec", "selector", "matchLabels"), wide=True),
 )
 _READY = Column("Ready", lambda obj: f"{Workload(obj).ready_replicas}/{Workload(obj).replicas}")
-_CREATED = Column("Created At", member_cell("metadata", "creationTimestamp"))
+_CREATED = Column("Created At", field_cell("metadata", "creationTimestamp"))
 _REFERENCE = Column("Role", lambda obj: f"{obj['roleRef'].get('kind')}/{obj['roleRef'].get('name')}")
 
 COLUMNS: dict[str, list[Column]] = {
@@ -231,20 +231,20 @@ COLUMNS: dict[str, list[Column]] = {
         Column("Status", _format_pod_status),
         Column("Restarts", _format_restarts),
         AGE,
-        Column("IP", member_cell("status", "podIP"), wide=True),
-        Column("Node", member_cell("spec", "nodeName"), wide=True),
-        Column("Nominated Node", member_cell("status", "nominatedNodeName"), wide=True),
+        Column("IP", field_cell("status", "podIP"), wide=True),
+        Column("Node", field_cell("spec", "nodeName"), wide=True),
+        Column("Nominated Node", field_cell("status", "nominatedNodeName"), wide=True),
         Column("Readiness Gates", lambda obj: None, wide=True),
     ],
     "services": [
-        Column("Type", member_cell("spec", "type")),
-        Column("Cluster-IP", member_cell("spec", "clusterIP")),
+        Column("Type", field_cell("spec", "type")),
+        Column("Cluster-IP", field_cell("spec", "clusterIP")),
         Column("External-IP", _format_external_address),
         Column("Port(s)", _format_ports),
         AGE,
         Column("Selector", _labels_cell("spec", "selector"), wide=True),
     ],
-    "namespaces": [Column("Status", member_cell("status", "phase")), AGE],
+    "namespaces": [Column("Status", field_cell("status", "phase")), AGE],
     "resourcequotas": [
         Column("Request", lambda o: _format_quota_usage(o, limits=False)),
         Column("Limit", lambda o: _format_quota_usage(o, limits=True)),
@@ -254,69 +254,69 @@ COLUMNS: dict[str, list[Column]] = {
         Column("Status", _format_node_status),
         Column("Roles", _format_node_roles),
         AGE,
-        Column("Version", member_cell("status", "nodeInfo", "kubeletVersion")),
+        Column("Version", field_cell("status", "nodeInfo", "kubeletVersion")),
         Column("Internal-IP", _node_address_cell("InternalIP"), wide=True),
         Column("External-IP", _node_address_cell("ExternalIP"), wide=True),
-        Column("OS-Image", member_cell("status", "nodeInfo", "osImage"), wide=True),
-        Column("Kernel-Version", member_cell("status", "nodeInfo", "kernelVersion"), wide=True),
-        Column("Container-Runtime", member_cell("status", "nodeInfo", "containerRuntimeVersion"), wide=True),
+        Column("OS-Image", field_cell("status", "nodeInfo", "osImage"), wide=True),
+        Column("Kernel-Version", field_cell("status", "nodeInfo", "kernelVersion"), wide=True),
+        Column("Container-Runtime", field_cell("status", "nodeInfo", "containerRuntimeVersion"), wide=True),
     ],
     "configmaps": [
         Column("Data", lambda o: len(o.get("data") or ()) + len(o.get("binaryData") or ()), "integer"),
         AGE,
     ],
-    "secrets": [Column("Type", member_cell("type")), Column("Data", _count_cell("data"), "integer"), AGE],
+    "secrets": [Column("Type", field_cell("type")), Column("Data", _count_cell("data"), "integer"), AGE],
     "serviceaccounts": [Column("Secrets", _count_cell("secrets"), "integer"), AGE],
     "persistentvolumeclaims": [
-        Column("Status", member_cell("status", "phase")),
-        Column("Volume", member_cell("spec", "volumeName", default=" ")),
-        Column("Capacity", member_cell("status", "capacity", "storage", default=" ")),
+        Column("Status", field_cell("status", "phase")),
+        Column("Volume", field_cell("spec", "volumeName", default=" ")),
+        Column("Capacity", field_cell("status", "capacity", "storage", default=" ")),
         Column("Access Modes", lambda o: _format_access_modes(o) or " "),
-        Column("StorageClass", member_cell("spec", "storageClassName", default=" ")),
-        Column("VolumeAttributesClass", member_cell("spec", "volumeAttributesClassName", default="<unset>")),
+        Column("StorageClass", field_cell("spec", "storageClassName", default=" ")),
+        Column("VolumeAttributesClass", field_cell("spec", "volumeAttributesClassName", default="<unset>")),
         AGE,
-        Column("VolumeMode", member_cell("spec", "volumeMode"), wide=True),
+        Column("VolumeMode", field_cell("spec", "volumeMode"), wide=True),
     ],
     "persistentvolumes": [
-        Column("Capacity", member_cell("spec", "capacity", "storage")),
+        Column("Capacity", field_cell("spec", "capacity", "storage")),
         Column("Access Modes", lambda o: _format_access_modes(o) or "<none>"),
-        Column("Reclaim Policy", member_cell("spec", "persistentVolumeReclaimPolicy")),
-        Column("Status", member_cell("status", "phase")),
+        Column("Reclaim Policy", field_cell("spec", "persistentVolumeReclaimPolicy")),
+        Column("Status", field_cell("status", "phase")),
         Column("Claim", lambda o: f"{o['spec']['claimRef']['namespace']}/{o['spec']['claimRef']['name']}"),
-        Column("StorageClass", member_cell("spec", "storageClassName")),
-        Column("Reason", member_cell("status", "reason")),
+        Column("StorageClass", field_cell("spec", "storageClassName")),
+        Column("Reason", field_cell("status", "reason")),
         AGE,
     ],
     "events": [
         Column("Last Seen", _format_last_seen),
-        Column("Type", member_cell("type")),
-        Column("Reason", member_cell("reason")),
+        Column("Type", field_cell("type")),
+        Column("Reason", field_cell("reason")),
         Column("Object", lambda o: f"{o['involvedObject']['kind'].lower()}/{o['involvedObject'].get('name')}"),
         Column("Message", lambda o: o.get("message", "").strip()),
     ],
     "endpoints": [Column("Endpoints", lambda o: _format_endpoints(o) or "<none>"), AGE],
     "deployments.apps": [
         _READY,
-        Column("Up-to-date", member_cell("status", "updatedReplicas", default=0), "integer"),
-        Column("Available", member_cell("status", "availableReplicas", default=0), "integer"),
+        Column("Up-to-date", field_cell("status", "updatedReplicas", default=0), "integer"),
+        Column("Available", field_cell("status", "availableReplicas", default=0), "integer"),
         AGE,
         *_TEMPLATE,
     ],
     "statefulsets.apps": [_READY, AGE, *_TEMPLATE[:2]],
     "daemonsets.apps": [
-        Column("Desired", member_cell("status", "desiredNumberScheduled", default=0), "integer"),
-        Column("Current", member_cell("status", "currentNumberScheduled", default=0), "integer"),
-        Column("Ready", member_cell("status", "numberReady", default=0), "integer"),
-        Column("Up-to-date", member_cell("status", "updatedNumberScheduled", default=0), "integer"),
-        Column("Available", member_cell("status", "numberAvailable", default=0), "integer"),
+        Column("Desired", field_cell("status", "desiredNumberScheduled", default=0), "integer"),
+        Column("Current", field_cell("status", "currentNumberScheduled", default=0), "integer"),
+        Column("Ready", field_cell("status", "numberReady", default=0), "integer"),
+        Column("Up-to-date", field_cell("status", "updatedNumberScheduled", default=0), "integer"),
+        Column("Available", field_cell("status", "numberAvailable", default=0), "integer"),
         Column("Node Selector", _labels_cell("spec", "template", "spec", "nodeSelector")),
         AGE,
         *_TEMPLATE,
     ],
     "replicasets.apps": [
-        Column("Desired", member_cell("spec", "replicas", default=0), "integer"),
-        Column("Current", member_cell("status", "replicas", default=0), "integer"),
-        Column("Ready", member_cell("status", "readyReplicas", default=0), "integer"),
+        Column("Desired", field_cell("spec", "replicas", default=0), "integer"),
+        Column("Current", field_cell("status", "replicas", default=0), "integer"),
+        Column("Ready", field_cell("status", "readyReplicas", default=0), "integer"),
         AGE,
         *_TEMPLATE,
     ],
@@ -328,29 +328,29 @@ COLUMNS: dict[str, list[Column]] = {
         *_TEMPLATE,
     ],
     "cronjobs.batch": [
-        Column("Schedule", member_cell("spec", "schedule")),
-        Column("Timezone", member_cell("spec", "timeZone")),
+        Column("Schedule", field_cell("spec", "schedule")),
+        Column("Timezone", field_cell("spec", "timeZone")),
         Column("Suspend", lambda o: str(bool(o["spec"].get("suspend")))),
         Column("Active", _count_cell("status", "active"), "integer"),
         Column("Last Schedule", lambda o: format_age(o["status"]["lastScheduleTime"])),
         AGE,
     ],
     "ingresses.networking.k8s.io": [
-        Column("Class", member_cell("spec", "ingressClassName")),
+        Column("Class", field_cell("spec", "ingressClassName")),
         Column("Hosts", _format_hosts),
         Column("Address", lambda o: _format_addresses(o) or " "),
         Column("Ports", lambda o: "80, 443" if o["spec"].get("tls") else "80"),
         AGE,
     ],
     "ingressclasses.networking.k8s.io": [
-        Column("Controller", member_cell("spec", "controller")),
-        Column("Parameters", member_cell("spec", "parameters", "name")),
+        Column("Controller", field_cell("spec", "controller")),
+        Column("Parameters", field_cell("spec", "parameters", "name")),
         AGE,
     ],
     "storageclasses.storage.k8s.io": [
-        Column("Provisioner", member_cell("provisioner")),
-        Column("ReclaimPolicy", member_cell("reclaimPolicy")),
-        Column("VolumeBindingMode", member_cell("volumeBindingMode")),
+        Column("Provisioner", field_cell("provisioner")),
+        Column("ReclaimPolicy", field_cell("reclaimPolicy")),
+        Column("VolumeBindingMode", field_cell("volumeBindingMode")),
         Column("AllowVolumeExpansion", lambda o: str(bool(o.get("allowVolumeExpansion"))).lower()),
         AGE,
     ],
@@ -359,12 +359,12 @@ COLUMNS: dict[str, list[Column]] = {
     "rolebindings.rbac.authorization.k8s.io": [_REFERENCE, AGE],
     "clusterrolebindings.rbac.authorization.k8s.io": [_REFERENCE, AGE],
     "customresourcedefinitions.apiextensions.k8s.io": [_CREATED],
-    "leases.coordination.k8s.io": [Column("Holder", member_cell("spec", "holderIdentity")), AGE],
+    "leases.coordination.k8s.io": [Column("Holder", field_cell("spec", "holderIdentity")), AGE],
     "horizontalpodautoscalers.autoscaling": [
         Column("Reference", lambda o: f"{o['spec']['scaleTargetRef']['kind']}/{o['spec']['scaleTargetRef']['name']}"),
-        Column("MinPods", member_cell("spec", "minReplicas")),
-        Column("MaxPods", member_cell("spec", "maxReplicas")),
-        Column("Replicas", member_cell("status", "currentReplicas", default=0)),
+        Column("MinPods", field_cell("spec", "minReplicas")),
+        Column("MaxPods", field_cell("spec", "maxReplicas")),
+        Column("Replicas", field_cell("status", "currentReplicas", default=0)),
         AGE,
     ],
 }

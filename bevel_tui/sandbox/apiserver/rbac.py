@@ -217,7 +217,7 @@ def _rule_covers(rule: Object, attributes: Attributes) -> bool:
 # ---------------------------------------------------------------- reviews
 
 
-def answer_review(access: AccessControl, user: User, kind: str, body: object, namespace: str | None) -> MutableObject:
+def evaluate_review(access: AccessControl, user: User, kind: str, body: object, namespace: str | None) -> MutableObject:
     """Return the response to an access review or a SelfSubjectReview.
 
     Raise ApiRefusal(422) if the review is invalid.

@@ -100,7 +100,7 @@ class ResourceRequest:
             case "create" if kind.kind in _REVIEWS:
                 review = (await Body.read(self._request)).value
                 return _json_response(
-                    rbac.answer_review(self._cluster.access, self._user, kind.kind, review, namespace), 201
+                    rbac.evaluate_review(self._cluster.access, self._user, kind.kind, review, namespace), 201
                 )
             case "create":
                 body, write = await self._read_write()
@@ -202,7 +202,7 @@ class ResourceRequest:
         return body.value, Write(
             manager=self._query.get("fieldManager") or agent.partition("/")[0][:128] or "unknown",
             dry_run=_is_dry_run(self._query),
-            validation=structure.strict_mode(self._query.get("fieldValidation")),
+            validation=structure.parse_field_validation(self._query.get("fieldValidation")),
             subresource=self._target.subresource,
             duplicates=body.duplicates,
             guard=lambda kind, obj: self._cluster.access.check_grant(self._user, kind.resource, obj),

@@ -87,7 +87,7 @@ def check_fields(mode: str, unknown: list[str], duplicates: list[str], kind: str
     return errors
 
 
-def strict_mode(query: str | None) -> str:
+def parse_field_validation(query: str | None) -> str:
     """Parse the fieldValidation parameter, which defaults to Warn. Raise ApiRefusal(422) for an unknown value."""
     mode = query or "Warn"
     if mode not in {"Ignore", "Warn", "Strict"}:
@@ -108,7 +108,7 @@ class DecoderPosition(NamedTuple):
         return DecoderPosition(type_.title.rpartition(".")[2] or self.struct, (*self.members, name))
 
 
-def find_misfits(value: object, type_: Type, path: str = "") -> list[str]:
+def find_schema_errors(value: object, type_: Type, path: str = "") -> list[str]:
     """Return the schema errors in an applied value, worded as in structured-merge-diff."""
     if value is None:
         return []
@@ -121,7 +121,7 @@ def find_misfits(value: object, type_: Type, path: str = "") -> list[str]:
                 if type_.shape == "struct" and type_.field(key) is None and not type_.open:
                     reasons.append(f"{path}.{key}: field not declared in schema")
                 else:
-                    reasons += find_misfits(item, type_.child(key), f"{path}.{key}")
+                    reasons += find_schema_errors(item, type_.child(key), f"{path}.{key}")
         case "list":
             if not isinstance(value, list):
                 return [f"{path}: expected list, got {_format_value(value)}"]
@@ -132,7 +132,7 @@ def find_misfits(value: object, type_: Type, path: str = "") -> list[str]:
                     field_path = (
                         "[" + ",".join(f"{k}={json.dumps(v)}" for k, v in zip(type_.keys, key, strict=True)) + "]"
                     )
-                reasons += find_misfits(item, type_.element, path + field_path)
+                reasons += find_schema_errors(item, type_.element, path + field_path)
         case "string" if not isinstance(value, str):
             reasons.append(f"{path}: expected string, got {_format_value(value)}")
         case "integer" | "number" if isinstance(value, bool) or not isinstance(value, int | float):

@@ -335,7 +335,7 @@ class Api:
             obj = apply.update_ownership(
                 versioned_live, obj, kind.type, writer, reset=_list_unowned_fields(kind, write.subresource, obj)
             )
-        if apply.same_but_for_times(live, {**obj, "apiVersion": live["apiVersion"]}):
+        if apply.is_equal_ignoring_times(live, {**obj, "apiVersion": live["apiVersion"]}):
             return live
         return self._commit(kind, obj, write)
 

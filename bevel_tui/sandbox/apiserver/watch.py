@@ -19,7 +19,7 @@ from bevel_tui.sandbox.apiserver.store import Store, StoreEvent, dumps
 #: converts a stored object to the requested version and format (full object, table or metadata); the second argument is
 #: true for the first object
 Render = Callable[[MutableObject, bool], MutableObject]
-INITIAL_END = "k8s.io/initial-events-end"
+INITIAL_EVENTS_END = "k8s.io/initial-events-end"
 
 
 def too_large(requested: int, current: int) -> ApiRefusal:
@@ -111,7 +111,7 @@ class Stream:
     def _list_present(self, namespace: str | None, *, is_streaming: bool) -> Iterator[bytes]:
         objects = self._store.collection(self._kind.resource).all(namespace)
         present = [obj for obj in objects if self._matches is None or self._matches(obj)]
-        end = [self._encode_bookmark({INITIAL_END: "true"})] if is_streaming else []
+        end = [self._encode_bookmark({INITIAL_EVENTS_END: "true"})] if is_streaming else []
         # encode lazily, because a copy of every object for each of hundreds of watches would use too much memory
         return itertools.chain((self._encode_line("ADDED", obj) for obj in present), end)
 

@@ -11,7 +11,7 @@ from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
 from bevel_tui.sandbox.faults.catalogue import BY_NAME
 from bevel_tui.sandbox.faults.cluster_faults import SCRIPTS
 from bevel_tui.sandbox.faults.machine_faults import MACHINE_SCRIPTS
-from bevel_tui.sandbox.faults.namespace_faults import SPACES, Heal, heal_in_turn, heal_with
+from bevel_tui.sandbox.faults.namespace_faults import SPACES, Heal, chain_healers, heal_with
 from bevel_tui.sandbox.faults.partition import set_firewall
 from bevel_tui.sandbox.workloads.fault import Fault
 from bevel_tui.sandbox.workloads.shared_state import World
@@ -38,7 +38,7 @@ async def activate_fault(world: World, servers: Mapping[str, SimulatedCluster], 
         world.active_faults.strike(text, fault.trouble, target)
         heal = heal_with(world.active_faults.heal, text)
         script = MACHINE_SCRIPTS.get(fault.script)
-        return heal_in_turn([heal, await script(world, servers, target)]) if script else heal
+        return chain_healers([heal, await script(world, servers, target)]) if script else heal
     if fault.script in {"partition", "one_way"} and fnmatch.filter(world.sites, target):
         clients = {name: site.client for name, site in world.sites.items()}
         update_firewall = partial(set_firewall, clients, target, is_one_way=fault.script == "one_way")
@@ -56,4 +56,4 @@ async def activate_fault(world: World, servers: Mapping[str, SimulatedCluster], 
     if not healers:
         message = f"No cluster matches {cluster!r} for the {fault.name} fault."
         raise BevelError(Code.USAGE, message, remedy=f"Use one of these: {', '.join(world.sites)}.")
-    return heal_in_turn(healers)
+    return chain_healers(healers)

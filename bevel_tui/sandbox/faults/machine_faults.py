@@ -7,10 +7,10 @@ import time
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from functools import partial
 
-from bevel_tui.reachability.ledger_judge import LATENESS
+from bevel_tui.reachability.channel_health import LATENESS
 from bevel_tui.records.objects import Pod
 from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
-from bevel_tui.sandbox.faults.namespace_faults import Heal, heal_in_turn, heal_with
+from bevel_tui.sandbox.faults.namespace_faults import Heal, chain_healers, heal_with
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect, target_matches
 from bevel_tui.sandbox.workloads.shared_state import World
 from bevel_tui.tasks import stop_tasks
@@ -41,7 +41,7 @@ async def lose_machines(world: World, servers: Servers, target: str) -> Heal:
             key = f"{cluster}/{pod.namespace}/{pod.name}"
             world.active_faults.strike(key, FaultEffect("answer"), key)
             healers.append(heal_with(world.active_faults.heal, key))
-    return heal_in_turn(healers)
+    return chain_healers(healers)
 
 
 async def starve_pods(world: World, servers: Servers, target: str) -> Heal:
@@ -60,10 +60,10 @@ def _mark_pods(predicates_by_cluster: Mapping[str, list[Callable[[Pod], bool]]],
         matches = partial(target_matches, target, cluster)
         predicates.append(matches)
         healers.append(heal_with(predicates.remove, matches))
-    return heal_in_turn(healers)
+    return chain_healers(healers)
 
 
-async def return_late(world: World, servers: Servers, target: str) -> Heal:
+async def restart_validators_late(world: World, servers: Servers, target: str) -> Heal:
     """Restart the matching validators' containers some time after the last block, as if an outage had just ended."""
 
     async def restart() -> None:
@@ -78,5 +78,5 @@ async def return_late(world: World, servers: Servers, target: str) -> Heal:
 
 
 MACHINE_SCRIPTS: dict[str, Callable[[World, Servers, str], Awaitable[Heal]]] = {
-    function.__name__: function for function in (lose_machines, starve_pods, fill_volumes, return_late)
+    function.__name__: function for function in (lose_machines, starve_pods, fill_volumes, restart_validators_late)
 }

@@ -41,7 +41,7 @@ def heal_with(undo: Callable[[Value], object], value: Value) -> Heal:
     return heal
 
 
-def heal_in_turn(healers: list[Heal]) -> Heal:
+def chain_healers(healers: list[Heal]) -> Heal:
     """Return a function that runs each of `healers` in order, including any that are appended to the list later."""
 
     async def heal() -> None:
@@ -72,7 +72,7 @@ def _act_on_each(
             site.background_tasks.start(act(KubeObject(obj), healers))
 
     site.view.listen([kind], handle_change)
-    return heal_in_turn(healers)
+    return chain_healers(healers)
 
 
 def _create_in_namespaces(site: Site, target: str, make: Callable[[str], list[MutableObject]]) -> Heal:

@@ -36,7 +36,7 @@ class GatewayController:
                 await _assign_address(site, KubeObject(gateway))
             for kind in GATEWAY_API_ROUTES:
                 for route in read_routes(kind, site.view.all(kind)):
-                    reason = judge_route(site.view, route)
+                    reason = evaluate_route(site.view, route)
                     condition = {"type": "Accepted", "status": str(reason == "Accepted"), "reason": reason}
                     await site.cluster_writer.status(route.object, {"parents": [{"conditions": [condition]}]})
 
@@ -64,7 +64,7 @@ def find_route_listener(gateway: Object, route: Route) -> Object | None:
     return next((each for each in listeners if each and route.listener in (None, each["name"])), None)
 
 
-def judge_route(view: WatchCache, route: Route) -> str:
+def evaluate_route(view: WatchCache, route: Route) -> str:
     """Evaluate a route and return the reason for its Accepted condition."""
     gateway = find_gateway(view, route.gateway)
     listener = find_route_listener(gateway, route)

@@ -19,13 +19,20 @@ from functools import cache, lru_cache, partial
 from aiohttp import web
 
 from bevel_tui.sandbox.gateway import routes
-from bevel_tui.sandbox.gateway.protocol_answers import Grpc, SilentServer, http_answer, is_tls, peek, server_name
+from bevel_tui.sandbox.gateway.protocol_handlers import (
+    Grpc,
+    SilentServer,
+    is_tls,
+    peek,
+    serve_component_request,
+    server_name,
+)
 from bevel_tui.sandbox.gateway.routes import OpenPort, RouteBackend
 from bevel_tui.sandbox.ledger_certificates import self_signed
 from bevel_tui.sandbox.server_certificates import server_context
 from bevel_tui.sandbox.workloads.connections import Accepts, is_hung
 from bevel_tui.sandbox.workloads.jobs import is_ready
-from bevel_tui.sandbox.workloads.service_backends import Unreachable, component_behind, of_pod
+from bevel_tui.sandbox.workloads.service_backends import Unreachable, find_pod_component, find_service_component
 from bevel_tui.sandbox.workloads.shared_state import BackgroundTasks, Component, Site, World
 
 #: real seconds that a gateway waits for a response, regardless of the sandbox's speed [HAProxy Ingress: timeout-server]
@@ -41,7 +48,7 @@ def _create_context(certificate: bytes, key: bytes, protocol: str = "http/1.1") 
 
 
 @cache
-def default_pair(name: str) -> tuple[bytes, bytes]:
+def default_key_pair(name: str) -> tuple[bytes, bytes]:
     """Return the default certificate and key that a gateway uses for unknown hostnames."""
     return self_signed(name)
 
@@ -96,7 +103,7 @@ class Gateways:
     def _sync_ports(self) -> None:
         for site in self.world.sites.values():
             if site.name not in self._open_ports:
-                self._open_ports[site.name] = routes.find_doors(site)
+                self._open_ports[site.name] = routes.find_open_ports(site)
         expected_ports = {(name, open_port) for name in self.world.sites for open_port in self._open_ports[name]}
         if expected_ports == set(self._open):
             return
@@ -160,7 +167,7 @@ class Gateways:
         if target:
             await self._forward_connection(site, target, connection)
         else:
-            pair = routes.find_served_pair(site.view, open_port, name)
+            pair = routes.find_served_key_pair(site.view, open_port, name)
             await _serve_http(connection, handler, _choose_context(pair, open_port))
 
     async def _route_request(self, site: Site, open_port: OpenPort, request: web.BaseRequest) -> web.StreamResponse:
@@ -218,7 +225,7 @@ class Gateways:
         await self._serve_component(connection, self._find_component(site, target))
 
     def _find_component(self, site: Site, target: RouteBackend) -> Component:
-        return component_behind(self.world, site, target.namespace, target.service, target.port)
+        return find_service_component(self.world, site, target.namespace, target.service, target.port)
 
     async def _forward_request(
         self, component: Component, target: RouteBackend, request: web.BaseRequest
@@ -232,7 +239,7 @@ class Gateways:
         if is_hung(self.world, component):
             await asyncio.sleep(_BACKEND_TIMEOUT)
             return web.Response(status=504, text="upstream request timeout")
-        return await http_answer(self.world, component, request, target.timeout)
+        return await serve_component_request(self.world, component, request, target.timeout)
 
     async def _serve_component(self, connection: socket.socket, component: Component) -> None:
         """Let a component serve an entire connection, as in TLS passthrough or raw TCP."""
@@ -246,7 +253,7 @@ class Gateways:
                 raise Unreachable("the component has no certificate")
             context = _create_context(component.certificate, component.key, "h2" if protocol == "grpc" else "http/1.1")
         if protocol == "http" or protocol in self.world.services.http:
-            await _serve_http(connection, partial(http_answer, self.world, component), context)
+            await _serve_http(connection, partial(serve_component_request, self.world, component), context)
         elif (answer := self.world.services.raw.get(protocol)) is not None:
             reader, writer = await asyncio.open_connection(sock=connection)
             try:
@@ -262,7 +269,7 @@ class Gateways:
         """Connect to a pod's port, as a port forward does. Return None if nothing is listening on it."""
         site = self.world.sites[cluster]
         pod = site.view.get("Pod", namespace, name)
-        component = of_pod(self.world, site, pod, port) if pod is not None and is_ready(pod) else None
+        component = find_pod_component(self.world, site, pod, port) if pod is not None and is_ready(pod) else None
         if component is None or (component.serves.tls is not None and not component.tls):
             return None
         near_end, far_end = socket.socketpair()
@@ -336,4 +343,4 @@ def _choose_context(pair: tuple[bytes, bytes] | None, open_port: OpenPort) -> ss
 
 def _served_pair(pair: tuple[bytes, bytes] | None, open_port: OpenPort) -> tuple[bytes, bytes]:
     """Return the host's certificate and key if it has them, and otherwise the gateway's default pair."""
-    return pair or default_pair(_DEFAULT_NAMES[open_port.kind])
+    return pair or default_key_pair(_DEFAULT_NAMES[open_port.kind])

@@ -17,16 +17,16 @@ from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES, GATEWAYS
 from bevel_tui.records.gateways.listeners import list_parents
 from bevel_tui.records.gateways.routes import Route, covers_host, read_routes
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object, Pod
-from bevel_tui.sandbox.gateway.controller import find_certificate, find_gateway, judge_route
+from bevel_tui.sandbox.gateway.controller import evaluate_route, find_certificate, find_gateway
 from bevel_tui.sandbox.gateway.forwarder import list_public_addresses
-from bevel_tui.sandbox.workloads.pod_requirements import command_of
+from bevel_tui.sandbox.workloads.pod_requirements import get_container_command
 from bevel_tui.sandbox.workloads.service_backends import endpoint_pods
 from bevel_tui.sandbox.workloads.services import balancer_addresses, selected_pods, target_port
 from bevel_tui.sandbox.workloads.shared_state import Site
 from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 
 Kind = Literal["haproxy", "ambassador"]
-DoorKind = Literal["haproxy", "ambassador", "gateway-api", "node"]
+PortKind = Literal["haproxy", "ambassador", "gateway-api", "node"]
 #: applies to a Mapping that does not set timeout_ms
 _DEFAULT_TIMEOUT_MS = 3000
 _IMAGE_KEYWORDS: tuple[tuple[str, Kind], ...] = (
@@ -63,7 +63,7 @@ class OpenPort:
 
     address: str
     port: int
-    kind: DoorKind
+    kind: PortKind
     target: int
     #: the `Route.gateway` value of the routes that this port serves
     name: str = "haproxy"
@@ -77,13 +77,13 @@ def controller_kind(pod: Object) -> Kind | None:
     return next((kind for image_word, kind in _IMAGE_KEYWORDS if image_word in description), None)
 
 
-def find_doors(site: Site) -> list[OpenPort]:
+def find_open_ports(site: Site) -> list[OpenPort]:
     """Return all open ports of a cluster.
 
     These are the ports of LoadBalancer Services that have an address and a Ready controller, ports forwarded from a
     public address, and node ports.
     """
-    open_ports = node_doors(site)
+    open_ports = find_node_ports(site)
     for gateway in site.view.read_all("Gateway"):
         name = f"{gateway.namespace}/{gateway.name}"
         ports = {listener["port"] for listener in gateway.spec["listeners"]}
@@ -108,7 +108,7 @@ def find_doors(site: Site) -> list[OpenPort]:
     return open_ports
 
 
-def node_doors(site: Site) -> list[OpenPort]:
+def find_node_ports(site: Site) -> list[OpenPort]:
     """Return the ports of NodePort Services that have a ready pod, on every node that has an external address."""
     ports = [
         int(entry["nodePort"])
@@ -150,7 +150,7 @@ def gateway_services(site: Site, kind: str) -> list[MutableObject]:
 
 def _ingress_class(pod: Object) -> str:
     for container in pod["spec"].get("containers") or ():
-        for argument in command_of(container):
+        for argument in get_container_command(container):
             if argument.startswith("--ingress-class="):
                 return str(argument.partition("=")[2])
     return "haproxy"
@@ -173,7 +173,7 @@ def _list_routes(view: WatchCache, open_port: OpenPort) -> list[Route]:
 def _list_ports(view: WatchCache, route: Route) -> list[int]:
     if route.kind not in GATEWAY_API_ROUTES:
         return [route.port] if route.port else [80, 443]
-    if judge_route(view, route) != "Accepted":
+    if evaluate_route(view, route) != "Accepted":
         return []
     return [listener["port"] for listener in list_parents(find_gateway(view, route.gateway), route)]
 
@@ -204,11 +204,11 @@ def find_http_target(view: WatchCache, open_port: OpenPort, host: str, path: str
     return _make_target(max(routes, key=lambda route: len(route.path), default=None))
 
 
-def find_served_pair(view: WatchCache, open_port: OpenPort, host: str) -> tuple[bytes, bytes] | None:
+def find_served_key_pair(view: WatchCache, open_port: OpenPort, host: str) -> tuple[bytes, bytes] | None:
     """Return the certificate and key for a host, taken from its route or its listener."""
     for route in _list_routes(view, open_port):
         if route.serves(host) and (secret := route.certificate or find_certificate(view, route)):
-            return secret_pair(view, *secret)
+            return read_tls_key_pair(view, *secret)
     return None
 
 
@@ -259,7 +259,7 @@ def host_certificate(view: WatchCache, name: str) -> tuple[bytes, bytes] | None:
     secret = host.spec.part("tlsSecret")
     if not secret.get("name"):
         return None
-    return secret_pair(view, secret.get("namespace") or host["metadata"]["namespace"], secret["name"])
+    return read_tls_key_pair(view, secret.get("namespace") or host["metadata"]["namespace"], secret["name"])
 
 
 def mapping_target(view: WatchCache, host: str, path: str) -> RouteBackend | None:
@@ -306,7 +306,7 @@ def service_target(text: str, namespace: str, *, secure: bool = False, upgrade: 
 # ---------------------------------------------------------------- both
 
 
-def secret_pair(view: WatchCache, namespace: str, name: str) -> tuple[bytes, bytes] | None:
+def read_tls_key_pair(view: WatchCache, namespace: str, name: str) -> tuple[bytes, bytes] | None:
     """Return the certificate and key in a kubernetes.io/tls Secret, or None if it is missing or incomplete."""
     data = view.read("Secret", namespace, name).data
     if "tls.crt" not in data or "tls.key" not in data:

@@ -12,7 +12,7 @@ from bevel_tui.sandbox.imitations.imitation import Imitation
 from bevel_tui.sandbox.imitations.service_lb import ServiceLb, build_host_port_daemon
 from bevel_tui.sandbox.kubeconfig import KubeconfigEntry
 from bevel_tui.sandbox.ledger_certificates import self_signed
-from bevel_tui.sandbox.workloads.active_faults import NO_BALANCER
+from bevel_tui.sandbox.workloads.active_faults import NO_LOAD_BALANCER
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 from bevel_tui.sandbox.workloads.volumes import NO_PROVISIONER
 from bevel_tui.sandbox.workloads.watch_cache import build_object, object_ref
@@ -22,7 +22,7 @@ _WEB_PORTS = (80, 443)
 
 async def remove_load_balancer(world: World, site: Site, server: SimulatedCluster) -> None:
     """Leave LoadBalancer Services pending, without recording any event."""
-    world.active_faults.strike(f"no-load-balancer:{site.name}", NO_BALANCER, f"{site.name}/*")
+    world.active_faults.strike(f"no-load-balancer:{site.name}", NO_LOAD_BALANCER, f"{site.name}/*")
 
 
 async def _run_service_lb(world: World, site: Site, server: SimulatedCluster, distribution: str, *options: str) -> None:

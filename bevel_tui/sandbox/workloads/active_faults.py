@@ -60,7 +60,7 @@ class FaultEffect:
 
 
 #: LoadBalancer Services stay pending, and no events are recorded.
-NO_BALANCER = FaultEffect("balance")
+NO_LOAD_BALANCER = FaultEffect("balance")
 
 
 @dataclass(slots=True)
@@ -96,9 +96,9 @@ class ActiveFaults:
         """Return whether a fault stops the annotations on a cluster's Services from being processed."""
         return any(t.at == "announce" and fnmatch.fnmatch(cluster, target) for t, target in self.active.values())
 
-    def has_no_balancer(self, cluster: str) -> bool:
+    def is_load_balancer_disabled(self, cluster: str) -> bool:
         """Return whether the sandbox's load balancer controller is disabled in a cluster."""
-        return (NO_BALANCER, f"{cluster}/*") in self.active.values()
+        return (NO_LOAD_BALANCER, f"{cluster}/*") in self.active.values()
 
     def at(self, stage: At, cluster: str, obj: Object, image: str = "") -> FaultEffect | None:
         """Return the fault effect that applies to an object at `stage`, if any.

@@ -21,14 +21,14 @@ log = logging.getLogger(__name__)
 T = TypeVar("T")
 
 
-def owned_by(owner: Object) -> dict[str, object]:
+def build_owner_metadata(owner: Object) -> dict[str, object]:
     """Return the metadata that marks `owner` as the controller of a dependent object."""
     meta = owner["metadata"]
     reference = {"apiVersion": owner["apiVersion"], "kind": owner["kind"], "name": meta["name"], "uid": meta["uid"]}
     return {"ownerReferences": [{**reference, "controller": True, "blockOwnerDeletion": True}]}
 
 
-def controlled_by(obj: Object) -> Object | None:
+def get_controller_reference(obj: Object) -> Object | None:
     """Return the owner reference of an object's controller, or None if it has none."""
     for reference in obj["metadata"].get("ownerReferences") or ():
         if reference.get("controller"):

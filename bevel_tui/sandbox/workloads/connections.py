@@ -10,8 +10,8 @@ from urllib.parse import urlsplit
 
 from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.records.objects import JsonView, Object, Pod, matches_selector
-from bevel_tui.sandbox.workloads.fake_probe_pod import InsideFaults
-from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
+from bevel_tui.sandbox.workloads.fake_probe_pod import InClusterFaults
+from bevel_tui.sandbox.workloads.service_backends import Unreachable, resolve_in_cluster
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 from bevel_tui.sandbox.workloads.watch_cache import WatchCache
 
@@ -26,13 +26,13 @@ def reached(world: World, site: Site, namespace: str, host: str, port: int) -> C
     the TLS server name if its routes require it.
     """
     with suppress(Unreachable):
-        local = in_cluster(world, site, host, port, namespace)
+        local = resolve_in_cluster(world, site, host, port, namespace)
         component = local or _connect_through_gateway(world, site, host, port, world.tcp_route)
         return None if component is None or is_hung(world, component) else component
     return None
 
 
-def reached_by_http(world: World, site: Site, namespace: str, url: str, accepts: Accepts) -> Component | None:
+def find_http_component(world: World, site: Site, namespace: str, url: str, accepts: Accepts) -> Component | None:
     """Return the component that receives an HTTP request to `url` from a pod in `namespace`.
 
     Return None if nothing is listening, if only one side uses TLS, or if `accepts` rejects the server's certificate.
@@ -42,7 +42,7 @@ def reached_by_http(world: World, site: Site, namespace: str, url: str, accepts:
     host = parts.hostname or ""
     port = parts.port or (443 if secure else 80)
     with suppress(Unreachable):
-        local = in_cluster(world, site, host, port, namespace)
+        local = resolve_in_cluster(world, site, host, port, namespace)
         if local is not None:
             certificate = local.certificate if local.tls else None
             return local if local.tls == secure and (certificate is None or accepts(certificate)) else None
@@ -58,7 +58,7 @@ def is_hung(world: World, component: Component) -> bool:
 
 def can_connect(source: Site, target: Site) -> bool:
     """Return whether pods in the `source` cluster can connect to the `target` cluster's gateway."""
-    return source is target or not InsideFaults(source).path(f"127.101.{target.number}.1:443")
+    return source is target or not InClusterFaults(source).path(f"127.101.{target.number}.1:443")
 
 
 def are_separated(first: Site, second: Site) -> bool:
@@ -74,7 +74,7 @@ def _connect_through_gateway(
 ) -> Component | None:
     if route is None:
         return None
-    faults = InsideFaults(site)
+    faults = InClusterFaults(site)
     addresses = faults.names(host)
     if addresses is None:
         addresses = [host] if is_ip(host) else sorted(world.names.addresses(host))

@@ -22,10 +22,10 @@ from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodCont
 from bevel_tui.sandbox.workloads.fake_probe_pod import own_role, simulate
 from bevel_tui.sandbox.workloads.pod_requirements import (
     claim_names,
-    command_of,
     environment,
     files,
-    missing_environment,
+    find_environment_error,
+    get_container_command,
 )
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 
@@ -236,7 +236,7 @@ class ContainerRun:
             pod.event("Warning", "Failed", f"Error: {effect.words(pod.pod)}")
             await self._set_waiting(effect.reason, effect.words(pod.pod))
             await world.clock.sleep(BACKOFF_SECONDS)
-        find_problem = partial(missing_environment, self.site.view, pod.pod, self.spec)
+        find_problem = partial(find_environment_error, self.site.view, pod.pod, self.spec)
         async for problem in self.site.view.follow_problem(["ConfigMap", "Secret"], find_problem):
             pod.event("Warning", "Failed", f"Error: {problem}")
             await self._set_waiting("CreateContainerConfigError", problem)
@@ -339,7 +339,7 @@ class ContainerRun:
         if part is not None and part.behaviour.serves:
             mounted = self.world.mounted.setdefault(self.pod.pod["metadata"]["uid"], {})
             mounted |= files(self.site.view, self.pod.pod, self.spec)
-            tls_secrets = self.world.identities_shown.setdefault(self.pod.pod["metadata"]["uid"], {})
+            tls_secrets = self.world.startup_tls_secrets.setdefault(self.pod.pod["metadata"]["uid"], {})
             for name in {part.fill(serves.tls[0]) for serves in part.behaviour.serves if serves.tls}:
                 secret = self.site.view.get("Secret", self.pod.namespace, name)
                 if secret is not None:
@@ -361,7 +361,7 @@ class ContainerRun:
         if part is None:
             await clock.sleep(TASK_SECONDS if task and not self.init else SERVER_SECONDS)
             self._log("simulated: nothing runs here")
-            return _guess_exit_code(" ".join(command_of(self.spec)).strip(), task)
+            return _guess_exit_code(" ".join(get_container_command(self.spec)).strip(), task)
         if part.behaviour.waits_for and not await self._await_secrets(part):
             return 1
         await clock.sleep(part.behaviour.seconds)
@@ -385,7 +385,7 @@ class ContainerRun:
             container=self.name,
             groups=groups,
             env=environment(view, self.pod.pod, self.spec),
-            args="\n".join(command_of(self.spec)),
+            args="\n".join(get_container_command(self.spec)),
             files=files(view, self.pod.pod, self.spec),
             log=self._log,
             flush=self._flush,
@@ -403,7 +403,7 @@ class ContainerRun:
         def has_secrets() -> bool:
             return all(view.get("Secret", namespace, name) for name in secret_names)
 
-        tries = max(int(part.behaviour.patience // POLL_SECONDS), 1)
+        tries = max(int(part.behaviour.wait_timeout // POLL_SECONDS), 1)
         for _ in range(tries):
             if has_secrets():
                 self._log(f"{kind} certificates have been obtained correctly")

@@ -6,7 +6,7 @@ import copy
 
 from bevel_tui.records.objects import MutableObject, Object, Workload
 from bevel_tui.sandbox.clock import timestamp
-from bevel_tui.sandbox.workloads.api_writes import owned_by
+from bevel_tui.sandbox.workloads.api_writes import build_owner_metadata
 from bevel_tui.sandbox.workloads.controller import object_key
 from bevel_tui.sandbox.workloads.jobs import is_ready, phase
 from bevel_tui.sandbox.workloads.nodes import assigned_node
@@ -79,7 +79,11 @@ class Deployments(WorkloadController):
         selector.setdefault("matchLabels", {})["pod-template-hash"] = digest
         name = f"{owner['metadata']['name']}-{digest}"
         annotations = {REVISION: str(revision)}
-        metadata = {"labels": dict(template["metadata"]["labels"]), "annotations": annotations, **owned_by(owner)}
+        metadata = {
+            "labels": dict(template["metadata"]["labels"]),
+            "annotations": annotations,
+            **build_owner_metadata(owner),
+        }
         spec = {"replicas": wanted_replicas, "selector": selector, "template": template}
         replica_set = build_object("ReplicaSet", owner["metadata"]["namespace"], name, metadata, spec=spec)
         created_set = await self.writer.create(replica_set)

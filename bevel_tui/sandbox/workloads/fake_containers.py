@@ -26,8 +26,8 @@ from bevel_tui.reachability.protocols.http_exchange import exchange
 from bevel_tui.reachability.protocols.streams import ProbeError, Target, connected, secured
 from bevel_tui.records.objects import TOKEN_FOLDER, KubeObject, MutableObject, Pod, get_mutable
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
-from bevel_tui.sandbox.workloads.shared_state import Component, HttpAnswer, Site, World
+from bevel_tui.sandbox.workloads.service_backends import Unreachable, resolve_in_cluster
+from bevel_tui.sandbox.workloads.shared_state import Component, SimulatedHttpResponse, Site, World
 from bevel_tui.sandbox.workloads.watch_cache import build_object
 
 
@@ -245,7 +245,7 @@ class PodContext:
         """Return the component behind a Service's ``host:port``, or None if the pod cannot reach it."""
         host, _, port = address.rpartition(":")
         with suppress(Unreachable):
-            return in_cluster(self.world, self.site, host, int(port), self.namespace)
+            return resolve_in_cluster(self.world, self.site, host, int(port), self.namespace)
         return None
 
     async def connect(self, address: str, trust: bytes, error_prefix: str, default_port: int = 443) -> bytes:
@@ -259,7 +259,7 @@ class PodContext:
         port = int(port_text or default_port)
         endpoint = f"{host}:{port}"
         try:
-            backend = in_cluster(self.world, self.site, host, port)
+            backend = resolve_in_cluster(self.world, self.site, host, port)
             if backend is not None:
                 problem = backend.verify(host, trust)
                 if problem:
@@ -322,7 +322,7 @@ _TIMEOUT_SECONDS = 10.0
 
 async def request(
     context: PodContext, method: str, url: str, body: bytes = b"", *, trust: bytes | None = None
-) -> HttpAnswer:
+) -> SimulatedHttpResponse:
     """Send an HTTP request from a pod, or raise Unreachable with a real client's error message.
 
     An HTTPS server is verified against the PEM in `trust`. If `trust` is None, any certificate is accepted, like ``curl
@@ -333,7 +333,7 @@ async def request(
     host = parts.hostname or ""
     port = parts.port or (443 if secure else 80)
     path = parts.path or "/"
-    component = in_cluster(context.world, context.site, host, port, context.namespace)
+    component = resolve_in_cluster(context.world, context.site, host, port, context.namespace)
     if component is not None:
         handler = context.world.services.http.get(component.serves.protocol)
         if handler is None or component.tls != secure:
@@ -356,4 +356,4 @@ async def request(
         raise Unreachable(f"PKIX path building failed: {error.verify_message}") from None
     except ProbeError as error:
         raise Unreachable(error.words) from None
-    return HttpAnswer(response.status, response.body)
+    return SimulatedHttpResponse(response.status, response.body)

@@ -20,9 +20,9 @@ from collections.abc import Callable, Iterator
 
 from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.probe_pod.job import ROLE
-from bevel_tui.reachability.probe_pod.script import MARK, NO_ANSWER, HostQuestion
+from bevel_tui.reachability.probe_pod.script import MARK, NO_ANSWER, HostProbe
 from bevel_tui.records.objects import Object, Pod
-from bevel_tui.sandbox.workloads.service_backends import Unreachable, endpoint_pods, in_cluster, is_service_name
+from bevel_tui.sandbox.workloads.service_backends import Unreachable, endpoint_pods, is_service_name, resolve_in_cluster
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 from bevel_tui.tasks import gather_or_stop
 
@@ -38,7 +38,7 @@ def own_role(pod: Object) -> str:
 async def simulate(world: World, site: Site, spec: Object, log: Callable[[str], None]) -> int:
     """Run the checks in the container's arguments, write the script's output to `log`, and return its exit code."""
     timeout = next((float(e["value"]) for e in spec.get("env") or () if e["name"] == "PROBE_TIMEOUT"), 5.0)
-    questions = [HostQuestion.parse(argument) for argument in spec.get("args") or ()]
+    questions = [HostProbe.parse(argument) for argument in spec.get("args") or ()]
     for lines in await gather_or_stop(*(_probe_host(world, site, question, timeout) for question in questions)):
         for line in lines:
             log(f"{MARK} {line}")
@@ -46,8 +46,8 @@ async def simulate(world: World, site: Site, spec: Object, log: Callable[[str], 
     return 0
 
 
-async def _probe_host(world: World, site: Site, question: HostQuestion, timeout_seconds: float) -> list[str]:
-    faults = InsideFaults(site)
+async def _probe_host(world: World, site: Site, question: HostProbe, timeout_seconds: float) -> list[str]:
+    faults = InClusterFaults(site)
     host = question.host
     addresses = faults.names(host)
     if addresses is None:
@@ -96,7 +96,7 @@ def _check_service(world: World, site: Site, host: str, port: int, kind: str, fa
     component = None
     refusal = "timeout"
     try:
-        component = None if failure else in_cluster(world, site, host, port)
+        component = None if failure else resolve_in_cluster(world, site, host, port)
     except Unreachable as error:
         refusal = "refused" if "refused" in str(error) else "timeout"
     if kind == "tcp":
@@ -125,7 +125,7 @@ async def _read_certificate(dial_address: str, host: str) -> bytes | None:
     return der
 
 
-class InsideFaults:
+class InClusterFaults:
     """The DNS and connection faults that pods in a cluster experience, as defined in the `INSIDE` ConfigMap."""
 
     def __init__(self, site: Site) -> None:

@@ -51,7 +51,7 @@ def _list_sources(volume: Object) -> Iterator[tuple[str, str, Object]]:
                     yield kind, part[key].get("name", ""), part[key]
 
 
-def missing_volume(view: WatchCache, pod: Object) -> str | None:
+def find_mount_error(view: WatchCache, pod: Object) -> str | None:
     """Return the FailedMount message for the first volume that cannot be mounted, or None if all of them can."""
     namespace = pod["metadata"]["namespace"]
     for volume in pod["spec"].get("volumes") or ():
@@ -73,7 +73,7 @@ def missing_volume(view: WatchCache, pod: Object) -> str | None:
     return None
 
 
-def missing_environment(view: WatchCache, pod: Object, container: Object) -> str | None:
+def find_environment_error(view: WatchCache, pod: Object, container: Object) -> str | None:
     """Return the CreateContainerConfigError message for a container's environment, or None if it can be resolved."""
     namespace = pod["metadata"]["namespace"]
     for source in container.get("envFrom") or ():
@@ -159,12 +159,12 @@ def files(view: WatchCache, pod: Object, container: Object) -> dict[str, bytes]:
     return files_by_path
 
 
-def command_of(container: Object) -> list[str]:
+def get_container_command(container: Object) -> list[str]:
     """Return a container's command followed by its arguments."""
     return [*(container.get("command") or ()), *(container.get("args") or ())]
 
 
-def script_of(pod: Object) -> str:
+def get_pod_script(pod: Object) -> str:
     """Return the arguments of all of a pod's containers as a single string."""
     return "\n".join(str(argument) for c in pod["spec"].get("containers") or () for argument in c.get("args") or ())
 
@@ -188,7 +188,7 @@ def claim_names(pod: Object) -> list[str]:
     ]
 
 
-def held_elsewhere(view: WatchCache, pod: Object) -> str:
+def find_multi_attach_error(view: WatchCache, pod: Object) -> str:
     """Return a Multi-Attach error if one of the pod's single-node volumes is in use on another node.
 
     Otherwise, return an empty string.

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.objects import MutableObject, Object, Workload
-from bevel_tui.sandbox.workloads.api_writes import controlled_by, owned_by
+from bevel_tui.sandbox.workloads.api_writes import build_owner_metadata, get_controller_reference
 from bevel_tui.sandbox.workloads.controller import Controller, Key, object_key
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 from bevel_tui.sandbox.workloads.watch_cache import build_object
@@ -34,7 +34,7 @@ class WorkloadController(Controller):
         self.view.listen(["ServiceAccount"], self._queue_neighbours)
 
     def _queue_owner(self, _change: str, _kind: str, dependent: MutableObject) -> None:
-        owner = controlled_by(dependent)
+        owner = get_controller_reference(dependent)
         if owner and owner["kind"] == self.kind:
             self._add((dependent["metadata"]["namespace"], owner["name"]))
 
@@ -55,7 +55,11 @@ class WorkloadController(Controller):
     def _list_dependents(self, owner: Object) -> list[MutableObject]:
         meta = owner["metadata"]
         candidates = self.view.all(self.dependent, meta["namespace"])
-        return [obj for obj in candidates if (reference := controlled_by(obj)) and reference["uid"] == meta["uid"]]
+        return [
+            obj
+            for obj in candidates
+            if (reference := get_controller_reference(obj)) and reference["uid"] == meta["uid"]
+        ]
 
     async def _write_status(self, owner: Object, status: Object) -> None:
         await self.writer.status(owner, {"observedGeneration": owner["metadata"].get("generation", 1), **status})
@@ -77,7 +81,7 @@ class WorkloadController(Controller):
         metadata = {
             "labels": {**template.labels, **labels},
             "annotations": dict(template.annotations),
-            **owned_by(owner),
+            **build_owner_metadata(owner),
         }
         try:
             if self.view.get("ServiceAccount", namespace, account) is None:

@@ -15,7 +15,7 @@ from bevel_tui.sandbox.workloads.containers import ContainerRun
 from bevel_tui.sandbox.workloads.deployments import build_condition
 from bevel_tui.sandbox.workloads.jobs import phase
 from bevel_tui.sandbox.workloads.nodes import find_node
-from bevel_tui.sandbox.workloads.pod_requirements import held_elsewhere, missing_volume
+from bevel_tui.sandbox.workloads.pod_requirements import find_mount_error, find_multi_attach_error
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 from bevel_tui.tasks import gather_or_stop, stop_tasks
 
@@ -51,7 +51,7 @@ class Kubelet:
         if change == "DELETED":
             self.world.mounted.pop(uid, None)
             self.world.ready_since.pop(uid, None)
-            self.world.identities_shown.pop(uid, None)
+            self.world.startup_tls_secrets.pop(uid, None)
             if task is not None:
                 self.world.running.pop((self.site.name, pod["metadata"]["namespace"], pod["metadata"]["name"]), None)
             if task is not None and task.get_name() == "stop":
@@ -201,9 +201,9 @@ class PodRun:
             await self.world.clock.sleep(RETRY_SECONDS if effect.reason == "FailedCreatePodSandBox" else delay)
             delay = min(delay * 2, MOUNT_LIMIT)
         # A single-node volume may still be in use on another node [kubernetes: attachdetach/reconciler].
-        async for problem in view.follow_problem(["Pod"], lambda: held_elsewhere(view, self.pod)):
+        async for problem in view.follow_problem(["Pod"], lambda: find_multi_attach_error(view, self.pod)):
             self.event("Warning", "FailedAttachVolume", problem, "attachdetach-controller")
-        async for problem in view.follow_problem(["ConfigMap", "Secret"], lambda: missing_volume(view, self.pod)):
+        async for problem in view.follow_problem(["ConfigMap", "Secret"], lambda: find_mount_error(view, self.pod)):
             self.event("Warning", "FailedMount", problem)
 
     async def _run_containers(self) -> None:

@@ -34,7 +34,7 @@ def endpoint_pods(site: Site, service: Object) -> list[Object]:
     return ready_pods
 
 
-def component_behind(world: World, site: Site, namespace: str, name: str, port: int | str) -> Component:
+def find_service_component(world: World, site: Site, namespace: str, name: str, port: int | str) -> Component:
     """Return the component behind a Service port, or raise Unreachable."""
     service = site.view.get("Service", namespace, name)
     if service is None:
@@ -46,13 +46,13 @@ def component_behind(world: World, site: Site, namespace: str, name: str, port: 
         )
     for pod in endpoint_pods(site, service):
         number = target_port(entry, pod)
-        component = None if number is None else of_pod(world, site, pod, number)
+        component = None if number is None else find_pod_component(world, site, pod, number)
         if component is not None:
             return component
     raise Unreachable("connect: connection refused")
 
 
-def of_pod(world: World, site: Site, pod: Object, port: int) -> Component | None:
+def find_pod_component(world: World, site: Site, pod: Object, port: int) -> Component | None:
     """Return the component that listens on a pod's port, or None if there is none."""
     kind, workload = workload_of(site.view, pod)
     is_known_chart = False
@@ -79,7 +79,7 @@ def _build_component(
         return Component(site, pod, serves)
     name, certificate, key = serves.tls
     # A server reads its certificate only at startup.
-    data = world.identities_shown.get(str(pod["metadata"].get("uid")), {}).get(part.fill(name))
+    data = world.startup_tls_secrets.get(str(pod["metadata"].get("uid")), {}).get(part.fill(name))
     if data is None:
         data = dict(site.view.read("Secret", pod["metadata"]["namespace"], part.fill(name)).data)
     pair = (base64.b64decode(data[field]) if field in data else None for field in (certificate, key))
@@ -105,7 +105,7 @@ def is_service_name(site: Site, host: str) -> bool:
     return host.count(".") == 1 and site.view.get("Namespace", None, host.partition(".")[2]) is not None
 
 
-def in_cluster(world: World, site: Site, host: str, port: int, namespace: str = "default") -> Component | None:
+def resolve_in_cluster(world: World, site: Site, host: str, port: int, namespace: str = "default") -> Component | None:
     """Return the component behind an in-cluster hostname, or None if the hostname is external.
 
     Raise Unreachable if the hostname does not resolve or the connection fails.
@@ -116,9 +116,9 @@ def in_cluster(world: World, site: Site, host: str, port: int, namespace: str = 
         return None
     service, service_namespace, pod = split_service(host, namespace)
     if pod is None:
-        return component_behind(world, site, service_namespace, service, port)
+        return find_service_component(world, site, service_namespace, service, port)
     pod_object = site.view.get("Pod", service_namespace, pod)
-    component = of_pod(world, site, pod_object, port) if pod_object and is_ready(pod_object) else None
+    component = find_pod_component(world, site, pod_object, port) if pod_object and is_ready(pod_object) else None
     if component is None:
         raise Unreachable("no such host" if pod_object is None else "connect: connection refused")
     return component

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from bevel_tui.records.objects import JsonView, KubeService, MutableObject, Object, Pod
 from bevel_tui.records.text import address_names
-from bevel_tui.sandbox.workloads.api_writes import owned_by
+from bevel_tui.sandbox.workloads.api_writes import build_owner_metadata
 from bevel_tui.sandbox.workloads.controller import Controller, Key, object_key
 from bevel_tui.sandbox.workloads.jobs import is_ready, phase
 from bevel_tui.sandbox.workloads.shared_state import Site, World
@@ -115,7 +115,7 @@ class Endpoints(Controller):
                 "kubernetes.io/service-name": name,
                 "endpointslice.kubernetes.io/managed-by": "endpointslice-controller.k8s.io",
             }
-            metadata = {"labels": labels, **owned_by(service)}
+            metadata = {"labels": labels, **build_owner_metadata(service)}
             new_slice = build_object("EndpointSlice", namespace, slice_name, metadata, addressType="IPv4")
             if await self.writer.create(new_slice | body):
                 return
@@ -135,7 +135,9 @@ class Endpoints(Controller):
         subset = {key: value for key, value in lists.items() if value}
         subsets = [{**subset, "ports": ports}] if subset and ports else []
         if await self.writer.patch("Endpoints", namespace, name, {"subsets": subsets}) is None:
-            await self.writer.create(build_object("Endpoints", namespace, name, owned_by(service), subsets=subsets))
+            await self.writer.create(
+                build_object("Endpoints", namespace, name, build_owner_metadata(service), subsets=subsets)
+            )
 
 
 def _build_target_reference(pod: Object) -> dict[str, object]:
@@ -162,7 +164,7 @@ class LoadBalancers(Controller):
         service = self.view.get("Service", *key)
         if service is None or service["spec"].get("type") != "LoadBalancer" or balancer_addresses(service):
             return
-        if self.world.active_faults.has_no_balancer(self.site.name):
+        if self.world.active_faults.is_load_balancer_disabled(self.site.name):
             return
         uid = service["metadata"]["uid"]
         if uid not in self._due:

@@ -103,7 +103,7 @@ class Component:
 
 
 @dataclass(frozen=True, slots=True)
-class HttpAnswer:
+class SimulatedHttpResponse:
     """An HTTP response. `seconds` is the simulated time that the component takes to produce it."""
 
     status: int
@@ -117,13 +117,13 @@ class HttpAnswer:
         return self.body.decode(errors="replace")
 
 
-def answer_json(document: object, status: int = 200, seconds: float = 0.0) -> HttpAnswer:
+def build_json_response(document: object, status: int = 200, seconds: float = 0.0) -> SimulatedHttpResponse:
     """Build an HTTP response with a JSON body."""
-    return HttpAnswer(status, json.dumps(document).encode(), "application/json", seconds)
+    return SimulatedHttpResponse(status, json.dumps(document).encode(), "application/json", seconds)
 
 
 #: An HTTP handler, called with (world, component, method, path, body).
-Answer = Callable[["World", Component, str, str, bytes], HttpAnswer]
+Answer = Callable[["World", Component, str, str, bytes], SimulatedHttpResponse]
 
 #: A handler that serves a raw connection until it is closed.
 Connected = Callable[["World", Component, asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
@@ -194,7 +194,7 @@ class World:
     #: The time (`clock.now`) at which a server container became ready, by pod UID.
     ready_since: dict[str, float] = field(default_factory=dict)
     #: The `data` of a server container's certificate Secrets at startup, by pod UID and then by Secret name.
-    identities_shown: dict[str, dict[str, dict[str, str]]] = field(default_factory=dict)
+    startup_tls_secrets: dict[str, dict[str, dict[str, str]]] = field(default_factory=dict)
     #: The simulated containers, by cluster, namespace and pod.
     running: dict[tuple[str, str, str], Sequence[RunningContainer]] = field(default_factory=dict)
     #: How many days old ledger certificates already are when a deployment creates them.

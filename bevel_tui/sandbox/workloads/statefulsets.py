@@ -6,7 +6,7 @@ Pods are created in order unless the pod management policy is Parallel.
 from __future__ import annotations
 
 from bevel_tui.records.objects import MutableObject, Object, Pod, Workload
-from bevel_tui.sandbox.workloads.api_writes import owned_by
+from bevel_tui.sandbox.workloads.api_writes import build_owner_metadata
 from bevel_tui.sandbox.workloads.controller import object_key
 from bevel_tui.sandbox.workloads.jobs import is_ready, phase
 from bevel_tui.sandbox.workloads.pod_templates import WorkloadController, template_hash
@@ -66,7 +66,7 @@ class StatefulSets(WorkloadController):
         for number in range(owner["spec"].get("replicas", 1)):
             pod = self.view.get("Pod", namespace, f"{name}-{number}")
             if pod is not None and not pod["metadata"].get("ownerReferences"):
-                await self.writer.update(pod, metadata=owned_by(owner))
+                await self.writer.update(pod, metadata=build_owner_metadata(owner))
 
     def _find_pods(self, owner: MutableObject) -> dict[int, MutableObject]:
         pods = {pod["metadata"]["name"].rpartition("-")[2]: pod for pod in self._list_dependents(owner)}

@@ -11,7 +11,7 @@ from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource, is_fix
-from bevel_tui.ui.widgets.dialog import CLOSE, NOT_NOW, DialogButton, ask_minutes, offer_answers, show_waiting
+from bevel_tui.ui.widgets.dialog import CLOSE, NOT_NOW, DialogButton, ask_minutes, show_choice_dialog, show_waiting
 from bevel_tui.views.dashboard.network_list import RENEWABLE
 from bevel_tui.views.own_preset import read_verb, shorten_command
 from bevel_tui.views.state_labels import clean
@@ -33,7 +33,7 @@ A headless run stops at its time limit. To resume it with a longer limit, run:
   bevel-tui deploy --preset FILE --timeout 2h"""
 
 
-def name_action(action: Action, *others: Action) -> str:
+def format_action_label(action: Action, *others: Action) -> str:
     """Return a label such as ``Restart the pod: peer0-0`` for one or more actions of the same kind."""
     is_whole_network = action.kind == "retry-release" and action.namespace is None
     # A button is one line high, so a longer name would not be displayed at all.
@@ -69,8 +69,8 @@ def confirm_fixes(screen: Screen[None], source: SnapshotSource, actions: Sequenc
     def start() -> None:
         screen.run_worker(_run_actions(screen, source, actions), name=actions[0].kind)
 
-    title = f"{name_action(*actions)}?"
-    offer_answers(screen.app, title, text, NOT_NOW, DialogButton("d", "Do it", start, danger=True))
+    title = f"{format_action_label(*actions)}?"
+    show_choice_dialog(screen.app, title, text, NOT_NOW, DialogButton("d", "Do it", start, danger=True))
 
 
 async def _run_actions(screen: Screen[None], source: SnapshotSource, actions: Sequence[Action]) -> None:
@@ -95,10 +95,12 @@ def offer_actions(screen: Screen[None], source: SnapshotSource, about: Subject) 
     if len(actions) == 1 and not advice:
         confirm(actions[0])
     elif actions:
-        answers = (DialogButton(str(n), name_action(each), partial(confirm, each)) for n, each in enumerate(actions, 1))
-        offer_answers(screen.app, "Choose an action", advice or "You will be asked to confirm.", *answers)
+        answers = (
+            DialogButton(str(n), format_action_label(each), partial(confirm, each)) for n, each in enumerate(actions, 1)
+        )
+        show_choice_dialog(screen.app, "Choose an action", advice or "You will be asked to confirm.", *answers)
     elif advice:
-        offer_answers(screen.app, "Another tool manages this release", advice, CLOSE)
+        show_choice_dialog(screen.app, "Another tool manages this release", advice, CLOSE)
     elif isinstance(about, Finding):
         screen.notify("bevel-tui cannot apply this fix for you.")
     else:
@@ -139,7 +141,7 @@ def _confirm_action(screen: Screen[None], source: SnapshotSource, action: Action
     command = shorten_command(action.command)
     if command:
         text += "\n\nEquivalent command:\n  " + clean(command)
-    offer_answers(screen.app, clean(action.title), text, NOT_NOW, DialogButton("d", "Do it", start, danger=True))
+    show_choice_dialog(screen.app, clean(action.title), text, NOT_NOW, DialogButton("d", "Do it", start, danger=True))
 
 
 def extend_run(screen: Screen[None], source: SnapshotSource, runs: Sequence[Session]) -> None:
@@ -149,7 +151,7 @@ def extend_run(screen: Screen[None], source: SnapshotSource, runs: Sequence[Sess
         return
     run = next((run for run in reversed(runs) if run.running and run.view.finished is None), None)
     if run is None:
-        offer_answers(screen.app, "More time", _NO_ACTIVE_RUN, CLOSE)
+        show_choice_dialog(screen.app, "More time", _NO_ACTIVE_RUN, CLOSE)
         return
 
     def extend(minutes: int) -> None:

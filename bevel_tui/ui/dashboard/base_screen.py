@@ -150,7 +150,7 @@ class SourceScreen(BaseScreen):
         """Open the copy dialog with the cluster's DNS records in each provider's format, followed by `texts`."""
         records: list[tuple[str, str]] = []
         with notify_errors(self.app), show_waiting(self.app, "Reading the DNS records..."):
-            records = list_record_texts(await self.source.read_open_domains(finding.cluster))
+            records = list_record_texts(await self.source.read_unready_domains(finding.cluster))
         if self.is_current:
             self.app.push_screen(CopyDialog(*records, *texts))
 

@@ -17,7 +17,7 @@ from bevel_tui.ui.dashboard.base_screen import COPY, INSPECT, SourceScreen, subj
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.finding_groups import describe_cause, group_by_cause, list_consequences, name_places
+from bevel_tui.views.finding_groups import describe_cause, describe_locations, group_by_cause, list_consequences
 from bevel_tui.views.finding_subject import name_cause, name_subject
 from bevel_tui.views.objects import ScreenSubject
 from bevel_tui.views.problems import draw_problem
@@ -97,7 +97,7 @@ def _draw_finding(finding: Finding, diagnosis: Diagnosis, canvas: Canvas, *, res
         for cause in diagnosis.chain(finding)[1:]
     ]
     groups = group_by_cause(list(list_consequences(diagnosis, finding)))
-    consequences = [f"{name_cause(group[0])}: {name_places(group)}" for group in groups]
+    consequences = [f"{name_cause(group[0])}: {describe_locations(group)}" for group in groups]
     lines += _draw_list("Caused by", causes, canvas) + _draw_list("Consequences", consequences, canvas)
     entry = BY_CODE.get(finding.code)
     if entry is not None:

@@ -15,7 +15,7 @@ from textual.binding import BindingType
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.ui.dashboard.base_screen import OPEN
 from bevel_tui.ui.widgets.outline import Outline, OutlineBranch
-from bevel_tui.views.finding_groups import group_by_cause, name_places
+from bevel_tui.views.finding_groups import describe_locations, group_by_cause
 from bevel_tui.views.finding_subject import name_cause
 from bevel_tui.views.state_labels import draw_sign
 
@@ -65,7 +65,7 @@ def _make_branches(
     diagnosis: Diagnosis, groups: Sequence[Sequence[Finding]], room: int
 ) -> list[OutlineBranch[Finding]]:
     cause_width = max((cell_len(name_cause(group[0])) for group in groups), default=0)
-    place_width = max((cell_len(name_places(group)) for group in groups), default=0)
+    place_width = max((cell_len(describe_locations(group)) for group in groups), default=0)
 
     def make_branch(group: Sequence[Finding], depth: int = 0) -> OutlineBranch[Finding]:
         first = group[0]
@@ -87,7 +87,7 @@ def finding_label(group: Sequence[Finding], widths: tuple[int, int] = (0, 0), ro
     label = Text.assemble(
         draw_sign(first.severity),
         (cause, "bold" if first.severity == "error" else ""),
-        f"  {name_places(group).ljust(min(widths[1], _PLACE_WIDTH))}",
+        f"  {describe_locations(group).ljust(min(widths[1], _PLACE_WIDTH))}",
         no_wrap=True,
     )
     if label.cell_len + len(first.code) + 2 <= room:

@@ -18,7 +18,7 @@ from textual.widgets import Static
 
 from bevel_tui.records.findings import Finding
 from bevel_tui.ui.base import BaseScreen
-from bevel_tui.ui.dashboard.action_dialog import find_managed_verb, list_common_fixes, name_action
+from bevel_tui.ui.dashboard.action_dialog import find_managed_verb, format_action_label, list_common_fixes
 from bevel_tui.ui.dashboard.finding_tree import Findings
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource, is_fix
 from bevel_tui.ui.help import with_help
@@ -67,7 +67,7 @@ class FindingsTab(Vertical):
 
 
 def _get_key(widget: Widget, action: str) -> str:
-    return cast("BaseScreen", widget.screen).name_key(action)
+    return cast("BaseScreen", widget.screen).get_key_label(action)
 
 
 def draw_cause(widget: Widget, source: SnapshotSource, group: Sequence[Finding], canvas: Canvas) -> list[Line]:
@@ -97,9 +97,9 @@ def _suggest_action(source: SnapshotSource, group: Sequence[Finding]) -> tuple[s
         return "act", verb.capitalize()
     fixes = list_common_fixes(source, group)
     if len(fixes) > 1:
-        return "act", name_action(*fixes)
+        return "act", format_action_label(*fixes)
     first = next(iter(source.actions(finding)), None)
-    return ("act", name_action(first)) if first is not None and is_fix(first, finding) else ("", "")
+    return ("act", format_action_label(first)) if first is not None and is_fix(first, finding) else ("", "")
 
 
 def _explain_no_findings(source: SnapshotSource, menu_key: str) -> str:

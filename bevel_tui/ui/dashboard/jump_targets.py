@@ -12,7 +12,7 @@ from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.kind_screen import KindScreen
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS, ObjectScreen
-from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
+from bevel_tui.ui.dashboard.organization_screen import OrganizationScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource, Tab
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.views.objects import ScreenSubject
@@ -61,7 +61,7 @@ def list_places(app: App[int], source: SnapshotSource) -> Iterator[PaletteComman
     for here in (row.place for cluster in source.overview.clusters for row in cluster.organizations):
         name, kind = (here.organization, "organization") if here.organization else ("gateway", "shared parts")
         words = f"{kind} in {', '.join(here.namespaces)}"
-        yield place(f"{name} in {here.cluster}", words, partial(PlaceScreen, source, here))
+        yield place(f"{name} in {here.cluster}", words, partial(OrganizationScreen, source, here))
     for finding in source.diagnosis.roots:
         yield place(f"{finding.code}: {finding.cause}", "finding", partial(FindingScreen, source, finding))
     subjects = _list_objects(source.snapshot)

@@ -232,7 +232,9 @@ class LedgerScreen(BaseScreen):
         """Prompt for a block number or a hash, using the filter text as the default."""
         question = DialogQuestion("Block number, or hash of a block or transaction", self.query_one(RowTable).pattern)
         text = "Older entries that are not listed are fetched from the nodes."
-        dialog = QuestionDialog("Find", text, [question], verb="Find", find_fault=require("Enter a number or a hash."))
+        dialog = QuestionDialog(
+            "Find", text, [question], verb="Find", find_input_error=require("Enter a number or a hash.")
+        )
         show_dialog(self.app, dialog, lambda answers: self._open_entry(answers[0]))
 
     def on_filter_line_unmatched(self, event: FilterLine.Unmatched) -> None:

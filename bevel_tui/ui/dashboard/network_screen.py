@@ -14,7 +14,7 @@ from bevel_tui.ui.dashboard.base_screen import SourceScreen
 from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
-from bevel_tui.ui.widgets.dialog import NOT_NOW, DialogButton, notify_errors, offer_answers
+from bevel_tui.ui.widgets.dialog import NOT_NOW, DialogButton, notify_errors, show_choice_dialog
 from bevel_tui.views.checks import is_closable
 from bevel_tui.views.one_network import find_network_name
 from bevel_tui.views.report.assistant_text import write_prompt
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 class NetworkScreen(SourceScreen):
-    """A screen with a selected network. Subclasses bind keys to the actions and implement `name_selected_network`."""
+    """A screen with a selected network. Subclasses bind keys to the actions and implement `get_selected_network_name`."""
 
     def __init__(self, source: SnapshotSource, tools: CliCallbacks | None) -> None:
         super().__init__(source)
@@ -33,7 +33,7 @@ class NetworkScreen(SourceScreen):
         self._setup = tools.setup if tools is not None else None
         source.manage = self._manage_place if self._setup is not None else None
 
-    def name_selected_network(self) -> str:
+    def get_selected_network_name(self) -> str:
         """Return the name of the selected network, or an empty string if there is no network."""
         raise NotImplementedError
 
@@ -64,10 +64,10 @@ class NetworkScreen(SourceScreen):
                 self.app.push_screen(CopyDialog(("Prompt", write_prompt(snapshot, diagnosis, secret_values))))
 
     def action_menu(self) -> None:
-        name = self.name_selected_network()
+        name = self.get_selected_network_name()
         snapshot = self.source.snapshot
         if snapshot is not None and (actions := self._make_actions(name)) is not None:
-            actions.offer_menu(self.source.states[name], can_close=is_closable(snapshot.checks))
+            actions.show_menu(self.source.states[name], can_close=is_closable(snapshot.checks))
 
     def action_manage(self, verb: str, name: str | None = None) -> None:
         """Start an action on the network called `name`, or on the selected network by default."""
@@ -88,7 +88,7 @@ class NetworkScreen(SourceScreen):
             self.action_manage(verb, find_network_name(self.source.snapshot, cluster, namespace))
 
     def _find_network(self, name: str | None = None) -> Network | None:
-        network = self.source.network(name or self.name_selected_network())
+        network = self.source.network(name or self.get_selected_network_name())
         if network is None:
             self.notify("Cannot read this network's inventory.", severity="warning")
         return network
@@ -100,7 +100,7 @@ class NetworkScreen(SourceScreen):
         elif self._tools is not None and (network := self._find_network()) is not None:
             text = f"This starts a short-lived pod in each cluster that hosts network {clean(network.name)}."
             test = DialogButton("t", "Test", partial(self._test_paths, self._tools, network))
-            offer_answers(self.app, "Test the connections between the clusters?", text, NOT_NOW, test)
+            show_choice_dialog(self.app, "Test the connections between the clusters?", text, NOT_NOW, test)
 
     @work(group="paths", exclusive=True, description="paths")
     async def _test_paths(self, tools: CliCallbacks, network: Network) -> None:

@@ -27,7 +27,7 @@ from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
 from bevel_tui.ui.yaml_text import yaml_lines
 from bevel_tui.views.objects import ScreenSubject, describe_object, find_containers
-from bevel_tui.views.report.kept_logs import find_recorded
+from bevel_tui.views.report.recorded_logs import find_recorded
 from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas, wrap
 from bevel_tui.views.time_formats import time_of_day

@@ -28,7 +28,7 @@ _WORKLOADS = ("StatefulSet", "Deployment", "DaemonSet", "Job", "Pod")
 _RANKS = {kind: rank for rank, kind in enumerate(_WORKLOADS)}
 
 
-class PlaceScreen(SourceScreen):
+class OrganizationScreen(SourceScreen):
     """Shows a tree of releases and their objects. Enter opens the selected object."""
 
     heading = "Organization"

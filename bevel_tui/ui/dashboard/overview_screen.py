@@ -31,7 +31,7 @@ from bevel_tui.ui.dashboard.findings_tab import FindingsTab
 from bevel_tui.ui.dashboard.network_screen import NetworkScreen
 from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
-from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
+from bevel_tui.ui.dashboard.organization_screen import OrganizationScreen
 from bevel_tui.ui.dashboard.overview_tabs import TABS, OverviewTabs
 from bevel_tui.ui.dashboard.snapshot_source import Retry, SnapshotSource
 from bevel_tui.ui.deployment.check_screen import CheckScreen
@@ -143,7 +143,7 @@ class DashboardScreen(NetworkScreen):
             self._footer_state = (has_findings, self.source.states)
             self.refresh_bindings()
         wanted = "nodes" if nodes and not has_findings else "findings"
-        self._tabs.propose_tab(wanted, takes_focus=not isinstance(self.focused, NetworkMap | Input))
+        self._tabs.auto_select_tab(wanted, takes_focus=not isinstance(self.focused, NetworkMap | Input))
 
     def _draw_network(self, snapshot: Snapshot) -> None:
         height = self.app.size.height
@@ -159,7 +159,7 @@ class DashboardScreen(NetworkScreen):
     def _show_states(self, snapshot: Snapshot, nodes: list[NodeRow]) -> None:
         canvas = Canvas(self.app.size.width - 2)
         box = self.query_one("#ledgers", Lines)
-        lines = draw_states(self.source.states, nodes, canvas, menu_key=self.name_key("menu"))
+        lines = draw_states(self.source.states, nodes, canvas, menu_key=self.get_key_label("menu"))
         lines += draw_notes(snapshot, self.source.diagnosis, canvas) if self.source.has_nodes else []
         box.styles.height = min(len(lines), self.app.size.height // 3)
         box.show(lines)
@@ -233,7 +233,7 @@ class DashboardScreen(NetworkScreen):
         target = self._read_selection().target
         return target if isinstance(target, Finding) else None
 
-    def name_selected_network(self) -> str:
+    def get_selected_network_name(self) -> str:
         """Return the name of the selected row's network, falling back to the first network."""
         row = self._find_selected_row()
         if isinstance(row, ClusterRow) and row.organizations:
@@ -266,7 +266,7 @@ class DashboardScreen(NetworkScreen):
         if isinstance(row, ClusterRow) and row.organizations:
             row = next((own for own in row.organizations if namespace in own.place.namespaces), row.organizations[-1])
         if isinstance(row, OrganizationRow):
-            self.app.push_screen(PlaceScreen(self.source, row.place))
+            self.app.push_screen(OrganizationScreen(self.source, row.place))
 
     def on_data_table_row_selected(self) -> None:
         """Open the details of the selected row. For an unhealthy node, open the finding that explains the problem."""

@@ -93,7 +93,7 @@ class OverviewTabs(TabbedBox):
         self._is_chosen = True
         self._open_tab(name, takes_focus=True)
 
-    def propose_tab(self, name: str, *, takes_focus: bool) -> None:
+    def auto_select_tab(self, name: str, *, takes_focus: bool) -> None:
         """Switch to a tab automatically, unless the user has already chosen one."""
         wanted = self.current if self._is_chosen else name
         if wanted != self.current or self.screen.focused is None:

@@ -35,7 +35,7 @@ from bevel_tui.views import objects
 from bevel_tui.views.dashboard.changes import ChangeEntry, list_changes
 from bevel_tui.views.dashboard.pod_usage import UsageHistory
 from bevel_tui.views.local_findings import adapt_findings
-from bevel_tui.views.network_state import NetworkState, judge_networks, list_unfinished
+from bevel_tui.views.network_state import NetworkState, evaluate_networks, list_unfinished
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview, overview
 from bevel_tui.views.own_preset import read_verb, use_own_preset
@@ -212,7 +212,7 @@ class SnapshotSource:
             self._checked_at = self._clock()
         self.snapshot = snapshot
         self.diagnosis = diagnosis
-        self.states = judge_networks(snapshot, diagnosis, is_asking=self._is_probing, seen=self._seen)
+        self.states = evaluate_networks(snapshot, diagnosis, is_asking=self._is_probing, seen=self._seen)
         self.overview = overview(snapshot, diagnosis, unfinished=list_unfinished(self.states))
         self._seen.update(name for name, state in self.states.items() if state.name != "absent")
         self.revision += 1
@@ -233,7 +233,7 @@ class SnapshotSource:
         networks = self.watch.networks() if self.watch is not None else ()
         return next((network for network in networks if network.name == name), None)
 
-    async def read_open_domains(self, cluster: str) -> list[DomainState]:
+    async def read_unready_domains(self, cluster: str) -> list[DomainState]:
         """Return a cluster's domains whose DNS records are missing or wrong.
 
         Raise BevelError if they cannot be read.

@@ -49,7 +49,7 @@ class TransactionPanel(Lines):
         placeholder = "leave empty for a test that changes no data"
         text = _describe_contracts(known)
         question = DialogQuestion("Contract, function and arguments", self._typed, placeholder)
-        dialog = QuestionDialog("Send a transaction", text, [question], verb="Send", find_fault=_validate_call)
+        dialog = QuestionDialog("Send a transaction", text, [question], verb="Send", find_input_error=_validate_call)
         answers = await self.app.push_screen_wait(dialog)
         if answers is None:
             return

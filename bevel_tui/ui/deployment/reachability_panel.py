@@ -143,7 +143,7 @@ class ReachabilityPanel(Lines):
         return self.content_region.height >= _MIN_TALL_HEIGHT
 
     def _has_failure(self, origin: str) -> bool:
-        return host_table.judge_origin(self.rows_by_origin[origin]) == "failed"
+        return host_table.evaluate_origin(self.rows_by_origin[origin]) == "failed"
 
     # ------------------------------------------------------------ drawing
 

@@ -23,10 +23,10 @@ from bevel_tui.views.deployment.run_panels import ledger_line
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.endpoint_commands import call, draw_connection_help
-from bevel_tui.views.host_table import draw_paths, state_answer
+from bevel_tui.views.host_table import draw_paths, summarize_reachability
 from bevel_tui.views.problems import draw_problem
 from bevel_tui.views.run_parts import DONE
-from bevel_tui.views.state import RunView
+from bevel_tui.views.run_state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas, draw_headline, wrap
 
@@ -118,7 +118,7 @@ class ReachScreen(BaseScreen):
         canvas = Canvas(max(20, self.app.size.width - 2))
         rows_by_origin = self.query_one(ReachabilityPanel).rows_by_origin
         line = ledger(view.checks)
-        state, sentence = state_answer(rows_by_origin, is_running=view.finished is None)
+        state, sentence = summarize_reachability(rows_by_origin, is_running=view.finished is None)
         badge = _BADGES.get(state, "")
         if state == "failed" and line is not None:
             state, badge = _FAULT_BADGES.get(line.facts.get("answer", ""), (state, badge))
@@ -161,7 +161,7 @@ class ReachScreen(BaseScreen):
         self.app.push_screen(CheckScreen(*ordered(self._checked.view.checks), title="All checks"))
 
     def action_recheck(self) -> None:
-        self._checked = self.session.checked_again()
+        self._checked = self.session.rerun_checks()
         get_host(self.app).sessions.append(self._checked)
         self.redraw()
 

@@ -28,7 +28,7 @@ from bevel_tui.ui.deployment.session import Deployment, Session, get_host
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
-from bevel_tui.ui.widgets.dialog import DialogButton, ask_minutes, notify_errors, offer_answers
+from bevel_tui.ui.widgets.dialog import DialogButton, ask_minutes, notify_errors, show_choice_dialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.widgets.tabs import TabbedLines, TabChosen
@@ -37,7 +37,7 @@ from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_outline import list_activity
 from bevel_tui.views.deployment.run_problems import list_open_domains, write_sandbox_update
 from bevel_tui.views.deployment.run_progress import draw_past_result, draw_progress
-from bevel_tui.views.deployment.run_topics import name_place
+from bevel_tui.views.deployment.run_topics import qualify_step_name
 from bevel_tui.views.endpoint_commands import call
 from bevel_tui.views.problems import format_problem
 from bevel_tui.views.run_parts import BAD, StepView
@@ -230,7 +230,7 @@ class DeployScreen(BaseScreen):
                 templates["copy"] = "Press {} for a command that sets the records in the sandbox."
         if view.finished is not None and view.finished.outcome not in ("ok", "unreachable") and self._from_wizard:
             templates["back"] = "To resume, press {} and deploy again."
-        hints = [text.format(key) for action, text in templates.items() if (key := self.name_key(action))]
+        hints = [text.format(key) for action, text in templates.items() if (key := self.get_key_label(action))]
         with_help(self.query_one(NetworkMap), f"{''.join(hints[:1])}\n\n{NetworkMap.help_text}")
         self._show_hint(self.focused)
 
@@ -242,7 +242,7 @@ class DeployScreen(BaseScreen):
         canvas = Canvas(
             width, 0 if self._shows_steps else self.app.size.height - 12
         )  # a height of 0 omits the evidence
-        problems = run_problems.draw_needs(view, canvas, get_host(self.app).clock())
+        problems = run_problems.draw_action_items(view, canvas, get_host(self.app).clock())
         result = run_panels.draw_result(view, canvas, example=self._build_example_call())
         is_deployed = view.finished is not None and view.finished.outcome == "ok"
         lines = [*result, *problems] if is_deployed else [*problems, *result]
@@ -317,7 +317,7 @@ class DeployScreen(BaseScreen):
         tab = self._tab if self._tab in _TABS else "step"
         detail.show_tabs(("State", "Events", "Logs"), _TABS.index(tab))
         first_crumb = crumbs[0] if crumbs else ""
-        detail.border_subtitle = clean(name_place(step) if step is not None else first_crumb)
+        detail.border_subtitle = clean(qualify_step_name(step) if step is not None else first_crumb)
         lines = self._detail_lines(step, tab, Canvas(detail.room, detail.content_region.height))
         detail.show(lines, (row and row.key, tab), tail=tab != "step")
         self.session.control.watched = step.id if step is not None and tab == "logs" else None
@@ -399,7 +399,7 @@ class DeployScreen(BaseScreen):
             steps = [selected]
         for step in steps:
             self.session.control.retry(step.id)
-        self.notify(clean(f"Retrying {join_names(map(name_place, steps))}."))
+        self.notify(clean(f"Retrying {join_names(map(qualify_step_name, steps))}."))
 
     def action_extend(self) -> None:
         step = self._selected_step()
@@ -435,7 +435,7 @@ class DeployScreen(BaseScreen):
         elif view.held:
             answers.insert(0, DialogButton("e", "End the run and mark it as failed", control.finish))
         now = DialogButton("n", "Stop within two seconds, without waiting for steps", stop_now, danger=True)
-        offer_answers(self.app, "Cancel the run?", text, *answers, now, until=self.session.ended)
+        show_choice_dialog(self.app, "Cancel the run?", text, *answers, now, until=self.session.ended)
 
     # ------------------------------------------------------------ copying
 
@@ -482,7 +482,7 @@ class DeployScreen(BaseScreen):
 
     def action_send(self) -> None:
         """Open the ledger screen and prompt for a transaction to send."""
-        get_host(self.app).offer_transaction(self.session)
+        get_host(self.app).prompt_for_transaction(self.session)
 
     def action_reach(self) -> None:
         """Open the reachability screen."""

@@ -30,7 +30,7 @@ from bevel_tui.views.deployment.preparation import Preparation
 from bevel_tui.views.endpoint_commands import find_loopbacks
 from bevel_tui.views.next_steps import NextStep, after
 from bevel_tui.views.run_parts import make_last_event
-from bevel_tui.views.state import RunView
+from bevel_tui.views.run_state import RunView
 
 if TYPE_CHECKING:
     from textual.app import App
@@ -204,7 +204,7 @@ class Session:
                 self._planned_hosts = _list_hosts(self._used[-1][0] if self._used else self.deployment.network)
         return self._planned_hosts
 
-    def checked_again(self) -> Session:
+    def rerun_checks(self) -> Session:
         """Start a new session that reruns the reachability checks.
 
         Raise ValueError if this session has no deployment.
@@ -302,5 +302,5 @@ class RunHost(Protocol):
     def show_run(self, session: Session) -> None:
         """Show the deployment screen for a run, reusing the screen if it is already open."""
 
-    def offer_transaction(self, session: Session) -> None:
+    def prompt_for_transaction(self, session: Session) -> None:
         """Open the ledger screen for the network that a run deployed, and prompt for a transaction to send."""

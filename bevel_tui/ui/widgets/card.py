@@ -27,7 +27,7 @@ class Card(VerticalGroup):
         self.border_title = Content(title) if isinstance(title, str) else title
 
 
-def deal_cards(groups: Iterable[FieldGroup]) -> list[tuple[Content, list[Field]]]:
+def group_into_cards(groups: Iterable[FieldGroup]) -> list[tuple[Content, list[Field]]]:
     """Group fields into cards, and return the title and fields of each card.
 
     A question shares its card with the fields that follow it in the same group. Adjacent groups without a heading share

@@ -144,7 +144,9 @@ def show_dialog(app: App[int], dialog: ModalScreen[Result | None], then: Callabl
     app.push_screen(dialog, answered)
 
 
-def offer_answers(app: App[int], title: str, text: str, *answers: DialogButton, until: _Until | None = None) -> Dialog:
+def show_choice_dialog(
+    app: App[int], title: str, text: str, *answers: DialogButton, until: _Until | None = None
+) -> Dialog:
     """Show a `Dialog` and run the callback of the chosen button."""
     dialog = Dialog(title, text, answers, until=until)
     show_dialog(app, dialog, lambda answer: answer.then())
@@ -154,7 +156,7 @@ def offer_answers(app: App[int], title: str, text: str, *answers: DialogButton, 
 def ask_minutes(app: App[int], text: str, then: Callable[[int], object], until: _Until) -> None:
     """Ask how many minutes to add to the time limit of a run or step. `until` should return when the run ends."""
     answers = (DialogButton(str(count)[0], f"{count} minutes", partial(then, count)) for count in (5, 15, 60))
-    offer_answers(app, "More time", text, *answers, until=until)
+    show_choice_dialog(app, "More time", text, *answers, until=until)
 
 
 @contextmanager
@@ -187,7 +189,7 @@ def notify_errors(app: App[int], title: str = "") -> Iterator[None]:
 
 def show_error(app: App[int], error: BevelError) -> None:
     """Show an error and its remedy in a dialog."""
-    offer_answers(app, "Error", format_error(error), DialogButton("o", "OK"))
+    show_choice_dialog(app, "Error", format_error(error), DialogButton("o", "OK"))
 
 
 class DialogQuestion(NamedTuple):
@@ -202,7 +204,7 @@ class DialogQuestion(NamedTuple):
 class QuestionDialog(_TextDialog[list[str]]):
     """A dialog with text fields. Its result is the list of answers, or None if the user presses Esc.
 
-    `find_fault` validates the answers and returns an error message, or None if they are valid. `verb` is the label for
+    `find_input_error` validates the answers and returns an error message, or None if they are valid. `verb` is the label for
     the Enter key.
     """
 
@@ -221,11 +223,11 @@ class QuestionDialog(_TextDialog[list[str]]):
         questions: Sequence[DialogQuestion],
         *,
         verb: str,
-        find_fault: Callable[[list[str]], str | None],
+        find_input_error: Callable[[list[str]], str | None],
     ) -> None:
         super().__init__(title, text, [("enter", verb), ("escape", "Back")], "More")
         self._questions = questions
-        self._find_fault = find_fault
+        self._find_fault = find_input_error
 
     def _compose_answers(self) -> ComposeResult:
         for label, default, placeholder, is_secret in self._questions:
@@ -248,7 +250,7 @@ class QuestionDialog(_TextDialog[list[str]]):
 
 
 def require(message: str) -> Callable[[list[str]], str | None]:
-    """Return a `find_fault` validator that reports `message` if the first answer is empty."""
+    """Return a `find_input_error` validator that reports `message` if the first answer is empty."""
     return lambda answers: None if answers[0] else message
 
 
@@ -256,11 +258,11 @@ def ask_consent(title: str, text: str | Content, names: Sequence[str], *, verb: 
     """Return a dialog in which the user confirms a destructive action by typing the names of what will be lost."""
     wanted = " ".join(names)
 
-    def find_fault(answers: list[str]) -> str | None:
+    def find_input_error(answers: list[str]) -> str | None:
         return None if set(answers[0].replace(",", " ").split()) == set(names) else f"Type exactly: {wanted}"
 
     question = DialogQuestion(f'Type "{wanted}" to confirm')
-    return QuestionDialog(title, text, [question], verb=verb, find_fault=find_fault)
+    return QuestionDialog(title, text, [question], verb=verb, find_input_error=find_input_error)
 
 
 def link_keys(*keys: tuple[str, str]) -> Content:

@@ -20,13 +20,13 @@ from textual.message import Message
 from textual.widget import Widget
 from textual.widgets import Input, Static
 
-from bevel_tui.network.wizard.answers import Draft, Judgement
+from bevel_tui.network.wizard.answers import Draft, ValidationResult
 from bevel_tui.network.wizard.fields import Field
 from bevel_tui.network.wizard.questions import FieldGroup
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.themes import theme_style
-from bevel_tui.ui.widgets.card import Card, deal_cards
+from bevel_tui.ui.widgets.card import Card, group_into_cards
 from bevel_tui.ui.widgets.choice import Choice, ListedChoice, move_focus
 from bevel_tui.views.state_labels import glyph, style
 
@@ -233,7 +233,7 @@ class FieldRow(Widget):
             return
         self._shown_feedback = (first_problem, note, self._choice_help)
         if first_problem is not None:
-            self._show_message(draw_complaint(first_problem))
+            self._show_message(draw_field_problem(first_problem))
         elif note is not None:
             state, note_text = note
             self._show_message(Content.styled(f"{glyph(state)} {note_text}", theme_style(style(state))))
@@ -255,7 +255,7 @@ class FieldRow(Widget):
         self._problem.display = True
 
 
-def draw_complaint(problem: PresetProblem, place: str = "") -> Content:
+def draw_field_problem(problem: PresetProblem, place: str = "") -> Content:
     """Render an error or warning about an answer, prefixed with its symbol and `place`."""
     text = f"{glyph(problem.severity)} {place}{problem.message}"
     return Content.styled(text, "$error" if problem.severity == "error" else "$warning")
@@ -332,7 +332,7 @@ class Form(VerticalScroll, can_focus=False):
     def on_mount(self) -> None:
         """Show any errors in the existing answers."""
         self.call_after_refresh(self.refresh_bindings)
-        self.judge()
+        self.evaluate()
 
     async def show(self, groups: Sequence[FieldGroup]) -> None:
         """Show the given field groups, reusing the existing rows if the fields are of the same kinds as before."""
@@ -347,7 +347,7 @@ class Form(VerticalScroll, can_focus=False):
                         next(rows).rebind(field)
             else:
                 await self._rebuild_rows()
-        self.judge()
+        self.evaluate()
 
     async def _rebuild_rows(self) -> None:
         self._shown = self._form_shape()
@@ -372,7 +372,7 @@ class Form(VerticalScroll, can_focus=False):
         return widgets
 
     def _group_into_cards(self) -> list[tuple[Content, list[Field]]]:
-        return deal_cards(replace(group, fields=tuple(self._visible_fields(group))) for group in self._groups)
+        return group_into_cards(replace(group, fields=tuple(self._visible_fields(group))) for group in self._groups)
 
     def _visible_fields(self, group: FieldGroup) -> list[Field]:
         fields = [f for f in group.fields if f.path not in self._skip]
@@ -390,7 +390,7 @@ class Form(VerticalScroll, can_focus=False):
             focused = self.screen.focused
             self._opened = not self._opened
             await self._rebuild_rows()
-        self.judge()
+        self.evaluate()
         new_rows = [row for row in self.query(FieldRow) if row.field.path not in earlier_paths]
         if new_rows:
             self._previous_focus = focused.id if focused is not None else None
@@ -424,13 +424,13 @@ class Form(VerticalScroll, can_focus=False):
 
     def on_input_submitted(self, event: Input.Submitted) -> None:
         event.stop()
-        self.go_on(event.input.query_ancestor(FieldRow))
+        self.focus_next_field(event.input.query_ancestor(FieldRow))
 
     def on_choice_accepted(self, event: Choice.Accepted) -> None:
         event.stop()
-        self.go_on(event.choice.query_ancestor(FieldRow))
+        self.focus_next_field(event.choice.query_ancestor(FieldRow))
 
-    def go_on(self, row: FieldRow) -> None:
+    def focus_next_field(self, row: FieldRow) -> None:
         """Focus the field after `row`, or post `Completed` if it is the last one."""
         rows = list(self.query(FieldRow))
         next_index = rows.index(row) + 1
@@ -448,19 +448,19 @@ class Form(VerticalScroll, can_focus=False):
         row = next((node for node in event.widget.ancestors if isinstance(node, FieldRow)), None)
         if row is not None and self._is_touched(row.field.path):
             row.follow()
-            self.judge()
+            self.evaluate()
 
     # ------------------------------------------------------------ validation
 
-    def judge(self) -> None:
+    def evaluate(self) -> None:
         """Validate the draft, and update every row with its answer and errors."""
-        judgement = self._draft.judge()
+        judgement = self._draft.evaluate()
         for row in self.query(FieldRow):
             row.follow()
             path = row.field.path
             row.complain(self._problems_at(judgement, path), self._notes.get(path))
 
-    def _problems_at(self, judgement: Judgement, path: YamlPath) -> list[PresetProblem]:
+    def _problems_at(self, judgement: ValidationResult, path: YamlPath) -> list[PresetProblem]:
         problems = sorted(judgement.at(path), key=lambda p: p.severity != "error")
         return problems if self.strict or self._is_touched(path) else [p for p in problems if "missing" not in p.code]
 

@@ -30,7 +30,7 @@ from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.widgets.table import Table
 from bevel_tui.ui.wizard.context_rows import column_widths, context_cells, context_details
 from bevel_tui.ui.wizard.drafts import Source
-from bevel_tui.ui.wizard.preview import BESIDE_FROM
+from bevel_tui.ui.wizard.preview import MIN_WIDTH_FOR_SIDE_PREVIEW
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen
 from bevel_tui.views.problems import format_error
@@ -186,7 +186,9 @@ class ClustersScreen(StepScreen):
 
     def _choose_columns(self) -> dict[str, int]:
         width = min(self.app.size.width, _PAGE)
-        room = width - 6 - (_PREVIEW if width >= BESIDE_FROM else 0)  # minus the border and the scrollbar
+        room = (
+            width - 6 - (_PREVIEW if width >= MIN_WIDTH_FOR_SIDE_PREVIEW else 0)
+        )  # minus the border and the scrollbar
         return column_widths(room, self.setup.rows.values())
 
     def on_resize(self) -> None:
@@ -419,7 +421,7 @@ class ClustersScreen(StepScreen):
 
     def _select_invalid_cluster(self) -> None:
         """Move the cursor to the first cluster with an error, so that the invalid field is visible."""
-        for problem in self.draft.judge().errors:
+        for problem in self.draft.evaluate().errors:
             is_about_domain = "domain" in problem.path or problem.code == "domain-missing"
             if problem.path[:1] == ("clusters",) and problem.path[1:] and not is_about_domain:
                 context = self.draft.contexts[int(problem.path[1])]

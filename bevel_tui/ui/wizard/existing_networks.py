@@ -14,10 +14,10 @@ from textual.app import App
 
 from bevel_tui import api
 from bevel_tui.network import shipped
-from bevel_tui.ui.widgets.dialog import DialogButton, offer_answers, show_dialog, show_errors
+from bevel_tui.ui.widgets.dialog import DialogButton, show_choice_dialog, show_dialog, show_errors
 from bevel_tui.ui.wizard.file_dialog import FileDialog
 from bevel_tui.ui.wizard.session import Setup
-from bevel_tui.ui.wizard.step import screen_of
+from bevel_tui.ui.wizard.step import create_step_screen
 
 _ADOPTION_HELP = (
     "You can adopt networks deployed with Helm, Flux, Argo CD or Bevel's playbooks. With Argo CD, the kubeconfig also needs a "
@@ -26,10 +26,10 @@ _ADOPTION_HELP = (
 
 
 def _open_review(app: App[int], setup: Setup, title: str = "", notes: str = "") -> None:
-    app.push_screen(screen_of("clusters", setup))
-    app.push_screen(screen_of("review", setup))
+    app.push_screen(create_step_screen("clusters", setup))
+    app.push_screen(create_step_screen("review", setup))
     if notes:
-        offer_answers(app, title, notes, DialogButton("c", "Continue"))
+        show_choice_dialog(app, title, notes, DialogButton("c", "Continue"))
 
 
 def ask_for_preset(app: App[int], setup: Setup) -> None:
@@ -90,10 +90,12 @@ async def adopt_network(app: App[int], setup: Setup) -> None:
         try:
             networks = await api.running_networks(kubeconfig=setup.kubeconfig)
         except NoNetworkError as error:
-            offer_answers(app, "Nothing to adopt", f"{error.message}\n\n{_ADOPTION_HELP}", DialogButton("b", "Back"))
+            show_choice_dialog(
+                app, "Nothing to adopt", f"{error.message}\n\n{_ADOPTION_HELP}", DialogButton("b", "Back")
+            )
             return
         if len(networks) == 1:
             await describe(networks[0])
         else:
             answers = (DialogButton(str(n), each.label, partial(choose, each)) for n, each in enumerate(networks, 1))
-            offer_answers(app, "Which network?", "Choose the network to adopt.", *answers)
+            show_choice_dialog(app, "Which network?", "Choose the network to adopt.", *answers)

@@ -112,7 +112,7 @@ class GatewayScreen(StepScreen):
     def show_answers(self) -> None:
         """Update the list of ports to open."""
         super().show_answers()
-        network = self.draft.judge().network
+        network = self.draft.evaluate().network
         if network is None:
             lines = [f"Open in your firewall: {choices.GATEWAYS[self.draft.gateway].needs or 'nothing'}"]
         else:

@@ -33,14 +33,14 @@ from bevel_tui.ui.widgets.dialog import (
     DialogQuestion,
     QuestionDialog,
     ask_consent,
-    offer_answers,
     require,
+    show_choice_dialog,
     show_dialog,
     show_errors,
     show_waiting,
 )
 from bevel_tui.ui.wizard.settings import SettingsScreen
-from bevel_tui.ui.wizard.step import screen_of
+from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.ui.wizard.task_screen import TaskScreen
 from bevel_tui.views.confirmation_text import targets
 from bevel_tui.views.effects import format_effect, list_effect_lines, list_needed_names
@@ -95,7 +95,7 @@ class NetworkActions:
         self._load_answers(self._open_review)
 
     def _open_review(self) -> None:
-        self._app.push_screen(screen_of("review", self._setup))
+        self._app.push_screen(create_step_screen("review", self._setup))
 
     def _load_answers(self, show: Callable[[], object]) -> None:
         """Load the network's preset into the wizard, then call `show`."""
@@ -113,7 +113,9 @@ class NetworkActions:
             def add_entry() -> None:
                 self._open_review()
                 root = tables.add_entry(self._setup.draft, table, organization)
-                self._app.push_screen(screen_of("organizations", self._setup, editing=True, focus=(*root, "name")))
+                self._app.push_screen(
+                    create_step_screen("organizations", self._setup, editing=True, focus=(*root, "name"))
+                )
 
             self._load_answers(add_entry)
 
@@ -131,7 +133,7 @@ class NetworkActions:
             DialogButton(str(n), each.noun.capitalize(), partial(choose_owner, each))
             for n, each in enumerate(offered, 1)
         ]
-        offer_answers(
+        show_choice_dialog(
             self._app, f"Add to {self._name}", "You can review the changes before they are deployed.", *answers
         )
 
@@ -144,14 +146,14 @@ class NetworkActions:
             self._app.notify(f"There is nothing to renew: {record.title} uses keys that never expire.")
             return
 
-        def find_fault(answers: list[str]) -> str | None:
+        def find_input_error(answers: list[str]) -> str | None:
             is_valid = answers[0].isascii() and answers[0].isdecimal() and 0 < int(answers[0]) < 100_000
             return None if is_valid else "Enter a number of days."
 
         title = f"Renew certificates in {self._name}"
         text = "The keys stay the same. You can review the list before anything is renewed."
         question = DialogQuestion("Renew certificates expiring within (days)", "90")
-        dialog = QuestionDialog(title, text, [question], verb="List", find_fault=find_fault)
+        dialog = QuestionDialog(title, text, [question], verb="List", find_input_error=find_input_error)
         show_dialog(self._app, dialog, lambda answers: self._start(self._list_renewals(int(answers[0])), "renewals"))
 
     def _start(self, work: Awaitable[None], group: str) -> None:
@@ -173,7 +175,7 @@ class NetworkActions:
         else:
             text = others or f"None of your certificates expires within {plural(days, 'day')}."
             again = DialogButton("p", "Choose a longer period", self.renew)
-            offer_answers(self._app, "Nothing to renew", text, CLOSE, again)
+            show_choice_dialog(self._app, "Nothing to renew", text, CLOSE, again)
 
     def _confirm_renewal(self, days: int, due: list[Renewal], others: str) -> None:
         command = self._build_command("renew", "--within", f"{days}d")
@@ -189,7 +191,7 @@ class NetworkActions:
         start = partial(self._open_task, "Renewal", command, lambda task: self._renew(task, days, due))
         title = f"Renew {plural(len(due), 'identity', 'identities')}?"
         text = "\n\n".join(filter(None, parts))
-        offer_answers(self._app, title, text, NOT_NOW, DialogButton("r", "Renew", start, danger=True))
+        show_choice_dialog(self._app, title, text, NOT_NOW, DialogButton("r", "Renew", start, danger=True))
 
     def _open_task(self, title: str, command: str, work: Callable[[TaskScreen], Awaitable[str]]) -> None:
         self._app.push_screen(TaskScreen(title, self._name, command, work, simulated=self._simulated))
@@ -208,7 +210,7 @@ class NetworkActions:
     def back_up(self) -> None:
         """Ask for a folder, a public key and whether to include volumes, then write the backup."""
 
-        def find_fault(answers: list[str]) -> str | None:
+        def find_input_error(answers: list[str]) -> str | None:
             try:
                 if answers[1]:
                     backup_files.read_recipients([answers[1]])
@@ -219,12 +221,14 @@ class NetworkActions:
         folder = DialogQuestion("Folder", f"{self._name}-backup")
         key = DialogQuestion("age or SSH public key, or key file", "", f"leave empty to create {self._name}-key.txt")
         text = "Each organization gets one encrypted file with its keys, genesis and certificates."
-        dialog = QuestionDialog(f"Back up {self._name}", text, (folder, key), verb="Continue", find_fault=find_fault)
+        dialog = QuestionDialog(
+            f"Back up {self._name}", text, (folder, key), verb="Continue", find_input_error=find_input_error
+        )
         show_dialog(self._app, dialog, lambda answers: self._ask_about_volumes(read_typed_path(answers[0]), answers[1]))
 
     def _ask_about_volumes(self, folder: Path, key: str) -> None:
         start = partial(self._start_backup, folder, key)
-        offer_answers(
+        show_choice_dialog(
             self._app,
             "Include the volumes?",
             f"A node can resync the ledger from other nodes, but some data, such as a CA's users, exists only on the volumes in {self._describe_clusters()}.",
@@ -294,7 +298,7 @@ class NetworkActions:
         if text or any(confirms_notes or effect.kind != "note" for effect in preview.effects):
             effects = "\n".join(map(clean, list_effect_lines(preview)))
             yes = DialogButton(verb[0].lower(), verb, start, danger=True)
-            offer_answers(self._app, f"{verb} {self._name}?", f"{effects}\n\n{text}".strip(), NOT_NOW, yes)
+            show_choice_dialog(self._app, f"{verb} {self._name}?", f"{effects}\n\n{text}".strip(), NOT_NOW, yes)
         else:
             start()
 
@@ -305,7 +309,7 @@ class NetworkActions:
         """Ask whether to keep the data, have the user confirm by typing the network's name, and remove the network."""
         keep = DialogButton("k", "Stop: remove the nodes but keep the ledger data", self._confirm_removal)
         purge = DialogButton("p", "Also delete the ledger data and keys", self.purge, danger=True)
-        offer_answers(self._app, f"Destroy {self._name}", "You will be asked to confirm.", keep, purge)
+        show_choice_dialog(self._app, f"Destroy {self._name}", "You will be asked to confirm.", keep, purge)
 
     def _confirm_removal(self, *, purges: bool = False) -> None:
         options = self._setup.make_options(purge_data=purges)
@@ -348,7 +352,7 @@ class NetworkActions:
 
     # ------------------------------------------------------------ the menu
 
-    def offer_menu(
+    def show_menu(
         self, state: NetworkState, *, can_close: bool = False, watch: Callable[[], None] | None = None
     ) -> None:
         """Show a menu of the actions available in this state, with the likely next one first.
@@ -363,7 +367,7 @@ class NetworkActions:
             answers = self._make_buttons(*(verb for verb in MENU if verb != "close" or can_close))
         if watch is not None and state.has_nodes:
             answers.append(DialogButton("w", "Open the dashboard", watch))
-        offer_answers(self._app, f"{self._name}: {state.word}", text, *answers)
+        show_choice_dialog(self._app, f"{self._name}: {state.word}", text, *answers)
 
     def _make_buttons(self, *verbs: str) -> list[DialogButton]:
         return [DialogButton(*MENU[verb], getattr(self, verb)) for verb in verbs]
@@ -396,7 +400,7 @@ def restore_backup(app: App[int], setup: Setup, network: str = "") -> None:
     """
     opened: list[tuple[Backup, list[bytes]]] = []
 
-    def find_fault(answers: list[str]) -> str | None:
+    def find_input_error(answers: list[str]) -> str | None:
         file, key_file, passphrase = answers
         try:
             key_files = [read_typed_path(key_file)]
@@ -415,7 +419,7 @@ def restore_backup(app: App[int], setup: Setup, network: str = "") -> None:
         DialogQuestion("Key passphrase, if any", secret=True),
     )
     text = "Only objects missing from the cluster are created."
-    dialog = QuestionDialog("Restore a backup", text, questions, verb="Continue", find_fault=find_fault)
+    dialog = QuestionDialog("Restore a backup", text, questions, verb="Continue", find_input_error=find_input_error)
     show_dialog(app, dialog, confirm)
 
 
@@ -451,7 +455,7 @@ def _confirm_restore(
 
     text = f"{backup.organization} in network {backup.network}, backed up {backup.taken}, with {plural(len(backup.volumes), 'volume')}."
     question = DialogQuestion("Restore to this context", backup.context)
-    dialog = QuestionDialog("Restore?", text, [question], verb="Restore", find_fault=require("Enter a context."))
+    dialog = QuestionDialog("Restore?", text, [question], verb="Restore", find_input_error=require("Enter a context."))
     show_dialog(app, dialog, restore)
 
 

@@ -24,7 +24,7 @@ from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.choice import ChoiceList
 from bevel_tui.ui.widgets.dialog import link_actions
-from bevel_tui.ui.widgets.form import FieldRow, Form, draw_complaint
+from bevel_tui.ui.widgets.form import FieldRow, Form, draw_field_problem
 from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.ui.widgets.tabs import TabbedBox, TabChosen
 from bevel_tui.ui.wizard.step import StepScreen
@@ -122,7 +122,7 @@ class OrganizationsScreen(StepScreen):
         return [field for field in fields if not field.advanced and field.path[-1] not in _FORM_ONLY]
 
     def _make_cells(self, root: YamlPath) -> tuple[Text, ...]:
-        problems = self.draft.judge().at(root)
+        problems = self.draft.evaluate().at(root)
         mark = "!" if problems else " "
         if any(p.severity == "error" for p in problems):
             mark = "✗"
@@ -152,8 +152,8 @@ class OrganizationsScreen(StepScreen):
             note.update(Content.styled(text, "$text-muted"))
             return
         shown_paths = {row.field.path for row in self.query(FieldRow)}  # advanced settings are hidden by default
-        hidden_problems = [p for p in self.draft.judge().at(root) if place(p) not in shown_paths]
-        messages = [*map(draw_complaint, hidden_problems), *self._list_other_errors(root)]
+        hidden_problems = [p for p in self.draft.evaluate().at(root) if place(p) not in shown_paths]
+        messages = [*map(draw_field_problem, hidden_problems), *self._list_other_errors(root)]
         note.display = bool(messages)
         note.update(messages[0] if messages else "")
         self.refresh_bindings()
@@ -161,10 +161,10 @@ class OrganizationsScreen(StepScreen):
     def _list_other_errors(self, selected: YamlPath) -> Iterator[Content]:
         """Yield the errors of the other rows, so that the screen explains why the table marks them."""
         for root in tables.list_entries(self.draft, self._list):
-            for problem in self.draft.judge().at(root):
+            for problem in self.draft.evaluate().at(root):
                 if root != selected and problem.severity == "error":
                     prefix = f"{tables.name_entry(self.draft, root)}: "
-                    yield draw_complaint(problem, "" if problem.message.startswith(prefix) else prefix)
+                    yield draw_field_problem(problem, "" if problem.message.startswith(prefix) else prefix)
 
     def on_data_table_row_selected(self, _event: DataTable.RowSelected) -> None:
         self.query_one(Form).focus_first()

@@ -194,7 +194,7 @@ class PlainWizard:
         elif way == "sandbox":
             self._sandbox = True
             self.setup.kubeconfig = None
-            self.setup.learn_simulated(SANDBOX_CONTEXTS)
+            self.setup.record_simulated_contexts(SANDBOX_CONTEXTS)
             self.setup.draft.pick(SANDBOX_CONTEXTS)
 
     def _ask_file(self, question: str, default: str, read: Callable[[Path], object]) -> Path:
@@ -260,7 +260,7 @@ class PlainWizard:
             return True
         if name_field(field.path) in ("clusters.gateway_service", "clusters.gateway_address") and not field.advanced:
             return True
-        return any(problem.severity == "error" for problem in self.setup.draft.judge().at(field.path))
+        return any(problem.severity == "error" for problem in self.setup.draft.evaluate().at(field.path))
 
     def _ask_fields(self, section: questions.Section, is_wanted: Callable[[Field], bool]) -> None:
         title = ""
@@ -305,7 +305,7 @@ class PlainWizard:
         draft = self.setup.draft
         if text.strip() != current_answer or draft.find_answer(field.path) is not None:
             draft.set(field.path, field.read(text))
-        for problem in draft.judge().at(field.path):
+        for problem in draft.evaluate().at(field.path):
             if problem.severity == "error" and questions.section_of(problem, draft) == section:
                 return problem.message
         return True
@@ -370,7 +370,7 @@ class PlainWizard:
         self.ask.write_line(f"\nStep {count} of {count}. {questions.SECTIONS[-1].title}")
         self._write_review()
         choices = [(s.id, f"Change {s.title}: {summarize_section(setup.draft, s.id)}") for s in questions.SECTIONS[:-1]]
-        if setup.draft.judge().network is not None:
+        if setup.draft.evaluate().network is not None:
             choices = [("deploy", "Save the preset and deploy"), ("save", "Save the preset"), *choices]
         choices.append(("leave", "Quit without saving"))
         way = self.ask.choice("What do you want to do next?", choices, choices[0][0])
@@ -388,7 +388,7 @@ class PlainWizard:
 
     def _write_review(self) -> None:
         setup = self.setup
-        judgement = self.setup.draft.judge()
+        judgement = self.setup.draft.evaluate()
         if judgement.network is not None:
             has_room_for_comments = shutil.get_terminal_size().columns >= 120
             self.ask.write_line((setup.text() or "") if has_room_for_comments else setup.plain_text())

@@ -103,7 +103,7 @@ def _format_ranges(ports: Iterable[int]) -> str:
     return ", ".join(str(run[0]) if len(run) == 1 else f"{run[0]}-{run[-1]}" for run in runs)
 
 
-def list_doubts(wanted: Mapping[str, Footprint], rows: Mapping[str, SurveyRow | None]) -> list[str]:
+def list_cluster_warnings(wanted: Mapping[str, Footprint], rows: Mapping[str, SurveyRow | None]) -> list[str]:
     """Return warnings about clusters that may not meet the network's requirements."""
     clusters_by_warning: dict[str, list[str]] = {}
     for name, footprint in wanted.items():

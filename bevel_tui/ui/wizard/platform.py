@@ -8,7 +8,7 @@ from textual.widgets import Static
 
 from bevel_tui.network.wizard import choices
 from bevel_tui.network.wizard.labels import Label
-from bevel_tui.network.wizard.summary import judge_version
+from bevel_tui.network.wizard.summary import describe_version_status
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import YamlPath
 from bevel_tui.ui.help import with_help
@@ -50,8 +50,8 @@ class PlatformScreen(StepScreen):
         super().show_answers()
         record = PLATFORMS[self.draft.platform]
         form = self.query_one(Form)
-        form.note(("platform", "version"), *judge_version(self.draft))
-        form.judge()
+        form.note(("platform", "version"), *describe_version_status(self.draft))
+        form.evaluate()
         sentence = record.sentence if self.app.size.height >= 30 else ""  # the list already has a short description
         is_maintained = record.maintenance == "maintained"
         upstream = [] if is_maintained else [("Upstream".ljust(26), record.maintenance)]

@@ -63,7 +63,7 @@ class PresetFile:
 
 def _normalize(network: Network) -> Network:
     """Normalize a Network the way the wizard does, so that equivalent forms do not cause edits to the user's text."""
-    return Draft.of(network).judge().network or network
+    return Draft.of(network).evaluate().network or network
 
 
 def write_preset(path: Path, network: Network, text: str | None = None) -> PresetFile:

@@ -10,7 +10,7 @@ from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas, wrap
 
 #: The minimum terminal width for showing the preview beside the questions
-BESIDE_FROM = 120
+MIN_WIDTH_FOR_SIDE_PREVIEW = 120
 
 
 def _draw_facts(drawing: Drawing, canvas: Canvas) -> list[Line]:
@@ -27,7 +27,7 @@ class NetworkPreview(NetworkMap):
 
     @property
     def _is_beside(self) -> bool:
-        return self.app.size.width >= BESIDE_FROM
+        return self.app.size.width >= MIN_WIDTH_FOR_SIDE_PREVIEW
 
     def show_network(self, drawing: Drawing) -> None:
         """Show the drawing beside or above the questions, depending on the terminal's size."""

@@ -24,21 +24,21 @@ from bevel_tui import api
 from bevel_tui.api.inventory import read_deployed
 from bevel_tui.network.model import Network
 from bevel_tui.network.wizard import questions
-from bevel_tui.network.wizard.answers import Judgement, place
-from bevel_tui.network.wizard.summary import judge_version, summarize_section
+from bevel_tui.network.wizard.answers import ValidationResult, place
+from bevel_tui.network.wizard.summary import describe_version_status, summarize_section
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.themes import join_lines
-from bevel_tui.ui.widgets.dialog import DialogButton, ask_consent, offer_answers, show_dialog
-from bevel_tui.ui.widgets.form import draw_complaint
+from bevel_tui.ui.widgets.dialog import DialogButton, ask_consent, show_choice_dialog, show_dialog
+from bevel_tui.ui.widgets.form import draw_field_problem
 from bevel_tui.ui.widgets.options import DescribedOptions, FactList
 from bevel_tui.ui.widgets.tabs import TabbedScroll, TabChosen
 from bevel_tui.ui.wizard import plan_summary
 from bevel_tui.ui.wizard.editor import edit_preset
 from bevel_tui.ui.wizard.session import Setup
-from bevel_tui.ui.wizard.step import StepScreen, screen_of
+from bevel_tui.ui.wizard.step import StepScreen, create_step_screen
 from bevel_tui.ui.yaml_text import yaml_content
 from bevel_tui.views.confirmation_text import size, targets
 from bevel_tui.views.effects import list_needed_names
@@ -108,7 +108,7 @@ class ReviewScreen(StepScreen):
         self._view: View = "needs"
         self._problems: list[PresetProblem] = []
         #: The validation result that is currently displayed
-        self._validation: Judgement | None = None
+        self._validation: ValidationResult | None = None
         #: The network being compared with its clusters, and the result, which is None until the clusters respond
         self._compared: Network | None = None
         self._comparison: PresetComparison | BevelError | None = None
@@ -155,7 +155,7 @@ class ReviewScreen(StepScreen):
             with suppress(BevelError):  # the user may still be editing; saving reports the errors
                 self.setup.reload()
                 self.notify(str(self.setup.saved), title="Reloaded the changed preset")
-        if self.draft.judge() is not self._validation:
+        if self.draft.evaluate() is not self._validation:
             self.show_answers()
 
     async def answered(self, path: YamlPath) -> None:
@@ -165,7 +165,7 @@ class ReviewScreen(StepScreen):
     def show_answers(self) -> None:
         """Update the summary, the errors and the selected tab."""
         super().show_answers()
-        self._validation = self.draft.judge()
+        self._validation = self.draft.evaluate()
         self._problems = sorted(self._validation.problems, key=lambda problem: problem.severity != "error")
         answers = self.query_one("#answers", OptionList)
         selected_index = answers.highlighted
@@ -176,7 +176,7 @@ class ReviewScreen(StepScreen):
         self._show_view()
         self.query_one("#verdict", Static).update(self._draw_readiness(self._validation))
 
-    def _draw_readiness(self, judgement: Judgement) -> Content:
+    def _draw_readiness(self, judgement: ValidationResult) -> Content:
         if judgement.network is None:
             return Content.assemble(
                 (f"✗ {plural(len(judgement.errors), 'answer needs', 'answers need')} fixing. ", "bold $error"),
@@ -200,7 +200,7 @@ class ReviewScreen(StepScreen):
     def _compare_if_running(self) -> None:
         if not self.is_current:  # a deployment may be changing the clusters
             return
-        network = self.draft.judge().network if self.setup.is_running else None
+        network = self.draft.evaluate().network if self.setup.is_running else None
         if network == self._compared:
             return
         self._compared = network
@@ -247,9 +247,9 @@ class ReviewScreen(StepScreen):
         return list_needed_names(self._comparison.preview) if isinstance(self._comparison, PresetComparison) else ()
 
     def action_edit_text(self) -> None:
-        network = self.draft.judge().network
+        network = self.draft.evaluate().network
         if network is None:
-            self.notify(self.draft.judge().errors[0].message, title="Fix the errors first", severity="error")
+            self.notify(self.draft.evaluate().errors[0].message, title="Fix the errors first", severity="error")
         else:
             edit_preset(self, network)
 
@@ -268,7 +268,7 @@ class ReviewScreen(StepScreen):
         if file_settings:
             options.append(Option(fact("Only in file", file_settings), disabled=True))
         for number, problem in enumerate(self._problems):
-            option = Option(draw_complaint(problem, f"{format_path(place(problem))}: "), id=f"problem-{number}")
+            option = Option(draw_field_problem(problem, f"{format_path(place(problem))}: "), id=f"problem-{number}")
             options.insert(number if problem.severity == "error" else len(options), option)
         return options
 
@@ -282,7 +282,7 @@ class ReviewScreen(StepScreen):
             focus = place(problem)
             if name == "review":
                 return
-        self.app.push_screen(screen_of(name, self.setup, editing=True, focus=focus))
+        self.app.push_screen(create_step_screen(name, self.setup, editing=True, focus=focus))
 
     # ------------------------------------------------------------ views
 
@@ -309,7 +309,7 @@ class ReviewScreen(StepScreen):
             self._show_view()
 
     def _view_content(self) -> Content:
-        network = self.draft.judge().network
+        network = self.draft.evaluate().network
         if network is None:
             return Content.assemble(
                 ("Some answers have errors.\n\n", "bold"),
@@ -341,9 +341,9 @@ class ReviewScreen(StepScreen):
         """Return the plan's notes (which `deploy` also prints) and warnings about the clusters and the ledger version."""
         draft = self.draft
         rows = {name: draft.facts(index) for index, name in enumerate(draft.list_names("clusters"))}
-        state, trials = judge_version(draft)
+        state, trials = describe_version_status(draft)
         plan = api.plan(network)
-        warnings = [*plan.notes, *plan_summary.list_doubts(api.footprint(plan), rows)]
+        warnings = [*plan.notes, *plan_summary.list_cluster_warnings(api.footprint(plan), rows)]
         if state == "warning" and not self.setup.is_simulated:
             warnings.insert(0, f"{PLATFORMS[draft.platform].title}: {trials}")
         return warnings
@@ -352,7 +352,7 @@ class ReviewScreen(StepScreen):
 
     def action_next(self) -> None:
         """Deploy the network if there are no errors, asking for confirmation where needed."""
-        errors = self.draft.judge().errors
+        errors = self.draft.evaluate().errors
         if errors:
             self.notify(errors[0].message, title="Incomplete", severity="error")
             return
@@ -408,11 +408,11 @@ class ReviewScreen(StepScreen):
         title = "Deploy to simulated clusters?" if simulated else "Deploy to real clusters?"
         if self.setup.is_local:
             title = "Deploy to clusters on this machine?"
-        offer_answers(self.app, title, "\n\n".join(parts), *answers)
+        show_choice_dialog(self.app, title, "\n\n".join(parts), *answers)
 
     def _describe_deployment(self) -> list[str]:
         """Return paragraphs that describe what will be deployed, and to which clusters and contexts."""
-        network = self.draft.judge().network
+        network = self.draft.evaluate().network
         assert network is not None  # noqa: S101 - it has no errors
         clusters = targets(self.setup.aim(network))
         plan = api.plan(network)
@@ -440,7 +440,7 @@ class ReviewScreen(StepScreen):
             text += "\n\nYou can rehearse the deployment on simulated clusters on this machine."
             text += " No containers are started."
             answers.insert(0, DialogButton("r", "Rehearse on simulated clusters", self._start_rehearsal))
-        offer_answers(self.app, "Contexts not found", text, *answers)
+        show_choice_dialog(self.app, "Contexts not found", text, *answers)
 
     @work(exclusive=True)
     async def _start_rehearsal(self) -> None:
@@ -454,7 +454,7 @@ class ReviewScreen(StepScreen):
         self._start_deployment()
 
     def _start_deployment(self) -> None:
-        network = self.draft.judge().network
+        network = self.draft.evaluate().network
         deploy = self.setup.hooks.deploy
         if network is not None and deploy is not None:
             self.setup.submit(network)

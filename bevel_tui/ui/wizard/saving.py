@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from bevel_tui.records.errors import BevelError
-from bevel_tui.ui.widgets.dialog import DialogButton, offer_answers, show_dialog, show_errors
+from bevel_tui.ui.widgets.dialog import DialogButton, show_choice_dialog, show_dialog, show_errors
 from bevel_tui.ui.wizard.file_dialog import FileDialog
 
 if TYPE_CHECKING:
@@ -37,7 +37,7 @@ class PresetSaver:
     def save(self) -> None:
         """Save the preset. Prompt for the path unless `after` is set and the preset has been saved before."""
         setup = self.setup
-        errors = setup.draft.judge().errors
+        errors = setup.draft.evaluate().errors
         if errors:
             self.app.notify(errors[0].message, title="Not saved: the answers have errors", severity="error")
         elif self.after is not None and setup.saved is not None:
@@ -55,26 +55,26 @@ class PresetSaver:
             self.after = None  # the merged network is not the one that the user confirmed
             self._write(path)
 
-        offer_answers(
+        show_choice_dialog(
             self.app,
             "The file has changed",
             f"{path} was modified after the wizard loaded it.",
             DialogButton("k", "Keep both, preferring my answers in case of conflict", merge),
             DialogButton("l", "Load the file and discard my unsaved answers", self._reload, danger=True),
-            DialogButton("r", "Replace the file with my answers", partial(self._write, path, anew=True), danger=True),
+            DialogButton("r", "Replace the file with my answers", partial(self._write, path, afresh=True), danger=True),
         )
 
-    def _write(self, path: Path, *, anew: bool = False) -> None:
+    def _write(self, path: Path, *, afresh: bool = False) -> None:
         try:
-            self.setup.save(path, anew=anew)
+            self.setup.save(path, afresh=afresh)
         except OSError as error:
             self.app.notify(f"{path}: {error.strerror}", title="Not saved", severity="error")
             return
         except BevelError as error:
-            overwrite = partial(self._write, path, anew=True)
+            overwrite = partial(self._write, path, afresh=True)
             text = "\n".join((error.message, *error.details))
             replace = DialogButton("r", "Replace the file and its comments with my answers", overwrite, danger=True)
-            offer_answers(self.app, "Not saved", text, DialogButton("b", "Back"), replace)
+            show_choice_dialog(self.app, "Not saved", text, DialogButton("b", "Back"), replace)
             return
         self.on_change()
         if self.after is not None:  # a notification would cover the next screen

@@ -39,7 +39,7 @@ class ServicesScreen(StepScreen):
     async def action_try(self) -> None:
         """Check that each referenced secret and chart exists."""
         form = self.query_one(Form)
-        network = self.draft.judge().network
+        network = self.draft.evaluate().network
         fields = self.section.list_fields(self.draft)
         charts = [field.path for field in fields if field.path[0] == "charts"]
         if not self._test_secrets(form, fields) and not charts:
@@ -48,7 +48,7 @@ class ServicesScreen(StepScreen):
             missing = await api.missing_charts(network)
             for path in charts:
                 form.note(path, *(("failed", missing[0]) if missing else ("ok", "all charts found")))
-            form.judge()
+            form.evaluate()
 
     def _test_secrets(self, form: Form, fields: list[Field]) -> bool:
         """Show below each secret reference whether it resolves, and return whether there were any references."""
@@ -59,5 +59,5 @@ class ServicesScreen(StepScreen):
                     problem = api.secret_problem(SecretRef.model_validate(value))
                     form.note(field.path, "ok" if problem is None else "failed", problem or "found")
                     has_references = True
-        form.judge()
+        form.evaluate()
         return has_references

@@ -224,7 +224,7 @@ class Setup:
             self._inactive_clusters = _KnownClusters(str(self.sandbox.kubeconfig), {}, {})
         self.use_sandbox(True)
         self.source = "simulated"
-        self.learn_simulated(self._sandbox_contexts)
+        self.record_simulated_contexts(self._sandbox_contexts)
 
     def use_sandbox(self, is_used: bool) -> None:
         """Switch between the simulated clusters (if they are running) and the user's own, without changing the answers."""
@@ -243,7 +243,7 @@ class Setup:
         """The user's own kubeconfig, even while the simulated clusters are in use."""
         return self.kubeconfig if self.simulated is None else self._inactive_clusters.kubeconfig
 
-    def learn_simulated(self, contexts: Iterable[str]) -> None:
+    def record_simulated_contexts(self, contexts: Iterable[str]) -> None:
         """Record these contexts as reachable simulated clusters."""
         for name in contexts:
             self._add_assumed_row(name, simulated=True, state="reachable")
@@ -290,36 +290,36 @@ class Setup:
         """Return the preset's text with comments, or None if the answers have errors."""
         from bevel_tui.network.save import dump_with_comments
 
-        network = self.draft.judge().network
+        network = self.draft.evaluate().network
         return None if network is None else dump_with_comments(network)
 
     def plain_text(self) -> str:
         """Return the preset's text without comments, or an empty string if the answers have errors."""
         from bevel_tui.network.save import dump
 
-        network = self.draft.judge().network
+        network = self.draft.evaluate().network
         return "" if network is None else dump(network).partition("\n")[2]
 
-    def save(self, path: Path, *, anew: bool = False) -> None:
-        """Write the preset, merging in any changes that the user made to the file. With `anew`, write only the answers.
+    def save(self, path: Path, *, afresh: bool = False) -> None:
+        """Write the preset, merging in any changes that the user made to the file. With `afresh`, write only the answers.
 
         Raise OSError if the file cannot be written, BevelError if the merge fails, or ValueError if the answers have
         errors.
         """
         from bevel_tui.ui.wizard.preset_file import write_preset
 
-        network = self.draft.judge().network
+        network = self.draft.evaluate().network
         text = None
         if network is None:
             raise ValueError("the answers have errors")
-        if self.file is not None and not anew:
+        if self.file is not None and not afresh:
             text, network = self.file.merge(network)
         self.file = write_preset(path, network, text)
-        if network != self.draft.judge().network:
+        if network != self.draft.evaluate().network:
             self.draft.load(network)
         self.saved, self._saved_text, self.saved_now = path, self.text(), True
         self._unchanged = export_answers(self.draft)
-        self.keep_draft()
+        self.store_draft()
         if self.recent is not None:
             self.recent.add(path)
 
@@ -336,7 +336,7 @@ class Setup:
 
     # ------------------------------------------------------------ the draft
 
-    def keep_draft(self, step: str | None = None) -> None:
+    def store_draft(self, step: str | None = None) -> None:
         """Store the answers as a draft if the user has changed any, and otherwise remove the draft.
 
         `step` is the wizard step that the user is on.
@@ -381,7 +381,7 @@ class Setup:
         self.begin()
         try:
             self.draft.restore(json.loads(stored.answers))
-            self.draft.judge()
+            self.draft.evaluate()
         except (ValueError, LookupError, TypeError, AttributeError):
             self.begin()
             raise BevelError(Code.USAGE, "This draft is corrupt.", remedy="Delete it on the home screen.") from None
@@ -397,7 +397,7 @@ class Setup:
 
     def submit(self, network: Network) -> None:
         """Record that the answers are being deployed. Their draft is kept until `remove_deployed_drafts` removes it."""
-        self.keep_draft("review")
+        self.store_draft("review")
         self.draft.load(network)  # otherwise suggested names would change to avoid the new network's
         self._unchanged = export_answers(self.draft)
         if self._stored is not None:
@@ -406,7 +406,7 @@ class Setup:
             self.drafts.write(submitted_id, replace(self._describe_draft(self._unchanged), progress="ready to deploy"))
             self._submitted[submitted_id] = self.aim(network)
         self._detach_draft()
-        self.deployed[network.name] = self.draft.judge().network or network
+        self.deployed[network.name] = self.draft.evaluate().network or network
 
     def remove_deployed_drafts(self, sessions: Iterable[Session]) -> None:
         """Remove the drafts that were successfully deployed to real clusters, which now store the preset.
@@ -455,7 +455,7 @@ class Setup:
 
     def forget(self, name: str) -> None:
         """Forget a network that is being destroyed, and discard the answers if they describe that network."""
-        if self._draft is not None and self._draft.judge().network == self.deployed.get(name, False):
+        if self._draft is not None and self._draft.evaluate().network == self.deployed.get(name, False):
             self.begin()
         self.deployed.pop(name, None)
         for row in list(self.rows.values()):

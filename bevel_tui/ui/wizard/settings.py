@@ -31,8 +31,8 @@ from bevel_tui.ui.widgets.form import Form
 from bevel_tui.ui.widgets.table import Table, plain_cell
 from bevel_tui.ui.wizard.saving import PresetSaver
 from bevel_tui.ui.wizard.session import Setup
-from bevel_tui.ui.wizard.step import screen_of
-from bevel_tui.views.effects import list_signed_effects
+from bevel_tui.ui.wizard.step import create_step_screen
+from bevel_tui.views.effects import list_effect_rows
 from bevel_tui.views.state_labels import clean, plural
 
 if TYPE_CHECKING:
@@ -53,7 +53,7 @@ def _list_effects(preview: Preview) -> list[tuple[str, str]]:
     refusals = [change for change in preview.changes if change.group == "refuse" and not change.is_effect]
     effects = tuple(replace(effect, path="") for effect in preview.effects)
     rows = [("-" if change.needs else "✗", change.cause) for change in refusals]
-    return [*dict.fromkeys(rows), *list_signed_effects(replace(preview, effects=effects))]
+    return [*dict.fromkeys(rows), *list_effect_rows(replace(preview, effects=effects))]
 
 
 class _Edit(NamedTuple):
@@ -149,7 +149,7 @@ class SettingsScreen(BaseScreen):
         self._effects = dict(self._independent_effects)
         self._draw()
         self._compare_edits()
-        self.setup.keep_draft("review")
+        self.setup.store_draft("review")
 
     def _list_edits(self) -> list[str]:
         return [key for key in self._settings if self._is_edited(key)]
@@ -201,7 +201,7 @@ class SettingsScreen(BaseScreen):
     def _list_notes(self, key: str) -> list[tuple[str, str]]:
         """Return a setting's errors or, if it has none, the effects of editing it."""
         setting = self._settings[key]
-        judgement = self.setup.draft.judge()
+        judgement = self.setup.draft.evaluate()
         errors = [("✗", each.message) for each in judgement.at(setting.field.path) if each.severity == "error"]
         if errors or not self._is_edited(key):
             return errors
@@ -219,7 +219,7 @@ class SettingsScreen(BaseScreen):
             lock = self._locks.get(key)
             if lock:
                 lines = [Content(f"Cannot change: {lock}.")]
-            elif self._edit is not None and self.setup.draft.judge().at(field.path):
+            elif self._edit is not None and self.setup.draft.evaluate().at(field.path):
                 lines = []  # the field already shows its problem
             elif notes := self._list_notes(key):
                 lines = [Content.styled(clean(f"{sign} {text}"), theme_style(_STYLES[sign])) for sign, text in notes]
@@ -259,8 +259,8 @@ class SettingsScreen(BaseScreen):
         if not setting.is_table:
             alone.set(self._original_settings[key].field.path, self._read_answer(self.setup.draft, setting))
         # Some edits are only valid in combination, such as enabling Vault and setting its address.
-        network_alone = None if setting.is_table else alone.judge().network
-        network = network_alone or self.setup.draft.judge().network
+        network_alone = None if setting.is_table else alone.evaluate().network
+        network = network_alone or self.setup.draft.evaluate().network
         if network is None:
             return [("!", "needs other settings; see the review")]
         try:
@@ -293,7 +293,9 @@ class SettingsScreen(BaseScreen):
         key = str(self.table.selected_key)
         setting = self._settings[key]
         if setting.is_table:
-            self.app.push_screen(screen_of("organizations", self.setup, editing=True, focus=setting.field.path))
+            self.app.push_screen(
+                create_step_screen("organizations", self.setup, editing=True, focus=setting.field.path)
+            )
             return
         self._edit = _Edit(key, self._read_answer(self.setup.draft, setting))
         form = self.query_one(Form)
@@ -313,7 +315,7 @@ class SettingsScreen(BaseScreen):
 
     def on_form_changed(self) -> None:
         """Validate the new value and show it in its row."""
-        self.query_one(Form).judge()
+        self.query_one(Form).evaluate()
         self._show_answers()
 
     def on_form_completed(self) -> None:
@@ -338,7 +340,7 @@ class SettingsScreen(BaseScreen):
 
     def action_next(self) -> None:
         self.set_focus(self.table)
-        self.app.push_screen(screen_of("review", self.setup))
+        self.app.push_screen(create_step_screen("review", self.setup))
 
     def action_save(self) -> None:
         PresetSaver(self.app, self.setup, on_change=self._show_answers).save()

@@ -43,7 +43,7 @@ if TYPE_CHECKING:
     from bevel_tui.views.dashboard.network_list import NetworkSummary
 
 #: How long the networks' states are still considered current after the user leaves the screen, in seconds
-_FRESH_FOR = 5.0
+_STATE_MAX_AGE = 5.0
 _WELCOME = "Deploy a ledger network across Kubernetes clusters and keep it running."
 _LOGO = """\
 ┏┓ ┏━╸╻ ╻┏━╸╻     ╺┳╸╻ ╻╻
@@ -210,9 +210,9 @@ class StartScreen(BaseScreen):
     def on_mount(self) -> None:
         self._show_drafts()
         self.query_one(OptionList).focus()
-        self.call_after_refresh(self._later)
+        self.call_after_refresh(self._finish_loading)
 
-    def _later(self) -> None:
+    def _finish_loading(self) -> None:
         """Mount the preview and import the next screens' modules, neither of which the first frame needs."""
         from bevel_tui.ui.widgets.lines import Lines
 
@@ -261,11 +261,11 @@ class StartScreen(BaseScreen):
         """Watch the clusters while this screen is visible."""
         if not self._is_warm or not self.is_current:
             return
-        from bevel_tui.views.dashboard.network_list import forget_state
+        from bevel_tui.views.dashboard.network_list import reset_summary
 
-        if monotonic() - self._left_at > _FRESH_FOR:
+        if monotonic() - self._left_at > _STATE_MAX_AGE:
             for key, network in self._networks.items():
-                self._networks[key] = network._replace(summary=forget_state(network.summary))
+                self._networks[key] = network._replace(summary=reset_summary(network.summary))
         self._show_drafts()
         self.workers.cancel_group(self, "networks")
         watch = self.setup.hooks.watch
@@ -334,14 +334,16 @@ class StartScreen(BaseScreen):
         The clusters only reveal that a run is active, while the run itself also reports when it is waiting for the
         user.
         """
-        from bevel_tui.views.network_state import judge_run
+        from bevel_tui.views.network_state import evaluate_run
 
         summary = network.summary
         for run in self._sessions:
             if not run.running or run.deployment is None or run.deployment.check or run.network != summary.facts.name:
                 continue
             if network.is_in_sandbox != (run.deployment.options.kubeconfig == self.setup.own_kubeconfig):
-                return network._replace(summary=replace(summary, state=judge_run(run.view) or summary.state), run=run)
+                return network._replace(
+                    summary=replace(summary, state=evaluate_run(run.view) or summary.state), run=run
+                )
         return network
 
     def on_option_list_option_highlighted(self) -> None:
@@ -396,7 +398,7 @@ class StartScreen(BaseScreen):
         summary = network.summary
         actions = self._make_actions(network)
         if actions is not None:
-            actions.offer_menu(summary.state, can_close=summary.can_close, watch=partial(self._watch_network, network))
+            actions.show_menu(summary.state, can_close=summary.can_close, watch=partial(self._watch_network, network))
 
     def action_manage(self, verb: str) -> None:
         actions = self._make_actions(self._networks[self._selected_id])
@@ -504,7 +506,7 @@ class StartScreen(BaseScreen):
                 self._open_steps("clusters", "review")
 
     def action_delete_draft(self) -> None:
-        from bevel_tui.ui.widgets.dialog import DialogButton, offer_answers
+        from bevel_tui.ui.widgets.dialog import DialogButton, show_choice_dialog
 
         key = self._selected_id
 
@@ -514,15 +516,15 @@ class StartScreen(BaseScreen):
 
         text = f"The answers for {clean(self._drafts[key].name)} will be deleted. No clusters are affected."
         answers = (DialogButton("k", "Keep"), DialogButton("d", "Delete", delete, danger=True))
-        offer_answers(self.app, "Delete the draft?", text, *answers)
+        show_choice_dialog(self.app, "Delete the draft?", text, *answers)
 
     # ------------------------------------------------------------ adding a network
 
     def _open_steps(self, *steps: str) -> None:
-        from bevel_tui.ui.wizard.step import screen_of
+        from bevel_tui.ui.wizard.step import create_step_screen
 
         for step in steps:
-            self.app.push_screen(screen_of(step, self.setup))
+            self.app.push_screen(create_step_screen(step, self.setup))
 
     def _start_in_own_clusters(self) -> None:
         """Open the wizard synchronously, so that any keys typed ahead reach it."""
@@ -550,10 +552,10 @@ class StartScreen(BaseScreen):
         return ["open", "import", *(["restore"] if can_restore else []), *(["adopt"] if self._clusters else [])]
 
     def _offer_imports(self) -> None:
-        from bevel_tui.ui.widgets.dialog import DialogButton, offer_answers
+        from bevel_tui.ui.widgets.dialog import DialogButton, show_choice_dialog
 
         answers = (DialogButton(*_IMPORTS[way], partial(self._start_import, way)) for way in self._list_imports())
-        offer_answers(self.app, "Import", "Nothing changes in your clusters until you confirm.", *answers)
+        show_choice_dialog(self.app, "Import", "Nothing changes in your clusters until you confirm.", *answers)
 
     def _start_import(self, way: str) -> None:
         from bevel_tui.ui.wizard import existing_networks

@@ -22,7 +22,7 @@ from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.ui.widgets.form import Form, More
 from bevel_tui.ui.widgets.network_map import NetworkMap
-from bevel_tui.ui.wizard.preview import BESIDE_FROM, NetworkPreview
+from bevel_tui.ui.wizard.preview import MIN_WIDTH_FOR_SIDE_PREVIEW, NetworkPreview
 from bevel_tui.ui.wizard.saving import PresetSaver
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views.network_drawings import describe_draft
@@ -38,7 +38,7 @@ class Steps(Widget):
         self._spans: list[tuple[range, str]] = []
         self._ids_with_errors: set[str] = set()
 
-    def mark_wrong(self, section_ids: set[str]) -> None:
+    def mark_errors(self, section_ids: set[str]) -> None:
         """Set the steps that have errors. Only steps before the current one are marked."""
         if section_ids != self._ids_with_errors:
             self._ids_with_errors = section_ids
@@ -134,7 +134,7 @@ class StepScreen(BaseScreen):
         return next(s for s in questions.SECTIONS if s.id == self.section_id)
 
     def body(self) -> ComposeResult:
-        self.set_class(self.app.size.width >= BESIDE_FROM, "-beside", update=False)
+        self.set_class(self.app.size.width >= MIN_WIDTH_FOR_SIDE_PREVIEW, "-beside", update=False)
         with Vertical(id="page"):
             yield Steps(self.section_id)
             yield Static(id="other-error")
@@ -167,7 +167,7 @@ class StepScreen(BaseScreen):
     def on_unmount(self) -> None:
         """Save the draft once more, so that the last keystrokes are not lost."""
         if not self.is_outdated:
-            self.setup.keep_draft()
+            self.setup.store_draft()
 
     def focus_question(self, selector: str, path: YamlPath) -> None:
         """Focus the list for the step's main question at `path`, unless the step was opened to edit another field."""
@@ -184,12 +184,12 @@ class StepScreen(BaseScreen):
         """Update everything outside the forms after an answer has changed."""
         self.header.network = str(self.draft.get(("name",))) if self.draft.clusters else ""
         self.header.simulated = self.setup.is_simulated
-        errors = [(questions.section_of(error, self.draft), error) for error in self.draft.judge().errors]
-        self.query_one(Steps).mark_wrong({section.id for section, _ in errors})
+        errors = [(questions.section_of(error, self.draft), error) for error in self.draft.evaluate().errors]
+        self.query_one(Steps).mark_errors({section.id for section, _ in errors})
         self._show_other_error(errors)
         self._draw_network()
         if self.is_current:
-            self.setup.keep_draft("review" if self.editing else self.section_id)
+            self.setup.store_draft("review" if self.editing else self.section_id)
 
     def _show_other_error(self, errors: list[tuple[questions.Section, PresetProblem]]) -> None:
         """Show the first error from another step, to explain the error marks in the progress line or the preview.
@@ -212,7 +212,7 @@ class StepScreen(BaseScreen):
 
     @on(events.Resize)
     def _draw_network(self) -> None:
-        self.set_class(self.app.size.width >= BESIDE_FROM, "-beside")
+        self.set_class(self.app.size.width >= MIN_WIDTH_FOR_SIDE_PREVIEW, "-beside")
         self.query_one(NetworkPreview).show_network(describe_draft(self.draft))
 
     def on_network_map_opened(self, event: NetworkMap.Opened) -> None:
@@ -224,7 +224,9 @@ class StepScreen(BaseScreen):
         if self.section_id == section_id:
             self.select_entry((section_id, index))
         else:
-            self.app.push_screen(screen_of(section_id, self.setup, editing=True, focus=(section_id, index, "name")))
+            self.app.push_screen(
+                create_step_screen(section_id, self.setup, editing=True, focus=(section_id, index, "name"))
+            )
 
     def select_entry(self, root: YamlPath) -> None:
         """Move the cursor of the step's table to the cluster or organization at the preset path `root`."""
@@ -274,7 +276,7 @@ class StepScreen(BaseScreen):
         """
         form = self.query_one(Form)
         form.strict = True
-        form.judge()
+        form.evaluate()
         own_errors = questions.errors_of(self.section, self.draft)
         if not own_errors:
             return None
@@ -310,7 +312,7 @@ class StepScreen(BaseScreen):
                 for _ in range(depth):
                     self.app.pop_screen()
                 return
-        self.app.push_screen(screen_of(section_id, self.setup))
+        self.app.push_screen(create_step_screen(section_id, self.setup))
 
     def on_screen_resume(self) -> None:
         """Refresh the answers, which may have been changed in another step."""
@@ -352,7 +354,9 @@ class StepScreen(BaseScreen):
         PresetSaver(self.app, self.setup, after, on_change=partial(self.call_later, self.answered, ())).save()
 
 
-def screen_of(section_id: str, setup: Setup, *, editing: bool = False, focus: YamlPath | None = None) -> StepScreen:
+def create_step_screen(
+    section_id: str, setup: Setup, *, editing: bool = False, focus: YamlPath | None = None
+) -> StepScreen:
     """Create the screen for a wizard section."""
     module = import_module(f"bevel_tui.ui.wizard.{section_id}")
     step_screen: StepScreen = getattr(module, f"{section_id.capitalize()}Screen")(setup, editing=editing, focus=focus)

@@ -16,7 +16,7 @@ from bevel_tui.views.finding_groups import group_by_cause
 from bevel_tui.views.finding_subject import name_cause
 from bevel_tui.views.local_findings import add_node_names
 from bevel_tui.views.network_drawings import describe_snapshot
-from bevel_tui.views.network_state import RESUME, SHOW_CAUSE, NetworkState, judge_networks, list_unfinished
+from bevel_tui.views.network_state import RESUME, SHOW_CAUSE, NetworkState, evaluate_networks, list_unfinished
 from bevel_tui.views.one_network import select_network
 from bevel_tui.views.overview import Overview, overview
 from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style
@@ -60,7 +60,7 @@ class NetworkSummary:
         return self.state.action.label if self.state.action in (RESUME, SHOW_CAUSE) else "Dashboard"
 
 
-def forget_state(summary: NetworkSummary) -> NetworkSummary:
+def reset_summary(summary: NetworkSummary) -> NetworkSummary:
     """Reset the summary of a network that has not been watched for a while, clearing its stale state."""
     state = NetworkState("asking", "Reading the clusters")
     return replace(summary, state=state, attention="", details="", drawing=Drawing(()), nodes=())
@@ -69,7 +69,7 @@ def forget_state(summary: NetworkSummary) -> NetworkSummary:
 def summarize_networks(snapshot: Snapshot, diagnosis: Diagnosis) -> list[NetworkSummary]:
     """Return a summary of each network that exists in the clusters, sorted by name."""
     diagnosis = add_node_names(diagnosis, snapshot)
-    states = judge_networks(snapshot, diagnosis, is_asking=True)
+    states = evaluate_networks(snapshot, diagnosis, is_asking=True)
     return [
         _summarize(facts, states[facts.name], *select_network(snapshot, diagnosis, facts.name))
         for facts in sorted(snapshot.networks, key=lambda n: n.name)

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import BrokenLink, Health
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
 from bevel_tui.records.findings import Diagnosis, Finding
@@ -20,7 +20,7 @@ from bevel_tui.views.drawing import AFFECTED, DrawnNode
 from bevel_tui.views.fault_marks import locate_faults
 from bevel_tui.views.network_drawings import list_running_nodes
 from bevel_tui.views.objects import ScreenSubject, find_pods
-from bevel_tui.views.overview import OrganizationRow, Overview, find_network, list_figures, sum_up_figures
+from bevel_tui.views.overview import OrganizationRow, Overview, find_network, list_node_metrics, summarize_metrics
 from bevel_tui.views.time_formats import format_age
 
 #: the label for each kind of broken link; all other links are on the network path to the node
@@ -109,12 +109,12 @@ def _make_row(
     workload = next(iter(_list_workloads(step)), None)
     pods = find_pods(snapshot, workload) if workload is not None else []
     pod = next(iter(pods), Pod())
-    figures = [each for each in list_figures(snapshot, place) if each.node == release]
-    condition = _evaluate_condition(node.state, pods, step, judge_health(snapshot, network))
+    figures = [each for each in list_node_metrics(snapshot, place) if each.node == release]
+    condition = _evaluate_condition(node.state, pods, step, evaluate_health(snapshot, network))
     if condition.state == "ok" and any(each.is_leader for each in figures):
         condition = condition._replace(words="leader")
     container = _find_main_container(pod, network.platform, node.role)
-    height, peers = sum_up_figures(figures)
+    height, peers = summarize_metrics(figures)
     return NodeRow(
         name=release,
         organization=organization,
@@ -145,8 +145,10 @@ def _evaluate_condition(drawn_state: str, pods: Sequence[Pod], step: SnapshotSte
         return Condition("absent", "not installed")
     states = {(state.cluster, state.node.organization, state.node.release): state for state in health.nodes}
     state = states.get((step.cluster, str(step.organization), str(step.release)))
-    if state is not None and state.silent_programs:
-        return Condition("failed", "no reply", f"its pod is running, but {state.silent_programs[0]} is not responding")
+    if state is not None and state.unresponsive_processes:
+        return Condition(
+            "failed", "no reply", f"its pod is running, but {state.unresponsive_processes[0]} is not responding"
+        )
     if state is None or state.state == "unseen":
         is_down = drawn_state in ("failed", "waiting", AFFECTED) and state is None
         if is_down:
@@ -174,7 +176,7 @@ def _evaluate_link(broken: BrokenLink) -> str:
 
     A node that is lagging or cannot vote still responds, so it only gets a warning.
     """
-    return "warning" if broken.is_doubt or broken.link in ("blocks", "download", "vote") else "failed"
+    return "warning" if broken.is_unconfirmed or broken.link in ("blocks", "download", "vote") else "failed"
 
 
 def _describe_pods(pods: Sequence[Pod]) -> str:

@@ -10,9 +10,9 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
 from bevel_tui.views.deployment.run_progress import count_steps, name_state
-from bevel_tui.views.deployment.run_topics import assign_topics, name_place, name_step
+from bevel_tui.views.deployment.run_topics import assign_topics, name_step, qualify_step_name
 from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, OrganizationView, ResourceView, StepView
-from bevel_tui.views.state import RunView
+from bevel_tui.views.run_state import RunView
 from bevel_tui.views.state_labels import Line, Span, style, word
 from bevel_tui.views.text_filter import is_match
 from bevel_tui.views.text_width import Canvas, draw_frame
@@ -134,7 +134,7 @@ def list_activity(view: RunView, now: float, canvas: Canvas) -> list[Line]:
     if not steps:
         return []
     inner = Canvas(canvas.width - 4, unicode=canvas.unicode)
-    names = [name_place(step) if step.organization else name_step(step) for step in steps]
+    names = [qualify_step_name(step) if step.organization else name_step(step) for step in steps]
     cluster_width = min(16, max(7, *(len(step.cluster) for step in steps)))
     name_width = max(12, min(canvas.width * 3 // 8, max(map(len, names))))
     lines = [inner.fit((f"  {'Cluster':<{cluster_width}}  {'Step':<{name_width}}  {'Time':>5}  Waiting for", "dim"))]
@@ -197,7 +197,7 @@ def _name_need(need: StepView, step: StepView) -> str:
     if need.kind == "namespace":
         return "its namespace"
     is_same_place = (need.cluster, need.organization) == (step.cluster, step.organization)
-    return name_step(need) if is_same_place and need.kind != "cluster" else name_place(need)
+    return name_step(need) if is_same_place and need.kind != "cluster" else qualify_step_name(need)
 
 
 def _shorten(text: str, step: StepView, width: int, canvas: Canvas) -> str:
@@ -246,7 +246,7 @@ def _measure_name(indent: int, canvas: Canvas) -> int:
 
 def _draw_resource(resource: ResourceView, has_failed: bool, indent: int, canvas: Canvas) -> list[Span]:
     """Draw one of a step's objects. Once the step has failed, an unready object is no longer shown as progressing."""
-    state, label = resource.judge(has_failed=has_failed)
+    state, label = resource.evaluate(has_failed=has_failed)
     name = canvas.column(f"{resource.kind} {resource.name}", _measure_name(indent, canvas))
     message = "" if has_failed else f" {resource.message}"
     return [canvas.sign(state), (f"{name}  ", "dim"), (f"{label:<9}", style(state)), (message, "dim")]

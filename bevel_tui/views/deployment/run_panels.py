@@ -16,10 +16,10 @@ from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.deployment.run_problems import TALL, list_step_problems
 from bevel_tui.views.host_rows import list_rows_by_origin
-from bevel_tui.views.host_table import state_answer
+from bevel_tui.views.host_table import summarize_reachability
 from bevel_tui.views.problems import draw_problem
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView, refused
-from bevel_tui.views.state import RunView
+from bevel_tui.views.run_state import RunView
 from bevel_tui.views.state_labels import Line, draw_sign, glyph, plural, style, word
 from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap, wrap_fact
 from bevel_tui.views.time_formats import clock, duration, time_of_day
@@ -56,7 +56,7 @@ def _list_remarks(view: RunView, finished: RunFinished) -> Iterator[str]:
 def _list_verified(view: RunView, canvas: Canvas) -> list[Line]:
     if not view.checks:
         return []
-    state, sentence = state_answer(list_rows_by_origin(view.checks))
+    state, sentence = summarize_reachability(list_rows_by_origin(view.checks))
     lines = wrap(canvas, draw_sign(state), sentence)
     if state == "failed":
         return [*lines, *ledger_line(ledger(view.checks), canvas, is_explained=True)]
@@ -148,7 +148,7 @@ def _draw_evidence(problem: Problem, canvas: Canvas) -> list[Line]:
 def _list_resources(step: StepView, canvas: Canvas) -> list[Line]:
     lines: list[Line] = [()] if step.resources else []
     for resource in step.resources.values():
-        state, label = resource.judge(has_failed=step.state in BAD)
+        state, label = resource.evaluate(has_failed=step.state in BAD)
         name = ((f"{resource.kind} ", "dim"), f"{resource.name} ")
         message = "" if step.state in BAD else f"  {resource.message}"
         lines += wrap(canvas, canvas.sign(state), *name, (label, style(state)), (message, "dim"))

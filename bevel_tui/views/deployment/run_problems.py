@@ -11,12 +11,12 @@ from bevel_tui.records.dns import DomainState
 from bevel_tui.records.events import DnsChange, DnsWaiting
 from bevel_tui.records.problem import Problem
 from bevel_tui.views.checks import ledger
-from bevel_tui.views.deployment.run_topics import name_place
-from bevel_tui.views.finding_likeness import blank_names
+from bevel_tui.views.deployment.run_topics import qualify_step_name
+from bevel_tui.views.finding_normalization import normalize_sentence
 from bevel_tui.views.host_table import list_check_problems
 from bevel_tui.views.problems import draw_problem_frame, from_check, from_finding, from_run, merge_equal
 from bevel_tui.views.run_parts import BAD, StepView, refused
-from bevel_tui.views.state import RunView
+from bevel_tui.views.run_state import RunView
 from bevel_tui.views.state_labels import Line, glyph, plural, style
 from bevel_tui.views.text_width import Canvas, draw_frame, wrap
 from bevel_tui.views.time_formats import duration
@@ -35,7 +35,7 @@ _CHECK_TITLES = {"error": "A check failed", "warning": "Check warning"}
 TALL = 14
 
 
-def draw_needs(view: RunView, canvas: Canvas, now: float = 0.0) -> list[Line]:
+def draw_action_items(view: RunView, canvas: Canvas, now: float = 0.0) -> list[Line]:
     """Draw a frame for each problem and for the DNS records to create.
 
     Return no lines if the user has nothing to do.
@@ -54,7 +54,7 @@ def draw_needs(view: RunView, canvas: Canvas, now: float = 0.0) -> list[Line]:
 
 def list_step_problems(step: StepView) -> list[Problem]:
     """Return a step's findings as problems, plus the reason for its failure if no finding explains it."""
-    place = name_place(step)
+    place = qualify_step_name(step)
     problems = [from_finding(finding, place) for finding in step.findings]
     is_explained = any(finding.severity == "error" or finding.cause == step.reason for finding in step.findings)
     if step.state in BAD and not is_explained:
@@ -85,7 +85,7 @@ def _list_problems_of_steps(view: RunView) -> Iterator[Problem]:
         is_explained = step.kind == "check" and has_failed_checks and not step.findings
         names = (step.label, *(finding.name for finding in step.findings))
         for problem in () if is_explained else list_step_problems(step):
-            words = (blank_names(problem.cause, names), problem.remedy) if problem.severity == "error" else ()
+            words = (normalize_sentence(problem.cause, names), problem.remedy) if problem.severity == "error" else ()
             first = first_problems.setdefault((problem.code, *words), problem)
             yield replace(problem, cause=first.cause, remedy=first.remedy)
 

@@ -9,7 +9,7 @@ from bevel_tui.records.effects import OTHERS_STAY
 from bevel_tui.records.events import RunFinished
 from bevel_tui.views.deployment.run_topics import describe_work
 from bevel_tui.views.run_parts import BAD, DONE, StepView, refused
-from bevel_tui.views.state import RunView
+from bevel_tui.views.run_state import RunView
 from bevel_tui.views.state_labels import Line, Span, glyph, plural, style, word
 from bevel_tui.views.text_width import Canvas, draw_headline, measure, wrap_badge
 from bevel_tui.views.time_formats import clock, duration, time_of_day
@@ -26,7 +26,7 @@ def _summarize_run(view: RunView) -> tuple[str, str, str]:
     """
     noun = _NOUNS.get(view.command, "Run")
     if view.finished is not None:
-        return *state_result(view, view.finished, names_network=False), ""
+        return *summarize_result(view, view.finished, names_network=False), ""
     if view.rolling_back:
         return "cancelled", "Rolling back what this run created", "Stopping"
     if view.interrupted:
@@ -39,12 +39,12 @@ def _summarize_run(view: RunView) -> tuple[str, str, str]:
         return "warning", "A check failed. The deployment continues if it passes", "Retrying"
     if view.list_steps(*BAD):
         return "failed", "A step failed. The other steps continue", "Action needed"
-    if any(view.is_left_to_user(event) for event in view.list_awaited_domains()):
+    if any(view.needs_manual_records(event) for event in view.list_awaited_domains()):
         return "warning", "Create the DNS records to continue the deployment", ""
     return "running", f"{noun} is waiting for DNS records" if view.list_awaited_domains() else describe_work(view), ""
 
 
-def state_result(view: RunView, finished: RunFinished, *, names_network: bool = True) -> tuple[str, str]:
+def summarize_result(view: RunView, finished: RunFinished, *, names_network: bool = True) -> tuple[str, str]:
     """Return the state of a finished run and the first sentence of its summary."""
     subject = _name_subject(view, names_network)
     done = _DONE.get(view.command, "done")
@@ -138,7 +138,7 @@ def draw_progress(
 def draw_past_result(view: RunView, finished: RunFinished, canvas: Canvas, zone: tzinfo | None) -> list[Line]:
     """Draw the result of an earlier run with its time instead of a state, because the network may have changed since."""
     badge = f" RESULT OF {time_of_day(finished.time, zone)} ", "reverse"
-    return wrap_badge(canvas, badge, state_result(view, finished, names_network=False)[1], "")
+    return wrap_badge(canvas, badge, summarize_result(view, finished, names_network=False)[1], "")
 
 
 def _describe_time(view: RunView, now: float) -> str:
@@ -150,12 +150,12 @@ def _describe_time(view: RunView, now: float) -> str:
 
 
 def _draw_with_badge(view: RunView, canvas: Canvas, *, purges: bool) -> list[Line]:
-    from bevel_tui.views.network_state import RESUME, judge_run  # slow to import, and only screens show a badge
+    from bevel_tui.views.network_state import RESUME, evaluate_run  # slow to import, and only screens show a badge
 
     state, sentence, own_word = _summarize_run(view)
     text = own_word or {"warning": "Partly done"}.get(state, word(state))
     badge = f" {glyph(state)} {text.upper()} ", f"reverse {style(state)}"
-    if not own_word and (network := judge_run(view, purges=purges)) is not None:
+    if not own_word and (network := evaluate_run(view, purges=purges)) is not None:
         badge = network.draw_badge()
         if view.finished is not None and view.finished.outcome in _REASONS and network.action == RESUME:
             sentence = f"{network.sentence}: {_REASONS[view.finished.outcome]}"

@@ -15,7 +15,7 @@ from bevel_tui.platforms.common.step_ids import RELEASE_PURPOSES, describe_mater
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.drawing import name_role
 from bevel_tui.views.run_parts import StepView
-from bevel_tui.views.state import RunView
+from bevel_tui.views.run_state import RunView
 
 CLUSTER = "Cluster"
 IMAGES = "Images"
@@ -125,7 +125,7 @@ def name_step(step: StepView) -> str:
     return {"address": "gateway address", "dns": "DNS records", "cluster": "cluster"}.get(step.kind, label)
 
 
-def name_place(step: StepView) -> str:
+def qualify_step_name(step: StepView) -> str:
     """Return a step's name together with its owner, such as ``carrier/peer0`` or ``haproxy in east``."""
     if step.kind == "cluster":
         return f"kind cluster in {step.cluster}"

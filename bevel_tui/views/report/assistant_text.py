@@ -10,13 +10,13 @@ from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
-from bevel_tui.diagnosis.health.judge import judge_health
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
 from bevel_tui.diagnosis.short_findings import get_short_cause, list_new_evidence, split_cause
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.masking.object_masking import mask_embedded
 from bevel_tui.records.masking.redaction import Redaction
-from bevel_tui.records.snapshot import LedgerFigures, Snapshot
+from bevel_tui.records.snapshot import LedgerMetrics, Snapshot
 from bevel_tui.views.state_labels import clean
 
 RULES = """\
@@ -87,7 +87,7 @@ def _describe_scope(snapshot: Snapshot) -> Iterator[str]:
     for network in snapshot.networks:
         organizations = ", ".join(f"{name} in {cluster}" for name, cluster in network.organizations.items())
         yield f"network {network.name} ({network.platform}): {organizations}"
-        yield f"ledger of {network.name}: {judge_health(snapshot, network).sentence}"
+        yield f"ledger of {network.name}: {evaluate_health(snapshot, network).sentence}"
     for cluster in snapshot.clusters:
         unread = f"; not read: {', '.join(cluster.unreadable)}" if cluster.unreadable else ""
         yield f"cluster {cluster.cluster}: {cluster.access.state}, Kubernetes {cluster.access.version or 'unknown'}{unread}"
@@ -119,7 +119,7 @@ def describe_nodes(snapshot: Snapshot) -> Iterator[str]:
             yield f"node {'/'.join(place)} ({node.role}, {pod})" + ("" if node.role == "chaincode" else f": {reports}")
 
 
-def _describe_figures(figures: LedgerFigures) -> str:
+def _describe_figures(figures: LedgerMetrics) -> str:
     numbers = (("height", figures.height), ("peers", figures.peers))
     parts = [f"{name} {'not recorded' if number is None else number}" for name, number in numbers]
     parts += ["no leader"] if figures.has_leader is False else []

@@ -14,9 +14,9 @@ from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.host_rows import HERE, list_rows_by_origin
-from bevel_tui.views.host_table import draw_answer, draw_table, list_check_problems
+from bevel_tui.views.host_table import draw_reachability_summary, draw_table, list_check_problems
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView
-from bevel_tui.views.state import RunView
+from bevel_tui.views.run_state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
 
@@ -102,7 +102,7 @@ def _draw_network(view: RunView) -> list[Line]:
     canvas = Canvas(_DRAWING_WIDTH)
     rows_by_origin = list_rows_by_origin(view.checks)
     table = [entry.line for entry in draw_table(rows_by_origin[HERE], canvas)] if rows_by_origin.get(HERE) else []
-    proof = [*draw_answer(rows_by_origin, canvas), (), *table] if table else []
+    proof = [*draw_reachability_summary(rows_by_origin, canvas), (), *table] if table else []
     return [*draw(describe_run(view), canvas).lines, *([(), *proof] if proof else [])]
 
 

@@ -31,7 +31,7 @@ from bevel_tui.records.events import (
 )
 from bevel_tui.records.findings import Finding
 from bevel_tui.views.next_steps import after
-from bevel_tui.views.state import RunView
+from bevel_tui.views.run_state import RunView
 
 SNAPSHOTS = Path(__file__).parent / "snapshots"
 
@@ -208,7 +208,7 @@ def test_nothing_from_a_cluster_is_interpreted_by_a_terminal(terminal):
     from bevel_tui.cli.output.errors import show
     from bevel_tui.cli.output.jsonl import JsonLines
     from bevel_tui.cli.output.live import frame, text
-    from bevel_tui.cli.output.renderer import broken_off
+    from bevel_tui.cli.output.renderer import make_aborted_event
     from bevel_tui.records.errors import BevelError, Code, ExitCode
     from bevel_tui.views.text_width import Canvas
 
@@ -220,7 +220,7 @@ def test_nothing_from_a_cluster_is_interpreted_by_a_terminal(terminal):
     console.print(text(frame(view, 5, Canvas(199, 40))))
     assert harmless(out.getvalue())
     assert "[bold red]x[/]" in out.getvalue(), "brackets are text, not markup"
-    view.apply(broken_off(ExitCode.FAILED, EVIL, EVIL))
+    view.apply(make_aborted_event(ExitCode.FAILED, EVIL, EVIL))
     for writer in (
         lambda o: write(TextStream(o), view),
         lambda o: table(TextStream(o), view.checks),

@@ -13,7 +13,7 @@ import pytest
 
 from bevel_tui.clusters.helm.cli_driver import HelmCli
 from bevel_tui.clusters.helm.driver import HelmDriver
-from bevel_tui.clusters.helm.sdk_driver import HelmWorker, is_available
+from bevel_tui.clusters.helm.sdk_driver import HelmSdkDriver, is_available
 from bevel_tui.clusters.kube.client import KubeClient
 from tests.marks import repeated
 from tests.tools import binaries
@@ -56,7 +56,7 @@ async def driver(request: pytest.FixtureRequest) -> HelmDriver:
     if request.param == "sdk":
         if not is_available():
             pytest.skip("helm-python-sdk is not installed")
-        return HelmWorker(environ=os.environ)
+        return HelmSdkDriver(environ=os.environ)
     try:
         binary = binaries.helm(request.param[-1])
     except binaries.BinaryMissingError as missing:

@@ -17,7 +17,7 @@ from bevel_tui.clusters.helm.child_process import child_environment, stop
 from bevel_tui.clusters.helm.choose_driver import choose
 from bevel_tui.clusters.helm.cli_driver import HelmCli
 from bevel_tui.clusters.helm.driver import HelmOperation
-from bevel_tui.clusters.helm.sdk_driver import HelmWorker, is_available
+from bevel_tui.clusters.helm.sdk_driver import HelmSdkDriver, is_available
 from bevel_tui.records.errors import BevelError, Code
 
 
@@ -58,7 +58,7 @@ async def test_the_wheel_serves_where_no_helm_will_do(tmp_path: Path, answer: st
     if answer is not None:
         binary(tmp_path / "bin", answer, 1 if answer == "bad" else 0)
     driver = await choose(environ={"PATH": str(tmp_path / "bin")})
-    assert isinstance(driver, HelmWorker)
+    assert isinstance(driver, HelmSdkDriver)
     assert driver.name == "helm-python-sdk 0.2.2 (Helm 4.2.3)"
 
 

@@ -7,7 +7,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.helm.driver import HelmOperation
-from bevel_tui.clusters.helm.sdk_driver import HelmWorker, is_available
+from bevel_tui.clusters.helm.sdk_driver import HelmSdkDriver, is_available
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.rules.manual_changes import summarize_changes
@@ -67,7 +67,7 @@ async def test_a_launcher_that_renames_python_does_not_rename_the_manager(cluste
     install = HelmOperation(
         verb="install", release="demo", namespace="default", kubeconfig=kubeconfig, context="east", chart=chart
     )
-    assert (await HelmWorker(environ=os.environ).run(install)).error is None
+    assert (await HelmSdkDriver(environ=os.environ).run(install)).error is None
     assert list_managers(await client.get(REF)) == ["helm"]
 
 

@@ -16,7 +16,7 @@ from bevel_tui.clusters.helm.choose_driver import choose
 from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.helm.private_copy import prepare
 from bevel_tui.clusters.helm.source_chart import SourceChart
-from bevel_tui.plan.running.release_records import objects
+from bevel_tui.plan.observed.release_records import objects
 from bevel_tui.records.chart_files import digest
 from bevel_tui.records.errors import BevelError, Code
 

@@ -19,7 +19,7 @@ from bevel_tui.clusters.helm.private_copy import prepare
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 from bevel_tui.clusters.helm.source_chart import SourceChart
 from bevel_tui.network.model import Charts, ChartSource
-from bevel_tui.plan.running.release_records import objects
+from bevel_tui.plan.observed.release_records import objects
 from bevel_tui.records.chart_files import digest, read_archive, read_metadata
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.pod_behaviour import ChartFile

@@ -14,7 +14,7 @@ from bevel_tui.clusters.helm.chart_sources import ChartLocator, parse
 from bevel_tui.clusters.helm.choose_driver import choose
 from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.helm.private_copy import prepare
-from bevel_tui.plan.running.release_records import objects
+from bevel_tui.plan.observed.release_records import objects
 from bevel_tui.platforms.ethereum.expected.expected_tessera_objects import (
     TESSERA_MODE,
     TESSERA_SCRIPT,
@@ -25,7 +25,7 @@ from bevel_tui.platforms.ethereum.patch_names import CERTIFICATE_NAMES, STOP_SIG
 from bevel_tui.platforms.quorum.expected_objects import (
     DATA_VOLUME,
     GENESIS_FUNCTION,
-    KEPT_GENESIS,
+    PRESERVE_GENESIS,
     PTM_URL,
     WS_UPGRADE,
 )
@@ -62,7 +62,7 @@ LINES: dict[str, tuple[str, str, str]] = {
         '    {\n      "mode": "orion",\n      "jdbc": {}\n',
         '    {\n      "jdbc": {}\n',
     ),
-    KEPT_GENESIS: (
+    PRESERVE_GENESIS: (
         "templates/genesis-job-init.yaml",
         "  # Use quorum-genesis-tool to generate genesis, keys and other required files\n    quorum-genesis-tool\n",
         '  if kubectl get configmap "quorum-genesis" --namespace {{ .Release.Namespace }} &> /dev/null \\\n'

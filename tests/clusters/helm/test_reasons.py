@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.clusters.helm.error_messages import one_line, reason_of, split_stderr
+from bevel_tui.clusters.helm.error_messages import classify_helm_error, one_line, split_stderr
 
 
 @pytest.mark.parametrize(
@@ -78,7 +78,7 @@ from bevel_tui.clusters.helm.error_messages import one_line, reason_of, split_st
     ],
 )
 def test_reasons(reason: str, error: str) -> None:
-    assert reason_of(error) == reason
+    assert classify_helm_error(error) == reason
 
 
 def test_helm_4_stderr() -> None:

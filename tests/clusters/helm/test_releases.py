@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.plan.running.release_records import decode, newest, objects
+from bevel_tui.plan.observed.release_records import decode, newest, objects
 from bevel_tui.records.steps import ObjectRef
 
 MANIFEST = """---

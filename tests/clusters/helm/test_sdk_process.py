@@ -11,14 +11,14 @@ import pytest
 
 from bevel_tui.clusters.helm import sdk_process
 from bevel_tui.clusters.helm.driver import HelmOperation
-from bevel_tui.clusters.helm.sdk_driver import HelmWorker, is_available
+from bevel_tui.clusters.helm.sdk_driver import HelmSdkDriver, is_available
 from bevel_tui.records.errors import BevelError
 from tests.clusters.helm.test_drivers_contract import chart, children
 
 pytestmark = pytest.mark.skipif(not is_available(), reason="helm-python-sdk is not installed")
 
 
-async def render(driver: HelmWorker, archive: Path) -> None:
+async def render(driver: HelmSdkDriver, archive: Path) -> None:
     operation = HelmOperation(
         verb="install", release="r", namespace="n", kubeconfig=archive.parent / "k", context="c", chart=archive
     )
@@ -29,7 +29,7 @@ async def test_next_operation_uses_the_process_of_a_successful_one(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(sdk_process, "IDLE", 60.0)
-    driver, archive = HelmWorker(environ=os.environ), chart(tmp_path)
+    driver, archive = HelmSdkDriver(environ=os.environ), chart(tmp_path)
     await render(driver, archive)
     first = children()
     assert len(first) == 1
@@ -42,7 +42,7 @@ async def test_next_operation_uses_the_process_of_a_successful_one(
 async def test_a_process_ends_after_a_failure(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sdk_process, "IDLE", 60.0)
     with pytest.raises(BevelError):
-        await render(HelmWorker(environ=os.environ), chart(tmp_path, broken='{{ fail "no" }}'))
+        await render(HelmSdkDriver(environ=os.environ), chart(tmp_path, broken='{{ fail "no" }}'))
     assert children() == []
 
 
@@ -50,14 +50,14 @@ def test_unused_processes_end_with_the_event_loop(tmp_path: Path, monkeypatch: p
     monkeypatch.setattr(sdk_process, "IDLE", 60.0)
     monkeypatch.setattr(tempfile, "tempdir", str(tmp_path / "scratch"))
     (tmp_path / "scratch").mkdir()
-    asyncio.run(render(HelmWorker(environ=os.environ), chart(tmp_path)))
+    asyncio.run(render(HelmSdkDriver(environ=os.environ), chart(tmp_path)))
     assert children() == []
     assert list((tmp_path / "scratch").iterdir()) == []
 
 
 async def test_an_unused_process_ends_soon(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sdk_process, "IDLE", 0.01)
-    await render(HelmWorker(environ=os.environ), chart(tmp_path))
+    await render(HelmSdkDriver(environ=os.environ), chart(tmp_path))
     async with asyncio.timeout(30):
         while children():
             await asyncio.sleep(0.01)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.clusters.kube.proxies import of_environment
+from bevel_tui.clusters.kube.proxies import select_from_environment
 
 PROXY = "http://proxy.example:3128"
 
@@ -31,7 +31,7 @@ PROXY = "http://proxy.example:3128"
     ],
 )
 def test_addresses_that_are_reached_directly(url: str, exceptions: str) -> None:
-    assert of_environment(url, {"HTTPS_PROXY": PROXY, "NO_PROXY": exceptions}) is None
+    assert select_from_environment(url, {"HTTPS_PROXY": PROXY, "NO_PROXY": exceptions}) is None
 
 
 @pytest.mark.parametrize(
@@ -47,12 +47,12 @@ def test_addresses_that_are_reached_directly(url: str, exceptions: str) -> None:
     ],
 )
 def test_addresses_that_are_reached_through_the_proxy(url: str, exceptions: str) -> None:
-    assert of_environment(url, {"HTTPS_PROXY": PROXY, "NO_PROXY": exceptions}) == PROXY
+    assert select_from_environment(url, {"HTTPS_PROXY": PROXY, "NO_PROXY": exceptions}) == PROXY
 
 
 def test_which_variable_counts() -> None:
     environ = {"HTTP_PROXY": "plain.example:1", "HTTPS_PROXY": PROXY, "https_proxy": "http://other.example"}
-    assert of_environment("http://a.example", environ) == "http://plain.example:1"
-    assert of_environment("https://a.example", environ) == PROXY
-    assert of_environment("https://a.example", {"https_proxy": "socks5://s.example"}) == "socks5://s.example"
-    assert of_environment("https://a.example", {"HTTP_PROXY": PROXY}) is None
+    assert select_from_environment("http://a.example", environ) == "http://plain.example:1"
+    assert select_from_environment("https://a.example", environ) == PROXY
+    assert select_from_environment("https://a.example", {"https_proxy": "socks5://s.example"}) == "socks5://s.example"
+    assert select_from_environment("https://a.example", {"HTTP_PROXY": PROXY}) is None

@@ -6,7 +6,7 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import TestServer as LoopbackServer
 
-from bevel_tui.clusters.helm.error_messages import reason_of
+from bevel_tui.clusters.helm.error_messages import classify_helm_error
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.records.objects import KubeObject
 
@@ -70,7 +70,7 @@ async def test_a_busy_quota_or_server_is_retried_by_us_and_for_helm(store, fault
     store.faults = [(*fault, False)]
     await store.client.create(OBJECT)
     assert store.stored == OBJECT
-    assert reason_of(f"INSTALLATION FAILED: failed pre-install: {fault[1]}") == "silent"
+    assert classify_helm_error(f"INSTALLATION FAILED: failed pre-install: {fault[1]}") == "silent"
 
 
 @pytest.mark.parametrize(
@@ -92,13 +92,13 @@ async def test_a_busy_quota_or_server_is_retried_by_us_and_for_helm(store, fault
 )
 def test_a_request_without_a_response_is_transient_unless_its_cause_is_permanent(cause, is_transient):
     failure = f'Post "https://api.test/apis?timeout=10s": {cause}'
-    assert (reason_of(f"UPGRADE FAILED: {failure}") == "silent") == is_transient
+    assert (classify_helm_error(f"UPGRADE FAILED: {failure}") == "silent") == is_transient
     from_webhook = ApiError(500, "InternalError", f'failed calling webhook "a.test": {failure}')
     assert from_webhook.is_transient == is_transient
 
 
 def test_the_timeout_of_a_hook_is_not_a_lost_connection():
-    assert reason_of('failed pre-install: Get "https://api.test/jobs/a": context deadline exceeded') == "hook"
+    assert classify_helm_error('failed pre-install: Get "https://api.test/jobs/a": context deadline exceeded') == "hook"
 
 
 async def test_object_of_another_author_is_not_taken_for_ours(store):

@@ -21,7 +21,7 @@ from bevel_tui.clusters.connect_clusters import close_connections, connect_all
 from bevel_tui.clusters.gateway_access import make_dialer, make_resolver
 from bevel_tui.clusters.kube import contexts
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.clusters.local import inside
+from bevel_tui.clusters.local import cluster_startup
 from bevel_tui.clusters.local.containers import start_clusters
 from bevel_tui.clusters.local.engine import find_engine
 from bevel_tui.clusters.local.preset import use_local_clusters
@@ -71,8 +71,8 @@ async def machine(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncItera
     monkeypatch.setenv("PATH", str(tmp_path))
     monkeypatch.setenv("MACHINE", str(tmp_path / "machine.json"))
     monkeypatch.delenv("KIND_EXPERIMENTAL_PROVIDER", raising=False)
-    monkeypatch.setattr(inside, "_PAUSE", 0.01)
-    monkeypatch.setattr(inside, "has_started", lambda *_: True)  # no kubelet starts CoreDNS here
+    monkeypatch.setattr(cluster_startup, "_PAUSE", 0.01)
+    monkeypatch.setattr(cluster_startup, "has_started", lambda *_: True)  # no kubelet starts CoreDNS here
     async with SimulatedCluster("kind") as cluster:
         write_kubeconfig([cluster], tmp_path / "server")
         async with await KubeClient.connect("kind", str(tmp_path / "server")) as client:

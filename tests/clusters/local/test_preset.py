@@ -7,10 +7,10 @@ from datetime import UTC, datetime
 import pytest
 
 from bevel_tui import api
+from bevel_tui.clusters.local.cluster_startup import has_started, is_awaited
 from bevel_tui.clusters.local.configuration import list_node_ports
 from bevel_tui.clusters.local.engine import Engine
-from bevel_tui.clusters.local.inside import has_started, is_awaited
-from bevel_tui.clusters.local.preconditions import describe_tight_limits, require_room
+from bevel_tui.clusters.local.preconditions import describe_low_inotify_limits, require_resources
 from bevel_tui.clusters.local.preset import use_local_clusters
 from bevel_tui.clusters.local_networks import is_local, locate_preset
 from bevel_tui.network import load, shipped
@@ -62,9 +62,11 @@ def test_nodes_publish_the_ports_of_later_ledger_nodes(name: str, p2p_ports: ran
 
 
 def test_too_little_memory_and_inotify_are_told_together() -> None:
-    require_room(Engine("podman", 4 << 30, ""), 2, 2 << 30, {"max_user_instances": 128, "max_user_watches": 8192})
+    require_resources(Engine("podman", 4 << 30, ""), 2, 2 << 30, {"max_user_instances": 128, "max_user_watches": 8192})
     with pytest.raises(BevelError) as error:
-        require_room(Engine("podman", 4 << 30, ""), 3, 2 << 30, {"max_user_instances": 128, "max_user_watches": 65536})
+        require_resources(
+            Engine("podman", 4 << 30, ""), 3, 2 << 30, {"max_user_instances": 128, "max_user_watches": 65536}
+        )
     assert [detail.partition(":")[0] for detail in error.value.details] == ["memory", "fs.inotify.max_user_instances"]
     assert "podman machine set --memory 7168" in error.value.remedy
     assert error.value.remedy.endswith("sudo sysctl fs.inotify.max_user_instances=512")
@@ -95,13 +97,13 @@ def test_the_wait_for_pods_includes_coredns() -> None:
 
 def test_wsl_gets_its_own_remedy_for_memory() -> None:
     with pytest.raises(BevelError) as error:
-        require_room(Engine("docker", 2 << 30, "6.6.87.2-microsoft-standard-WSL2"), 2, 2 << 30, {})
+        require_resources(Engine("docker", 2 << 30, "6.6.87.2-microsoft-standard-WSL2"), 2, 2 << 30, {})
     assert ".wslconfig" in error.value.remedy
 
 
 def test_linuxs_default_for_inotify_warns_with_two_clusters() -> None:
-    assert describe_tight_limits(2, {"max_user_instances": 128}).endswith("max_user_instances=512")
-    assert not describe_tight_limits(1, {"max_user_instances": 128})
+    assert describe_low_inotify_limits(2, {"max_user_instances": 128}).endswith("max_user_instances=512")
+    assert not describe_low_inotify_limits(1, {"max_user_instances": 128})
 
 
 def count_policies(preset: str) -> int:

@@ -7,8 +7,8 @@ from typing import Any
 
 import yaml
 
-from bevel_tui.clusters.survey.permissions import find_missing_rights
-from bevel_tui.plan.running.rights import Permission, describe_needs, render_roles
+from bevel_tui.clusters.survey.permissions import find_missing_permissions
+from bevel_tui.plan.observed.rbac import Permission, describe_needs, render_roles
 
 NEEDS = (
     Permission("org", "apps", "statefulsets", "create"),
@@ -35,26 +35,26 @@ class Reviewer:
 
 async def test_an_administrator_is_asked_one_question() -> None:
     reviewer = Reviewer(Permission(None, "*", "*", "*"))
-    assert await find_missing_rights(reviewer, NEEDS) == ()
+    assert await find_missing_permissions(reviewer, NEEDS) == ()
     assert len(reviewer.asked) == 1
 
 
 async def test_a_namespaces_administrator_is_asked_about_the_rest_only() -> None:
     reviewer = Reviewer(Permission("org", "*", "*", "*"), Permission("other", "batch", "jobs", "create"))
-    assert await find_missing_rights(reviewer, NEEDS) == (Permission(None, "", "namespaces", "create"),)
+    assert await find_missing_permissions(reviewer, NEEDS) == (Permission(None, "", "namespaces", "create"),)
     assert not any(need.namespace == "org" and need.verb != "*" for need in reviewer.asked)
 
 
 async def test_every_missing_right_is_listed_and_none_that_is_there() -> None:
     denied = {NEEDS[1], NEEDS[4]}
-    found = await find_missing_rights(Reviewer(*(set(NEEDS) - denied)), NEEDS)
+    found = await find_missing_permissions(Reviewer(*(set(NEEDS) - denied)), NEEDS)
     assert set(found) == denied
     assert describe_needs(found) == ("cluster-wide: create namespaces", "namespace org: patch statefulsets.apps")
 
 
 async def test_nothing_needed_is_nothing_asked() -> None:
     reviewer = Reviewer()
-    assert await find_missing_rights(reviewer, ()) == ()
+    assert await find_missing_permissions(reviewer, ()) == ()
     assert reviewer.asked == []
 
 

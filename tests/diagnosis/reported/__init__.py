@@ -27,7 +27,7 @@ from tests.diagnosis.reported import (
     substrate,
 )
 from tests.diagnosis.reported.builders import NOW, crash, meta, node, pod
-from tests.diagnosis.reported.fault import Grade, Recorded, Reported, judge
+from tests.diagnosis.reported.fault import Grade, Recorded, Reported, evaluate
 
 __all__ = [
     "KNOWN",
@@ -38,7 +38,7 @@ __all__ = [
     "Recorded",
     "Reported",
     "crash",
-    "judge",
+    "evaluate",
     "meta",
     "node",
     "pod",

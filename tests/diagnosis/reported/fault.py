@@ -63,7 +63,7 @@ class Judged(NamedTuple):
     first: Finding | None
 
 
-def judge(fault: Reported) -> Judged:
+def evaluate(fault: Reported) -> Judged:
     """Diagnose a fault's snapshot and compare."""
     found = diagnose(fault.snapshot)
     if not found.findings:

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 import yaml
 
-from bevel_tui.network.bevel_yaml.contexts_and_namespaces import read_places
+from bevel_tui.network.bevel_yaml.contexts_and_namespaces import read_locations
 from bevel_tui.network.bevel_yaml.read import read_network_yaml
 from bevel_tui.records.errors import BevelError
 from tests.network.bevel_yaml.test_user_files import besu, fabric, imported, obstacles
@@ -30,7 +30,7 @@ def test_keys_below_the_marker_of_a_list_item_are_read() -> None:
 def test_running_networks_are_found_below_the_marker_of_a_list_item() -> None:
     document = besu()
     document["organizations"] = [{"organization": document["organizations"][0]}]
-    places = read_places(yaml.safe_dump({"network": document}), "network.yaml", {})
+    places = read_locations(yaml.safe_dump({"network": document}), "network.yaml", {})
     assert places.contexts == ("north",) and places.namespaces == {"mill": "mill-bes"}
 
 

@@ -9,7 +9,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.network import load, save, shipped
 from bevel_tui.network import save as annotate
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.wizard import choices as platforms
 from bevel_tui.network.wizard import questions as sections
 from bevel_tui.network.wizard.answers import SWITCH, Draft
@@ -50,7 +50,7 @@ def test_what_is_proposed_is_a_network(platform: str, clusters: int, gateway: st
             draft.add_organization()
         while len(draft.organizations) > organizations:
             draft.remove_organization(1)
-    judgement = draft.judge()
+    judgement = draft.evaluate()
     assert not judgement.errors
     assert judgement.network is not None
     assert load.parse(save.dump(judgement.network)) == judgement.network
@@ -61,7 +61,7 @@ def test_what_is_proposed_is_a_network(platform: str, clusters: int, gateway: st
 @pytest.mark.parametrize("clusters", [1, 2, 3, 7])
 def test_without_a_word_there_is_a_plan(platform: str, clusters: int) -> None:
     draft = drafted(platform, clusters)
-    network = draft.judge().network
+    network = draft.evaluate().network
     assert network is not None
     assert {o.cluster for o in network.organizations} == {c.name for c in network.clusters}
     assert api.plan(network).steps
@@ -71,7 +71,7 @@ def test_without_a_word_there_is_a_plan(platform: str, clusters: int) -> None:
 def test_a_preset_that_is_opened_gives_the_same_plan(name: str) -> None:
     network = api.load(name)
     draft = Draft.of(network)
-    again = draft.judge().network
+    again = draft.evaluate().network
     assert again is not None
     assert api.plan(again).id == api.plan(network).id
     assert load.parse(annotate.dump_with_comments(again)) == again
@@ -107,7 +107,7 @@ def test_organizations_follow_a_cluster_that_is_renamed() -> None:
     draft.set(("organizations", 1, "cluster"), "c1")
     draft.set(("clusters", 1, "name"), "west")
     assert draft.document()["organizations"][1]["cluster"] == "west"
-    assert draft.judge().network is not None
+    assert draft.evaluate().network is not None
 
 
 def test_who_moves_takes_name_and_cluster_along() -> None:
@@ -125,11 +125,11 @@ def test_sections_that_are_switched_off_are_kept_aside() -> None:
     draft.set(("~", "keys"), "vault")
     draft.set(("vault", "address"), "https://vault.example.com")
     draft.set(("vault", "token"), {"env": "VAULT_TOKEN"})
-    assert draft.judge().network.vault is not None  # type: ignore[union-attr]
+    assert draft.evaluate().network.vault is not None  # type: ignore[union-attr]
     draft.set(("~", "keys"), "secrets")
     assert "vault" not in draft.document()
     draft.set(("~", "keys"), "vault")
-    assert draft.judge().network.vault is not None  # type: ignore[union-attr]
+    assert draft.evaluate().network.vault is not None  # type: ignore[union-attr]
 
 
 def test_charts_come_from_the_one_source_that_was_chosen() -> None:
@@ -137,7 +137,7 @@ def test_charts_come_from_the_one_source_that_was_chosen() -> None:
     draft.set(("~", "charts"), "path")
     draft.set(("charts", "ledger", "path"), "/srv/bevel")
     draft.set(("~", "charts"), "repository")
-    assert any("exactly one" in p.message for p in draft.judge().errors)
+    assert any("exactly one" in p.message for p in draft.evaluate().errors)
     draft.set(("charts", "ledger", "repository"), "https://charts.example.com")
     assert draft.document()["charts"] == {"ledger": {"repository": "https://charts.example.com"}}
     draft.set(("~", "charts"), "path")
@@ -154,7 +154,7 @@ def test_proposals_follow_what_the_survey_found() -> None:
         )  # fmt: skip
     draft.set(("platform", "type"), "fabric")
     draft.set(("~", "edge", 1), "existing")
-    network = draft.judge().network
+    network = draft.evaluate().network
     assert network is not None
     assert [c.domain for c in network.clusters] == ["a.example.test", "b.example.test"]
     assert {c.provider for c in network.clusters} == {"aws"}
@@ -168,7 +168,7 @@ def test_one_domain_is_the_pattern_of_the_others() -> None:
     assert [draft.get(("clusters", i, "domain")) for i in range(3)] == [f"c{i}.example.com" for i in range(3)]
     draft.set(("clusters", 0, "domain"), "odd.example.com")
     assert draft.get(("clusters", 1, "domain")) is None
-    found = draft.judge().errors
+    found = draft.evaluate().errors
     assert {sections.section_of(p, draft).id for p in found} == {"gateway"}
 
 
@@ -205,12 +205,12 @@ def test_clusters_get_short_names(context: str, name: str) -> None:
 def test_what_is_wrong_is_said_where_it_is_put_right(path: tuple[str | int, ...], value: object, section: str) -> None:
     draft = drafted()
     draft.set(path, value)
-    judgement = draft.judge()
+    judgement = draft.evaluate()
     assert judgement.network is None
     assert judgement.errors
     assert section in {sections.section_of(problem, draft).id for problem in judgement.errors}
     draft.set(path, None)
-    assert draft.judge().network is not None
+    assert draft.evaluate().network is not None
 
 
 def test_a_secret_itself_is_refused_and_never_repeated() -> None:
@@ -219,11 +219,11 @@ def test_a_secret_itself_is_refused_and_never_repeated() -> None:
     draft.set(("vault", "address"), "https://vault.example.com")
     token = next(f for group in sections.services(draft) for f in group.fields if f.path == ("vault", "token"))
     draft.set(token.path, token.read("s.hunter2"))
-    problems = draft.judge().at(token.path)
+    problems = draft.evaluate().at(token.path)
     assert problems
     assert "hunter2" not in " ".join(p.message for p in problems)
     draft.set(token.path, token.read("env:VAULT_TOKEN"))
-    assert not draft.judge().errors
+    assert not draft.evaluate().errors
 
 
 def test_simulated_clusters_get_names_of_directions() -> None:
@@ -244,8 +244,8 @@ def test_proposals_for_more_networks_do_not_collide(platform: str) -> None:
             draft.learn(SurveyRow(context=context, server="https://s", simulated=True, networks=names))
         draft.pick(["sandbox-1", "sandbox-2"])
         draft.set(("platform", "type"), platform)
-        network = draft.judge().network
-        assert network is not None, draft.judge().errors
+        network = draft.evaluate().network
+        assert network is not None, draft.evaluate().errors
         neighbours = {
             cluster.name: tuple(
                 Neighbour(name, tuple(step for step in other_steps if step.cluster == cluster.name))
@@ -254,7 +254,7 @@ def test_proposals_for_more_networks_do_not_collide(platform: str) -> None:
             for cluster in (network.clusters if plans else ())
         }
         shared = OtherNetworks(neighbours)
-        steps = build(network, Past.of(network, shared.taken())).steps
+        steps = build(network, RecordedState.of(network, shared.taken())).steps
         join_shared_releases(steps, shared, network.name)  # raises an error if the networks collide
         plans.append((network.name, steps))
     assert len({name for name, _ in plans}) == 3
@@ -263,33 +263,33 @@ def test_proposals_for_more_networks_do_not_collide(platform: str) -> None:
 def test_clusters_without_a_domain_get_names_with_addresses() -> None:
     draft = Draft()
     draft.pick(["kind-east", "kind-west"])
-    assert draft.judge().errors
+    assert draft.evaluate().errors
     draft.set((sections.SWITCH, "names"), "address")
-    network = draft.judge().network
+    network = draft.evaluate().network
     assert network is not None and network.has_undecided_domains
     asked = {field.path for section in sections.SECTIONS for group in section.groups(draft) for field in group.fields}
     assert ("clusters", 0, "domain") not in asked and ("dns", "service") in asked
-    assert Draft.of(network).judge().network == network
+    assert Draft.of(network).evaluate().network == network
 
 
 def test_monitoring_is_asked_where_nodes_have_metrics() -> None:
     draft = drafted("besu")
     draft.set((sections.SWITCH, "monitoring"), "prometheus")
     draft.set(("monitoring", "labels"), {"release": "kube-prometheus-stack"})
-    network = draft.judge().network
+    network = draft.evaluate().network
     assert network is not None and network.monitoring is not None
-    assert Draft.of(network).judge().network == network
+    assert Draft.of(network).evaluate().network == network
     draft.set((sections.SWITCH, "monitoring"), "none")
-    assert draft.judge().network.monitoring is None
+    assert draft.evaluate().network.monitoring is None
     assert "Monitoring" not in {group.title for group in sections.services(drafted("indy"))}
 
 
 def test_ranges_are_required_once_the_network_is_narrowed() -> None:
     draft = Draft.of(api.load("besu-two-clusters"))
     draft.set(("~", "reach"), "ranges")
-    assert [problem.path for problem in draft.judge().errors] == [("exposure", "source_ranges")]
+    assert [problem.path for problem in draft.evaluate().errors] == [("exposure", "source_ranges")]
     draft.set(("exposure", "source_ranges"), ["203.0.113.0/24"])
-    narrowed = draft.judge().network
+    narrowed = draft.evaluate().network
     assert narrowed is not None and Draft.of(narrowed).document()["exposure"] == {"source_ranges": ["203.0.113.0/24"]}
     draft.set(("~", "reach"), "everyone")
     assert "exposure" not in draft.document()
@@ -300,7 +300,7 @@ def test_a_running_network_is_not_taken_for_another_one() -> None:
     draft = Draft.of(network)
     for context in draft.contexts:
         draft.learn(SurveyRow(context=context, server="", provider="EKS", networks=(network.name,)))
-    assert draft.judge().network == network
+    assert draft.evaluate().network == network
     assert not draft.get(("organizations", draft.add_organization(), "name")).startswith("member")
 
 
@@ -310,7 +310,7 @@ def test_json_rpc_is_narrowed_only_where_the_ledger_has_it(answer: str, rpc: str
     draft.pick(("a", "b"))
     draft.set(("clusters", 0, "domain"), "a.acme.org")
     draft.set(("~", "reach"), answer)
-    network = draft.judge().network
+    network = draft.evaluate().network
     assert network is not None and network.exposure.rpc == rpc
     assert Draft.of(network).reach == answer
     draft.set(("platform", "type"), "fabric")
@@ -318,17 +318,17 @@ def test_json_rpc_is_narrowed_only_where_the_ledger_has_it(answer: str, rpc: str
 
 
 def test_new_networks_get_fast_blocks_and_loaded_ones_not():
-    besu, fabric = drafted("besu").judge().network.platform, drafted("fabric").judge().network.platform
+    besu, fabric = drafted("besu").evaluate().network.platform, drafted("fabric").evaluate().network.platform
     assert (besu.block_period, besu.empty_block_period) == (2, 10)
     assert [(channel.name, channel.batch.max_messages) for channel in fabric.channels] == [("allchannel", 500)]
-    assert Draft.of(api.load("fabric-two-two")).judge().network.platform.channels[0].batch is None
+    assert Draft.of(api.load("fabric-two-two")).evaluate().network.platform.channels[0].batch is None
 
 
 def test_an_answer_about_blocks_wins_over_the_proposal():
     draft = drafted("fabric")
     draft.set(("platform", "channels", 0, "batch", "timeout"), "2s")
     assert draft.get(("platform", "channels", 0, "batch", "max_messages")) == 500
-    batch = draft.judge().network.platform.channels[0].batch
+    batch = draft.evaluate().network.platform.channels[0].batch
     assert (batch.timeout, batch.max_messages) == ("2s", 500)
 
 
@@ -336,9 +336,9 @@ def test_an_answer_about_blocks_wins_over_the_proposal():
 def test_real_clusters_get_a_token_for_json_rpc(is_simulated, rpc):
     draft = drafted("besu")
     draft.learn(SurveyRow(context="kind-c0", server="", simulated=is_simulated))
-    assert draft.judge().network.exposure.rpc == rpc
+    assert draft.evaluate().network.exposure.rpc == rpc
     draft.set((SWITCH, "reach"), "everyone")
-    assert draft.judge().network.exposure.rpc == "public"
+    assert draft.evaluate().network.exposure.rpc == "public"
 
 
 def test_proposed_organizations_follow_the_number_of_clusters() -> None:

@@ -16,9 +16,9 @@ def list_asked(draft):
 def test_answer_becomes_the_annotation_of_that_cluster():
     draft = Draft.of(besu("haproxy"))
     assert SCHEME in list_asked(draft) and (SWITCH, "scheme", 1) not in list_asked(draft)
-    assert draft.judge().network.clusters[0].gateway_annotations == {}
+    assert draft.evaluate().network.clusters[0].gateway_annotations == {}
     draft.set(SCHEME, "internal")
-    assert draft.judge().network.clusters[0].gateway_annotations[AWS_SCHEME] == "internal"
+    assert draft.evaluate().network.clusters[0].gateway_annotations[AWS_SCHEME] == "internal"
 
 
 def test_running_network_is_not_asked():

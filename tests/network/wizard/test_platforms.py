@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from bevel_tui.network.wizard import choices as platforms
-from bevel_tui.platforms.common.versions.trials import TRIED_VERSIONS
+from bevel_tui.platforms.common.versions.tested_versions import TESTED_VERSIONS
 from bevel_tui.platforms.registry import PLATFORMS
 
 
@@ -27,6 +27,6 @@ def test_every_platform_and_gateway_is_told_of() -> None:
 def test_only_versions_in_the_manuals_trials_count_as_tried():
     trials = (Path(__file__).parents[3] / "docs" / "limits.md").read_text().partition("## Not tried")[0]
     for name, record in PLATFORMS.items():
-        assert (name in TRIED_VERSIONS) == record.tried_on.startswith("real")
-        assert all(version in trials for version in TRIED_VERSIONS.get(name, ()))
-    assert [platforms.describe_trials("besu", version)[0] for version in ("26.8.0", "26.10.2")] == [True, False]
+        assert (name in TESTED_VERSIONS) == record.tried_on.startswith("real")
+        assert all(version in trials for version in TESTED_VERSIONS.get(name, ()))
+    assert [platforms.describe_test_status("besu", version)[0] for version in ("26.8.0", "26.10.2")] == [True, False]

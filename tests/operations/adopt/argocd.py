@@ -11,7 +11,7 @@ from typing import Any
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.running.running_values import merge_values
+from bevel_tui.plan.observed.installed_values import merge_values
 from bevel_tui.records.steps import ReleaseStep
 from tests.operations.adopt.installing import DEFAULTS, Person
 

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from bevel_tui.plan.running.running_values import merge_values
+from bevel_tui.plan.observed.installed_values import merge_values
 from bevel_tui.records.steps import ObjectRef
 from tests.operations.adopt.installing import Person
 

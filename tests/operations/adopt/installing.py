@@ -24,9 +24,9 @@ from bevel_tui.network.load import parse
 from bevel_tui.network.model import ChartSource
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import behaviours, manifests
-from bevel_tui.plan.running.running_values import merge_values
+from bevel_tui.plan.observed.installed_values import merge_values
 from bevel_tui.records.chart_files import dump_yaml
-from bevel_tui.records.kubernetes.readiness import balancer_addresses, judge_readiness
+from bevel_tui.records.kubernetes.readiness import balancer_addresses, evaluate_readiness
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from tests.sandbox.conftest import Box, running
 
@@ -176,7 +176,9 @@ class Person:
                         for version, kind in (WORKLOADS[:1] if jobs else WORKLOADS)
                         for obj in await client.list(version, kind, namespace)
                     ]
-                    waiting = [o["metadata"]["name"] for kind, o in found if judge_readiness(kind, o).state != "ready"]
+                    waiting = [
+                        o["metadata"]["name"] for kind, o in found if evaluate_readiness(kind, o).state != "ready"
+                    ]
                     if not waiting:
                         return
                     await asyncio.sleep(0.05)

@@ -15,7 +15,7 @@ from bevel_tui.network.load import parse
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.plan_diff import Change
-from bevel_tui.plan.running.running_values import running
+from bevel_tui.plan.observed.installed_values import running
 from bevel_tui.records.events import AnyEvent, CheckDone, Notice, ReleaseApplied, RunFinished
 from bevel_tui.records.steps import ObjectRef
 from tests.cli.operating import KINDS

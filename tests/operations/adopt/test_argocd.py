@@ -9,8 +9,8 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.diagnosis.relations.argocd_releases import advise_on_argocd
-from bevel_tui.plan.running.argocd_applications import application_release, values_files
-from bevel_tui.records.argocd import application_of
+from bevel_tui.plan.observed.argocd_applications import application_release, values_files
+from bevel_tui.records.argocd import get_argocd_application
 from bevel_tui.ui.dashboard.object_and_logs_screen import ScreenSubject
 from bevel_tui.views.deployment.release_tree import releases
 from bevel_tui.views.overview import overview, places
@@ -62,7 +62,7 @@ async def test_releases_of_argo_cd_stay_with_it(tmp_path: Path) -> None:
         assert (founder.name, founder.health.state) == ("validator-1", "ok")
         assert founder.health.note == "applied by Argo CD: supplychain-bes-validator-1"
         assert overview(snapshot, api.diagnose(snapshot)).clusters[0].organizations[0].releases == (6, 6)
-        job = next(one["metadata"]["name"] for one in snapshot.clusters[0].of("Job") if application_of(one))
+        job = next(one["metadata"]["name"] for one in snapshot.clusters[0].of("Job") if get_argocd_application(one))
         subject = ScreenSubject("east", "Job", "supplychain-bes", job)
         assert api.actions(snapshot, subject) == ()
         assert "argocd app sync supplychain-bes-" in str(advise_on_argocd(snapshot, *subject))

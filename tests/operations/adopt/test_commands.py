@@ -93,6 +93,6 @@ async def test_the_wizard_opens_one_of_several_networks(tmp_path: Path) -> None:
                 while not app.screen.query("#view"):
                     await pilot.pause(0.05)
             await pilot.pause()
-            network = setup.draft.judge().network
+            network = setup.draft.evaluate().network
             assert network is not None
             assert (network.name, [o.state for o in network.organizations]) == ("supplychain-besu", ["existing"])

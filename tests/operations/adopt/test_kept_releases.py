@@ -16,9 +16,9 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.decision import Action, Decision
 from bevel_tui.plan.decide.shared_gateways import OtherNetworks
-from bevel_tui.plan.decide.steps.adopted_release_values import decide_kept_release, with_values
+from bevel_tui.plan.decide.steps.adopted_release_values import decide_adopted_release, with_values
 from bevel_tui.plan.decide.steps.object_actions import _is_done_without
-from bevel_tui.plan.running.running_values import RevisionValues
+from bevel_tui.plan.observed.installed_values import RevisionValues
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import HandoffStep, ReleaseStep
 from tests.operations.deploy.conftest import MemoryCluster
@@ -81,6 +81,6 @@ async def test_an_adopted_export_keeps_its_patched_chart(is_exported: bool) -> N
     )
     adopted = replace(step, values={"image": {"besu": {"tag": "2"}}}, decided=("image.besu.tag",))
     decision = await apply_rule(
-        cluster, lambda view: decide_kept_release(ctx, view, adopted, (Record(1, "deployed", "record"),), "1")
+        cluster, lambda view: decide_adopted_release(ctx, view, adopted, (Record(1, "deployed", "record"),), "1")
     )
     assert (decision.repair is None) == is_exported

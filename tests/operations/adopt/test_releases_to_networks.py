@@ -23,7 +23,7 @@ from bevel_tui.operations.adopt.releases_to_networks import Adopted, NoNetworkEr
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, InstalledRelease, given_names, natural_key
-from bevel_tui.platforms.ethereum.adoption import validators_in
+from bevel_tui.platforms.ethereum.adoption import count_genesis_validators
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.survey import FoundGateway
@@ -208,7 +208,7 @@ def test_provider_is_that_of_releases_with_volumes() -> None:
 def test_validators_of_a_genesis_are_counted(consensus: str, config: str, count: int) -> None:
     addresses = [f"{number:02x}" * 20 for number in range(0x70, 0x70 + count)]
     genesis = {"config": {config: {}}, "extraData": extra_data(consensus, addresses)}
-    assert validators_in(genesis) == count
+    assert count_genesis_validators(genesis) == count
 
 
 def test_half_deployed_chain_says_how_many_validators_are_missing() -> None:

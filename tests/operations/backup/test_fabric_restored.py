@@ -17,7 +17,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import Network
 from bevel_tui.records.events import AnyEvent, Notice, ReleaseApplied, RunFinished
-from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 
@@ -69,7 +69,7 @@ async def replace_volumes(context: str, namespace: str, kubeconfig: str) -> None
             new = [
                 one
                 for one in found
-                if one["metadata"]["uid"] not in former and judge_readiness("Pod", one).state == "ready"
+                if one["metadata"]["uid"] not in former and evaluate_readiness("Pod", one).state == "ready"
             ]
             if len(new) == len(pods):
                 break

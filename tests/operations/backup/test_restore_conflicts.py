@@ -12,7 +12,11 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding
 
-from bevel_tui.operations.backup.decide.restore_conflicts import OrganizationIdentity, contradicts, is_of_controller
+from bevel_tui.operations.backup.decide.restore_conflicts import (
+    OrganizationIdentity,
+    contradicts,
+    is_controller_managed,
+)
 from bevel_tui.records.objects import KubeObject
 
 IDENTITY = OrganizationIdentity(genesis=("net-genesis",), private={"node-keys": ("nodekey",)})
@@ -74,4 +78,6 @@ def test_renewed_certificate_does_not_contradict() -> None:
 )
 def test_objects_of_controllers_never_contradict(meta: dict[str, Any]) -> None:
     present = config_map("istio-ca-root-cert", "new root", **meta)
-    assert is_of_controller(present) and not contradicts(config_map("istio-ca-root-cert", "old root"), present, None)
+    assert is_controller_managed(present) and not contradicts(
+        config_map("istio-ca-root-cert", "old root"), present, None
+    )

@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives.asymmetric import ed25519
 
 from bevel_tui import api
 from bevel_tui.cli import cli
-from bevel_tui.operations.backup.backup_file import Backup, SavedVolume, write_new
+from bevel_tui.operations.backup.backup_file import Backup, SavedVolume, write_new_file
 from bevel_tui.operations.backup.key_files import unlock_key_file
 from bevel_tui.records.errors import BevelError, Code
 
@@ -121,7 +121,9 @@ def test_backups_of_every_released_format_open_whole(version: str) -> None:
 
 
 def test_an_existing_backup_is_never_replaced(tmp_path: Path) -> None:
-    written = [write_new(tmp_path / "backups" / "net.org.age", content) for content in (b"first", b"second", b"third")]
+    written = [
+        write_new_file(tmp_path / "backups" / "net.org.age", content) for content in (b"first", b"second", b"third")
+    ]
     assert [path.read_bytes() for path in written] == [b"first", b"second", b"third"]
     assert sorted((tmp_path / "backups").iterdir()) == sorted(written) and written[0].stat().st_mode & 0o777 == 0o600
 

@@ -9,8 +9,8 @@ import pytest
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.operation import evaluate_in
-from bevel_tui.operations.backup.decide.decide_volumes import require_rights
-from bevel_tui.plan.running.rights import MissingRights
+from bevel_tui.operations.backup.decide.decide_volumes import require_volume_permissions
+from bevel_tui.plan.observed.rbac import MissingPermissions
 from bevel_tui.records.errors import BevelError
 
 
@@ -21,13 +21,15 @@ class Reader:
         return [{"driver": "disk.example", "metadata": {"name": "disk"}}]
 
 
-async def deny_all(question: MissingRights) -> Any:
+async def deny_all(question: MissingPermissions) -> Any:
     return tuple(question.needs)
 
 
 async def test_the_printed_role_covers_all_objects_that_a_backup_reads() -> None:
-    rule = partial(require_rights, cluster="east", namespace="mill-net", method="snapshot")
+    rule = partial(require_volume_permissions, cluster="east", namespace="mill-net", method="snapshot")
     with pytest.raises(BevelError) as refused:
-        await evaluate_in(ConnectedCluster("east", "east", None, Reader()), rule, readers={MissingRights: deny_all})
+        await evaluate_in(
+            ConnectedCluster("east", "east", None, Reader()), rule, readers={MissingPermissions: deny_all}
+        )
     role = "\n".join(refused.value.details)
     assert all(f"{kind}" in role for kind in ("persistentvolumeclaims", "persistentvolumes", "storageclasses"))

@@ -84,7 +84,7 @@ async def saved(access: ConnectedCluster) -> list[dict[str, str]]:
 
 
 async def restore(access: ConnectedCluster, snapshot: dict[str, str]) -> None:
-    await access.client.create(snapshots.claim_from(CLAIM, snapshot))
+    await access.client.create(snapshots.build_claim_from_snapshot(CLAIM, snapshot))
     await snapshots.import_snapshot(access, SPACE, snapshot, LABELS)
 
 

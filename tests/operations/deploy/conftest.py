@@ -642,7 +642,9 @@ class MemoryReach:
             return None
         return self.controller is not None and self.controller(step.domain)
 
-    async def makes_records(self, access: ConnectedCluster, step: DnsStep, gateway: AddressStep) -> CheckResult:
+    async def check_record_controller(
+        self, access: ConnectedCluster, step: DnsStep, gateway: AddressStep
+    ) -> CheckResult:
         self.examined += 1
         words = self.hindrance
         return CheckResult(
@@ -663,7 +665,7 @@ class MemoryReach:
         return ()
 
     async def gate(
-        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], *, patience: float | None = None
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], *, wait_timeout: float | None = None
     ) -> AsyncIterator[GateState]:
         self.asked.append((step.domain, addresses))
         if self.delay:

@@ -108,7 +108,7 @@ async def test_a_nodes_outer_address_comes_first_and_nodes_by_name() -> None:
 
 
 async def test_nodes_that_may_not_be_read_are_unknown() -> None:
-    assert await addresses.nodes_or_none(client(World())) == ()
+    assert await addresses.read_node_addresses_if_allowed(client(World())) == ()
 
 
 async def test_values_get_the_addresses_of_all_clusters() -> None:
@@ -120,12 +120,12 @@ async def test_values_get_the_addresses_of_all_clusters() -> None:
     ctx = cast("RunContext", SimpleNamespace(clusters=clusters, plan=PLAN, tools=SimpleNamespace(inbox=Inbox())))
     tree = {"stewards": [{"publicIp": GATEWAY}, {"publicIp": ClusterFact("gateway-address", cluster="west")}]}
     east = client(clusters["east"].client)
-    assert await fill_cluster_values(tree, east, addresses.in_plan(ctx, "east")) == {
+    assert await fill_cluster_values(tree, east, addresses.make_address_lookup(ctx, "east")) == {
         "stewards": [{"publicIp": "192.0.2.1"}, {"publicIp": "192.0.2.2"}]
     }
     with pytest.raises(BevelError, match="needs the address of cluster north, but cannot read it"):
         await fill_cluster_values(
-            [ClusterFact("gateway-address", cluster="north")], east, addresses.in_plan(ctx, "east")
+            [ClusterFact("gateway-address", cluster="north")], east, addresses.make_address_lookup(ctx, "east")
         )
 
 

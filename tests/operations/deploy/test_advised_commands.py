@@ -10,9 +10,9 @@ import pytest
 
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.volume_expansion import PlannedClaim
-from bevel_tui.operations.deploy.admission.volumes import PatchTrial, _check_expansion
+from bevel_tui.operations.deploy.admission.volumes import PatchDryRun, _check_expansion
 from bevel_tui.operations.deploy.dns.gateway_step import _advise_ports
-from bevel_tui.plan.running.running import OneObject, Running
+from bevel_tui.plan.observed.observed_state import ObservedState, OneObject
 from bevel_tui.records.gateways.external_dns_annotations import advise_credentials
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import AddressStep, ObjectRef
@@ -75,9 +75,11 @@ async def test_allowed_expansion_keeps_the_rest_of_the_class(client, paste):
     planned = PlannedClaim(claim, ObjectRef("apps/v1", "StatefulSet", "node", "default"), large, small, small)
     answers = {
         OneObject("east", KubeObject(before).ref): before,
-        PatchTrial("east", claim, json.dumps(planned.size_patch)): "the storageclass must support resize",
+        PatchDryRun("east", claim, json.dumps(planned.size_patch)): "the storageclass must support resize",
     }
-    _, remedy = _check_expansion(Running("trade", {"east": SimpleNamespace(context="east")}, answers), "east", planned)
+    _, remedy = _check_expansion(
+        ObservedState("trade", {"east": SimpleNamespace(context="east")}, answers), "east", planned
+    )
     await paste(remedy)
     after = await client.get(KubeObject(before).ref)
     assert after.pop("metadata")["annotations"] == before.pop("metadata")["annotations"]

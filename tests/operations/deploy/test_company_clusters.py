@@ -14,13 +14,13 @@ from bevel_tui.clusters import mesh_sidecars
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.messages.admission_refusals import explain_refusal, find_refusal
-from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME, AWS_TARGETS, OWN_SOURCE
-from bevel_tui.operations.deploy.admission.cloud_provider import ApiServer, ApiServerOf, judge_provider
-from bevel_tui.operations.deploy.admission.new_namespaces import NamespaceTrial, write_creation
+from bevel_tui.network.rules.load_balancers import AWS_INTERNAL, AWS_SCHEME, AWS_TARGETS, NO_CLIENT_IP_PRESERVATION
+from bevel_tui.operations.deploy.admission.cloud_provider import ApiServer, ApiServerOf, check_cloud_provider
+from bevel_tui.operations.deploy.admission.new_namespaces import NamespaceDryRun, format_create_command
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.running.running import ObjectList, Running
+from bevel_tui.plan.observed.observed_state import ObjectList, ObservedState
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
@@ -101,7 +101,7 @@ async def test_only_general_refusals_in_the_default_namespace_count(site):
     ],
 )
 def test_command_names_the_keys_that_a_policy_demands(message, part, keys):
-    (namespace,) = read_document(write_creation("c", [NamespaceTrial("east", "n", ())], message))["items"]
+    (namespace,) = read_document(format_create_command("c", [NamespaceDryRun("east", "n", ())], message))["items"]
     assert list(namespace["metadata"][part]) == keys
 
 
@@ -148,7 +148,7 @@ async def test_every_job_of_every_ledger_leaves_the_mesh(site, make):
     steps = [step for step in build(make()).steps if isinstance(step, ReleaseStep)]
     for name in {step.namespace for step in steps}:
         await create_namespace(client, name=name, labels={"istio-injection": "enabled"})
-    marked = [await mesh_sidecars.let_release_finish(client, step) for step in steps]
+    marked = [await mesh_sidecars.adapt_release_to_mesh(client, step) for step in steps]
     workloads = [obj for step in marked for obj in manifests(step) if "template" in obj.get("spec", {})]
     outside = [
         obj for obj in workloads if KubeObject(obj["spec"]["template"]).labels.get("sidecar.istio.io/inject") == "false"
@@ -174,8 +174,8 @@ def judge_empty_cluster(server, *, is_new=True, **fields):
         "haproxy", clusters=[cluster], organizations=[{"name": "a", "cluster": "east", "besu": {"validators": 1}}]
     )
     releases = [PlannedRelease(s, is_new, s.id, ()) for s in build(network).steps if isinstance(s, ReleaseStep)]
-    running = Running("net", answers={ApiServerOf("east"): server, ObjectList("east", "v1", "Node"): ()})
-    return judge_provider(running, network, releases)
+    running = ObservedState("net", answers={ApiServerOf("east"): server, ObjectList("east", "v1", "Node"): ()})
+    return check_cloud_provider(running, network, releases)
 
 
 EKS = ApiServer("v1.34.1-eks-3cfe0ce")
@@ -190,7 +190,7 @@ INTERNAL_NLB = {AWS_INTERNAL: "true", "service.beta.kubernetes.io/aws-load-balan
         (EKS, {"provider": "aws"}, []),
         (EKS, {"gateway_annotations": {AWS_SCHEME: "internal"}}, []),
         (EKS, {"gateway_annotations": INTERNAL_NLB}, ["path-hairpin"]),
-        (EKS, {"gateway_annotations": {**INTERNAL_NLB, AWS_TARGETS: OWN_SOURCE}}, []),
+        (EKS, {"gateway_annotations": {**INTERNAL_NLB, AWS_TARGETS: NO_CLIENT_IP_PRESERVATION}}, []),
         (
             ApiServer(EKS.version, groups=frozenset({"elbv2.k8s.aws"})),
             {"gateway_annotations": {AWS_SCHEME: "internal"}},

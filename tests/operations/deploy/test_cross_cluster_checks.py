@@ -22,7 +22,7 @@ from bevel_tui.operations.deploy.probe.reachability import LiveReachability
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, execute
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import HostQuestion, ProbeLog
+from bevel_tui.reachability.probe_pod.script import HostProbe, ProbeLog
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint, Expected, ObjectRef
 from tests.operations.deploy.conftest import MemoryPlan
@@ -205,7 +205,7 @@ async def test_forbidden_probe_pods_give_a_notice_and_no_failure(world: Any) -> 
     # and the look itself says the same, without trying
     access = ConnectedCluster("east", "east", Path("kubeconfig"), world.clusters["east"])
     writes = world.writes()
-    seen = await run_probe(access, world.network, Place("alpha"), (HostQuestion("192.0.2.1"),), patience=1.0)
+    seen = await run_probe(access, world.network, Place("alpha"), (HostProbe("192.0.2.1"),), wait_timeout=1.0)
     assert seen.probe_log is None
     assert "create jobs.batch" in seen.skipped and "--from here" in seen.problem.remedy
     assert world.writes() == writes
@@ -268,7 +268,7 @@ async def test_failed_probe_pod_checks_are_repeated_until_the_timeout(
     """`check --wait`, and the end of a deployment: a resolver may remember a "no", a node may look for its peers."""
     loop, left, looked = asyncio.get_running_loop(), list(reports), []
 
-    async def looks(access: ConnectedCluster, *_: Any, patience: float) -> PodReport:
+    async def looks(access: ConnectedCluster, *_: Any, wait_timeout: float) -> PodReport:
         looked.append(loop.time())
         return PodReport(access.name, left.pop(0), namespace="alpha")
 

@@ -16,8 +16,8 @@ from bevel_tui.clusters.helm.driver import HelmOutcome
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.operations.deploy.remove.destroy import (
-    CLAIM_GONE,
-    DEFINITION_GONE,
+    CLAIM_DELETION_TIMEOUT_SECONDS,
+    CRD_DELETION_TIMEOUT_SECONDS,
     Removal,
 )
 from bevel_tui.plan.removal_order import removal_needs
@@ -108,7 +108,7 @@ async def test_purge_removes_data_and_the_namespaces_that_are_ours(world: Any) -
     assert ("Namespace", None, "beta") in west
 
 
-@pytest.mark.parametrize(("pod_ends_after", "stays"), [(30, False), (2 * CLAIM_GONE, True)])
+@pytest.mark.parametrize(("pod_ends_after", "stays"), [(30, False), (2 * CLAIM_DELETION_TIMEOUT_SECONDS, True)])
 async def test_purge_waits_for_claims_in_a_namespace_that_stays(world, pod_ends_after, stays):
     east, key = world.clusters["east"], ("v1", "PersistentVolumeClaim", "alpha", "data-validator-1-0")
     east.put({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "alpha"}})
@@ -281,8 +281,8 @@ async def test_definitions_are_waited_for_until_they_are_gone(ready: float | Non
     removal.run = SimpleNamespace(emit=emitted.append)  # type: ignore[assignment]
     removal.cancel = Cancellation()
     began = asyncio.get_running_loop().time()
-    result = await removal._definitions_gone(step, SimpleNamespace(client=_Definitions(ready)))  # type: ignore[arg-type]
-    assert asyncio.get_running_loop().time() - began == (30.0 if outcome is None else DEFINITION_GONE)
+    result = await removal._wait_for_crd_deletion(step, SimpleNamespace(client=_Definitions(ready)))  # type: ignore[arg-type]
+    assert asyncio.get_running_loop().time() - began == (30.0 if outcome is None else CRD_DELETION_TIMEOUT_SECONDS)
     assert (result.outcome if result is not None else None) == outcome
     (reason,) = emitted[0].waiting_for
     assert ref.name in reason

@@ -154,7 +154,7 @@ async def test_before_there_is_a_gateway_the_records_are_announced(updating: Any
 
 
 async def test_old_domain_is_removed_after_the_new_one_works(updating: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    def planner(network: Any, past: Any = None) -> Any:
+    def planner(network: Any, recorded_state: Any = None) -> Any:
         domain = network.cluster("east").domain
         return updating.plan.changed("east/dns", domain=domain, hosts=(f"v1rpc.{domain}",))
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from bevel_tui.diagnosis.rules.all_rules import apply_rules as diagnose
-from bevel_tui.operations.deploy.install.earlier_failures import PATIENCE, OldFindings
+from bevel_tui.operations.deploy.install.earlier_failures import TIMEOUT_SECONDS, OldFindings
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 WHERE = "alpha-bes"
@@ -52,7 +52,9 @@ def pod(uid: str = "p1") -> dict[str, Any]:
 def look(before: OldFindings, now: float, **objects: list[dict[str, Any]]) -> dict[str, bool]:
     """Code to whether it ends the wait."""
     snapshot = ClusterSnapshot("east", NOW, {kind: tuple(found) for kind, found in objects.items()})
-    return {finding.code: finding.terminal for finding in before.judge(snapshot, diagnose(snapshot, frozenset()), now)}
+    return {
+        finding.code: finding.terminal for finding in before.evaluate(snapshot, diagnose(snapshot, frozenset()), now)
+    }
 
 
 def test_a_refusal_of_before_waits_for_the_next_one() -> None:
@@ -92,7 +94,7 @@ def test_recreated_pod_is_diagnosed_at_once() -> None:
 def test_who_never_tries_again_is_believed_in_the_end() -> None:
     before = OldFindings()
     assert look(before, 5.0, Pod=[pod()]) == {"POD-IMG-NOTFOUND": False}
-    assert look(before, 5.0 + PATIENCE, Pod=[pod()]) == {"POD-IMG-NOTFOUND": True}
+    assert look(before, 5.0 + TIMEOUT_SECONDS, Pod=[pod()]) == {"POD-IMG-NOTFOUND": True}
 
 
 def test_failed_job_ends_the_wait_at_once() -> None:

@@ -17,9 +17,9 @@ from bevel_tui.operations.deploy.dns.external_dns import check_external_dns, nam
 from bevel_tui.operations.deploy.plan_diff import find_changes
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.steps.permissions import needed_permissions
+from bevel_tui.plan.observed.gateway_service import find_missing_names
+from bevel_tui.plan.observed.rbac import Permission
 from bevel_tui.plan.removal_order import removal_needs
-from bevel_tui.plan.running.gateway_service import find_missing_names
-from bevel_tui.plan.running.rights import Permission
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS, NEW_ANNOTATION, OLD_ANNOTATION, announced
 from bevel_tui.records.steps import DnsStep, ObjectRef
 
@@ -229,7 +229,7 @@ async def test_a_removal_waits_for_external_dns(edge: Any) -> None:
         ("filter", "does not manage east.example.com", 0),
         ("ready", "has no ready pod", 0),
         ("absent", "external-dns is not running in the cluster", 0),
-        ("idle", "did not remove it within 180 s", dns_cleanup.PATIENCE),
+        ("idle", "did not remove it within 180 s", dns_cleanup.TIMEOUT_SECONDS),
         ("blind", "this machine cannot reach an authoritative server", dns_cleanup.BLIND),
     ],
 )
@@ -350,7 +350,7 @@ async def test_removed_domain_is_deleted_while_external_dns_still_runs(
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.deploy.entry_points import deploy
 
-    def planner(network: Any, past: Any = None) -> Any:
+    def planner(network: Any, recorded_state: Any = None) -> Any:
         domain = network.cluster("east").domain
         return edge.plan.changed("east/dns", domain=domain, hosts=(f"v1rpc.{domain}",))
 

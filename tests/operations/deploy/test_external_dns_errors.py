@@ -16,7 +16,7 @@ from bevel_tui.operations.deploy.entry_points import deploy
 from bevel_tui.operations.deploy.plan_diff import find_changes
 from bevel_tui.plan.build import build
 from bevel_tui.reachability.dns import external_dns_log
-from bevel_tui.reachability.dns.external_dns import ExternalDnsController, ExternalDnsFacts, judge
+from bevel_tui.reachability.dns.external_dns import ExternalDnsController, ExternalDnsFacts, evaluate
 from bevel_tui.reachability.dns_records import records
 from bevel_tui.sandbox.practice import create_dns_credentials
 from tests.parts import up_to
@@ -111,7 +111,7 @@ def test_check_names_the_file_of_a_mounted_secret() -> None:
     controller = ExternalDnsController(
         "dns", "dns", False, ("--source=service", "--provider=azure"), "", secrets={"keys": ""}
     )
-    verdict = judge(
+    verdict = evaluate(
         ExternalDnsFacts("east.example.com", "gw/edge", (controller,), missing_secret="keys", context="east")
     )
     assert verdict.command == "kubectl --context east -n dns create secret generic keys --from-file=azure.json"

@@ -15,8 +15,8 @@ import pytest
 from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.plan.decide.removals import is_removable
 from bevel_tui.plan.decide.shared_gateways import OtherNetworks
-from bevel_tui.plan.decide.steps.gitops_releases import ApplyingProgram, staying_releases
-from bevel_tui.plan.running.running import Running
+from bevel_tui.plan.decide.steps.gitops_releases import ManagingTool, describe_gitops_releases
+from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.records.labels import NETWORK, TAKEN_OVER
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
@@ -180,7 +180,7 @@ def test_only_own_gateways_are_removed(history: tuple[str | None, ...], applied:
         id="east/gateway", cluster="east", namespace="n", release="g", chart="c", chart_version="1", origin="gateways"
     )
     records = tuple(Record(number, "deployed", "", network=name) for number, name in enumerate(history, 1))
-    proposal = SimpleNamespace(former_steps=[step] * applied, shared=OtherNetworks(), running=Running("supply"))
+    proposal = SimpleNamespace(former_steps=[step] * applied, shared=OtherNetworks(), running=ObservedState("supply"))
     assert is_removable(proposal, step, records) == removable
 
 
@@ -219,9 +219,9 @@ def test_the_way_to_remove_releases_of_others_keeps_their_keys() -> None:
     step = ReleaseStep(
         id="g", cluster="east", namespace="a", release="genesis", chart="c", chart_version="1", values=values
     )
-    (argocd,) = staying_releases([(step, ApplyingProgram("Argo CD", "a-genesis"))], purge=False)
+    (argocd,) = describe_gitops_releases([(step, ManagingTool("Argo CD", "a-genesis"))], purge=False)
     assert "first set removeKeysOnDelete.enabled, settings.removeGenesisOnDelete to false" in argocd
     assert argocd.index("first set") < argocd.index("argocd app delete a-genesis")
-    (flux,) = staying_releases([(step, ApplyingProgram("Flux", "genesis"))], purge=False)
+    (flux,) = describe_gitops_releases([(step, ManagingTool("Flux", "genesis"))], purge=False)
     assert flux.index("spec.uninstall.disableHooks") < flux.index("remove their HelmReleases")
-    assert "first" not in staying_releases([(step, ApplyingProgram("Flux", "genesis"))], purge=True)[0]
+    assert "first" not in describe_gitops_releases([(step, ManagingTool("Flux", "genesis"))], purge=True)[0]

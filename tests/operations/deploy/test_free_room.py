@@ -6,9 +6,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from bevel_tui.operations.deploy.admission.first_run import judge_free_room
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease
-from bevel_tui.plan.running.running import ObjectList, ObservedCluster, OneObject, Running
+from bevel_tui.operations.deploy.admission.schedulability import check_free_capacity
+from bevel_tui.plan.observed.observed_state import ObjectList, ObservedCluster, ObservedState, OneObject
 from bevel_tui.records.objects import Workload
 from bevel_tui.records.steps import ObjectRef
 
@@ -49,5 +49,5 @@ def test_running_pods_count_against_the_room(pods, codes):
         ObjectList("east", "karpenter.sh/v1", "NodePool"): (),
         OneObject("east", ObjectRef("v1", "ConfigMap", "cluster-autoscaler-status", "kube-system")): None,
     }
-    obstacles = judge_free_room(Running("net", {"east": ObservedCluster("east")}, answers), [release])
+    obstacles = check_free_capacity(ObservedState("net", {"east": ObservedCluster("east")}, answers), [release])
     assert [(obstacle.code, obstacle.is_certain) for obstacle in obstacles] == [(code, False) for code in codes]

@@ -12,7 +12,7 @@ from bevel_tui.clusters.connect_clusters import connect_client
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.plan.decide.gateway_users import list_foreign_routes
-from bevel_tui.plan.running.running import Running
+from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.process import ClusterSpec, serve
 
@@ -43,10 +43,12 @@ async def test_only_foreign_ingresses_of_its_class_keep_haproxy(tmp_path: Path) 
             await client.create(make_ingress("of-the-ledger", "haproxy", own_marks))
             await client.create(make_ingress("of-another-gateway", "nginx", {}))
             clusters = {gateway[0].cluster: ConnectedCluster("east", "east", None, client)}
-            routes = await evaluate(lambda now: list_foreign_routes(now, gateway, steps, ()), Running(""), clusters)
+            routes = await evaluate(
+                lambda now: list_foreign_routes(now, gateway, steps, ()), ObservedState(""), clusters
+            )
             assert routes == ("Ingress default/by-annotation", "Ingress default/by-field")
             assert not await evaluate(
-                lambda now: list_foreign_routes(now, gateway, steps, {"default"}), Running(""), clusters
+                lambda now: list_foreign_routes(now, gateway, steps, {"default"}), ObservedState(""), clusters
             )
         finally:
             await client.close()

@@ -1,12 +1,12 @@
 """A change that a running ledger cannot make stays refused, whatever the user consents to."""
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import Past
-from bevel_tui.plan.decide.loss_gate import judge
+from bevel_tui.network.history import RecordedState
+from bevel_tui.plan.decide.loss_gate import evaluate
 from tests.network.documents import BESU, network
 
 
 def test_no_consent_allows_an_impossible_change():
-    effects = list_effects(Past.of(network(BESU)), network(BESU, ("platform.bootnodes", True)))
+    effects = list_effects(RecordedState.of(network(BESU)), network(BESU, ("platform.bootnodes", True)))
     assert [effect.kind for effect in effects if effect.is_guarded] == ["never"]
-    assert judge(effects, ["genesis"])
+    assert evaluate(effects, ["genesis"])

@@ -8,11 +8,11 @@ import pytest
 import yaml
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.load import parse
 from bevel_tui.plan.build import build
-from bevel_tui.plan.decide.destructive_changes import begins_new_ledger, describe_deletions, is_harmless
-from bevel_tui.plan.decide.loss_gate import enforce, judge
+from bevel_tui.plan.decide.destructive_changes import describe_deletions, is_harmless, starts_new_ledger
+from bevel_tui.plan.decide.loss_gate import enforce, evaluate
 from bevel_tui.plan.decide.obsolete_releases import PREFIX, find_removal_steps
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
@@ -31,13 +31,13 @@ def network(*, members: int = 1, carrier: bool = True, validators: int = 4, tess
 
 
 def plans(old: Any, new: Any) -> tuple[Any, Any]:
-    past = Past.of(old)
-    return build(old, past).steps, build(new, past.after(new)).steps
+    recorded_state = RecordedState.of(old)
+    return build(old, recorded_state).steps, build(new, recorded_state.after(new)).steps
 
 
 def refuse_destructive_changes(found: Any, removed: Any, allowed: Any, staying: Any = ()) -> None:
-    deleted = [step for step in removed if not is_harmless(step) and not begins_new_ledger(found)]
-    enforce(judge([*found, *describe_deletions(deleted, staying)], allowed))
+    deleted = [step for step in removed if not is_harmless(step) and not starts_new_ledger(found)]
+    enforce(evaluate([*found, *describe_deletions(deleted, staying)], allowed))
 
 
 def test_nothing_goes_when_nothing_changed() -> None:
@@ -71,23 +71,23 @@ def test_what_releases_share_stays_with_those_that_stay() -> None:
 
 def test_what_makes_room_goes_first() -> None:
     old, new = plans(network(), network())
-    gone = find_removal_steps(old, new, anew={"carrier"})
+    gone = find_removal_steps(old, new, afresh={"carrier"})
     assert {s.release for s in gone.early if isinstance(s, ReleaseStep)} == {
         "member-carrier-1",
         "genesis",
         "ledger-policies",
     }
     assert gone.late == ()
-    everything = find_removal_steps(old, new, anew=None)
+    everything = find_removal_steps(old, new, afresh=None)
     assert {s.id.removeprefix(PREFIX) for s in everything.early} >= {s.id for s in old if isinstance(s, ReleaseStep)}
     assert not any(ref.name == "besu-genesis" for _, ref in everything.kept)
 
 
 def test_votes_hold_no_ledger_data_nodes_do() -> None:
     old = network()
-    past = Past.of(old)
+    recorded_state = RecordedState.of(old)
     grown = network(validators=5)
-    steps = {s.release: s for s in build(grown, past.after(grown)).steps if isinstance(s, ReleaseStep)}
+    steps = {s.release: s for s in build(grown, recorded_state.after(grown)).steps if isinstance(s, ReleaseStep)}
     assert is_harmless(steps["admit-validators"])
     assert not is_harmless(steps["validator-5"])
 
@@ -104,7 +104,7 @@ def test_destructive_changes_are_listed_with_their_option() -> None:
     old, new = network(members=2), network(carrier=False)
     gone = find_removal_steps(*plans(old, new))
     changed = new.model_copy(update={"platform": new.platform.model_copy(update={"chain_id": 7})})
-    found = list_effects(Past.of(old), changed)
+    found = list_effects(RecordedState.of(old), changed)
     with pytest.raises(BevelError) as caught:
         refuse_destructive_changes(found, gone.steps, ())
     assert caught.value.code is Code.DESTRUCTIVE

@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from bevel_tui.plan.decide.gate_table import Cost, GateRule, Refusal, load_rules
-from bevel_tui.plan.decide.loss_gate import issue_permit, judge, make_error
-from bevel_tui.plan.running.fingerprints import contradicts, take_fingerprint
+from bevel_tui.plan.decide.loss_gate import evaluate, issue_permit, make_error
+from bevel_tui.plan.observed.fingerprints import contradicts, take_fingerprint
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import KeysStep
@@ -40,7 +40,7 @@ BETA = frozenset({"beta"})
     ],
 )
 def test_facts_and_consent_decide_a_change(kind: Any, facts: Any, allowed: Any, outcome: str | None) -> None:
-    verdicts = judge([Effect(action=kind, subject="east/beta-bes", **facts)], allowed)
+    verdicts = evaluate([Effect(action=kind, subject="east/beta-bes", **facts)], allowed)
     assert [verdict.row.outcome for verdict in verdicts] == ([outcome] if outcome else [])
 
 
@@ -51,7 +51,7 @@ def test_every_refusal_begins_with_a_way_without_loss(row: GateRule) -> None:
         "{x}",
     ) | dict.fromkeys(["contexts", "others", "outcome", "problem", "remedy"], "{x}")
     verdict = Refusal(Effect(action=row.action, subject="{s}", name="beta", words=words), row)
-    first, refusal = verdict.list_ways_out()[0], make_error([verdict])
+    first, refusal = verdict.list_remedies()[0], make_error([verdict])
     assert first.cost is Cost.NOTHING and "--allow-destructive" not in first.text
     assert refusal is not None and str(refusal.remedy).startswith(first.text)
 

@@ -9,10 +9,10 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.observe import observe
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.decide import decide
-from bevel_tui.plan.decide.loss_gate import judge, make_error
+from bevel_tui.plan.decide.loss_gate import evaluate, make_error
 from bevel_tui.plan.decide.lost_keys import mark_listed
 from bevel_tui.plan.decide.proposal import Command
 from bevel_tui.records.effects import GENESIS, Effect, Fact
@@ -28,7 +28,7 @@ def lost(kind: Any = "create-keys", **facts: Any) -> Effect:
 
 def test_one_refusal_names_lost_organizations_and_destructive_changes() -> None:
     field = Effect(action="set-field", subject="chain_id", name=GENESIS)
-    refusal = make_error(judge([field, lost(), lost(organization="gamma", name="gamma")]))
+    refusal = make_error(evaluate([field, lost(), lost(organization="gamma", name="gamma")]))
     assert refusal is not None and len(refusal.details) == 3
     remedy = str(refusal.remedy)
     ways = [
@@ -54,13 +54,13 @@ def test_one_refusal_names_lost_organizations_and_destructive_changes() -> None:
     ],
 )
 def test_the_backup_is_named_before_the_loss(loss: Effect, way_on: str) -> None:
-    (verdict,) = judge([loss])
+    (verdict,) = evaluate([loss])
     assert verdict.remedy.index("bevel-tui restore") < verdict.remedy.index(way_on)
 
 
 @pytest.mark.parametrize("holder", ["", "member-1"])
 def test_no_new_ledger_is_offered_beside_a_known_one(holder: str) -> None:
-    (verdict,) = judge([lost("begin-ledger", name=GENESIS, holder=holder)])
+    (verdict,) = evaluate([lost("begin-ledger", name=GENESIS, holder=holder)])
     assert ("--allow-destructive genesis" in verdict.remedy) == (not holder)
 
 
@@ -83,7 +83,9 @@ POOL = change(
 )
 def test_a_lost_steward_returns_under_another_name(lost_names: list[str], way_on: str) -> None:
     losses = [lost(organization=name, name=GENESIS) for name in lost_names]
-    remedies = [verdict.remedy for verdict in judge(mark_listed(losses, Past.of(network(POOL)), network(POOL)))]
+    remedies = [
+        verdict.remedy for verdict in evaluate(mark_listed(losses, RecordedState.of(network(POOL)), network(POOL)))
+    ]
     assert all(way_on in remedy for remedy in remedies)
     assert all("no other node may fail" in remedy for remedy in remedies) == (len(lost_names) == 1)
 

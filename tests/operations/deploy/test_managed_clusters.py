@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from bevel_tui.operations.deploy.admission.first_run import find_blocking_taints, find_lacking_resource
-from bevel_tui.plan.running.capacity import is_in_cloud
+from bevel_tui.operations.deploy.admission.schedulability import find_blocking_taints, find_insufficient_resource
+from bevel_tui.plan.observed.capacity import is_in_cloud
 from bevel_tui.records.objects import KubeObject, Workload
 
 SYSTEM = {"key": "CriticalAddonsOnly", "value": "true", "effect": "NoSchedule"}
@@ -46,7 +46,7 @@ def test_lasting_taints_block_pods_without_a_toleration(nodes, pod, is_blocked):
 
 
 def test_tainted_nodes_offer_no_room():
-    assert find_lacking_resource([make_node(SYSTEM), make_node(memory="2Gi")], [make_workload()]) == "memory"
+    assert find_insufficient_resource([make_node(SYSTEM), make_node(memory="2Gi")], [make_workload()]) == "memory"
 
 
 def test_the_preset_or_the_nodes_name_a_cloud():

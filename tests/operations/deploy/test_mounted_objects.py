@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.plan.running.mounted_objects import find_mounted
+from bevel_tui.plan.observed.mounted_objects import find_mounted
 from bevel_tui.records.steps import ObjectRef, Produced
 
 KEYS = Produced(ObjectRef("v1", "Secret", "node-keys", "ns"), ("nodekey", "nodekey.pub"), ("nodekey",))

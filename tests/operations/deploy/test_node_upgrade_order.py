@@ -3,8 +3,8 @@
 import pytest
 
 from bevel_tui.clusters.nodes.node_roles import find_led_channels
-from bevel_tui.operations.deploy.install.node_turns import chain_lane
-from bevel_tui.plan.running.node_roles import find_consensus_container
+from bevel_tui.operations.deploy.install.rolling_restart import chain_lane
+from bevel_tui.plan.observed.node_roles import find_consensus_container
 
 LEADERSHIP = find_consensus_container("fabric-orderernode").consensus.leadership
 ELECTED = [

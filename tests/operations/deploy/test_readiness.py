@@ -8,9 +8,9 @@ import pytest
 
 from bevel_tui.records.kubernetes.readiness import (
     balancer_addresses,
+    evaluate_readiness,
     has_readiness_rule,
     is_job_finishing,
-    judge_readiness,
 )
 
 
@@ -75,13 +75,13 @@ CASES = [
 
 @pytest.mark.parametrize(("kind", "thing", "state"), CASES)
 def test_readiness(kind: str, thing: dict[str, Any], state: str) -> None:
-    assert judge_readiness(kind, thing).state == state
+    assert evaluate_readiness(kind, thing).state == state
 
 
 def test_missing_objects_are_pending_and_terminating_ones_not_ready() -> None:
-    assert judge_readiness("Service", None).state == "pending"
+    assert evaluate_readiness("Service", None).state == "pending"
     leaving = {"metadata": {"name": "x", "deletionTimestamp": "2024-01-01T00:00:00Z"}, "spec": {}}
-    assert judge_readiness("Service", leaving).state == "progressing"
+    assert evaluate_readiness("Service", leaving).state == "progressing"
     assert not has_readiness_rule("Mapping")
 
 

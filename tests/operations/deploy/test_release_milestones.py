@@ -8,7 +8,7 @@ from typing import Any
 import looptime  # noqa: F401 - its marker makes time virtual
 import pytest
 
-from bevel_tui.operations.deploy.install.release_milestones import ReleaseParts
+from bevel_tui.operations.deploy.install.release_milestones import ReleaseMilestones
 from bevel_tui.operations.deploy.run.task_scheduler import TaskHold
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import Expected, ObjectRef, StepNeed
@@ -99,7 +99,7 @@ async def test_objects_of_a_former_installation_are_no_parts() -> None:
 
     need = StepNeed(GENESIS, "made", (MAP,))
     told: list[Any] = []
-    parts = ReleaseParts((need,), TaskHold(lambda: None, told.append))
+    parts = ReleaseMilestones((need,), TaskHold(lambda: None, told.append))
     parts.remember(found("old"))
     parts.report_existing(found("old"))
     assert told == []
@@ -111,7 +111,7 @@ async def test_objects_of_a_former_installation_are_no_parts() -> None:
 async def test_a_part_has_the_data_keys_that_come_later() -> None:
     need = StepNeed(GENESIS, "made", (MAP,))
     told: list[Any] = []
-    parts = replace(ReleaseParts((need,), TaskHold(lambda: None, told.append)), later={MAP: ("peers",)})
+    parts = replace(ReleaseMilestones((need,), TaskHold(lambda: None, told.append)), later={MAP: ("peers",)})
     parts.report_existing(lambda ref: KubeObject({"metadata": {}, "data": {}}))
     assert told == []
     parts.report_existing(lambda ref: KubeObject({"metadata": {}, "data": {"peers": ""}}))

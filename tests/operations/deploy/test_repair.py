@@ -17,7 +17,7 @@ from bevel_tui.plan.decide.repair_table import (
     Situation,
     find_situation,
     hooks_of,
-    to_forget,
+    select_records_to_delete,
 )
 from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import DIGEST, NETWORK
@@ -106,7 +106,7 @@ def test_each_release_history_has_exactly_one_repair(history: list[str], ours: b
     network = "supply" if ours else None
     records = [record(status, index + 1, network=network, ago=10_000) for index, status in enumerate(history)]
     action = TABLE[find_situation(records, digest="d", network="supply", now=NOW), "both"]
-    gone = to_forget(records, action.forget)
+    gone = select_records_to_delete(records, action.forget)
     if action.forget == "newest":
         assert gone == (records[-1],)
         assert any(r.status in STATUSES for r in records)

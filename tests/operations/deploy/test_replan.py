@@ -7,14 +7,14 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.load import load
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.operations.deploy.propose import list_used_clusters
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.decide import decide
-from bevel_tui.plan.decide.proposal import Command, remember_plans
+from bevel_tui.plan.decide.proposal import Command, make_caching_planner
 from tests.laws.test_decisions import ORGANIZATIONS, make_network
 from tests.laws.world import World
 
@@ -25,15 +25,15 @@ PRESETS = sorted((Path(__file__).parents[3] / "presets").glob("*.yaml"))
 def test_new_network_gets_the_plan_of_its_first_record(preset: Path) -> None:
     """`decide` builds it again only for a platform that keeps facts of its own, such as Besu's founding validators."""
     network = load(str(preset))
-    assert World().propose(network, "read").plan == build(network, Past.of(network))
+    assert World().propose(network, "read").plan == build(network, RecordedState.of(network))
 
 
 def count_plans(world: World, network: Network, name: str) -> int:
     """The number of different plans that a decision asks for."""
-    planner, plans = remember_plans(), set()
+    planner, plans = make_caching_planner(), set()
 
-    def plan_and_count(network: Network, past: Any) -> Any:
-        plans.add(id(plan := planner(network, past)))
+    def plan_and_count(network: Network, recorded_state: Any) -> Any:
+        plans.add(id(plan := planner(network, recorded_state)))
         return plan
 
     command = Command(name, planner=plan_and_count)

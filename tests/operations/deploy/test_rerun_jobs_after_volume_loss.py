@@ -10,7 +10,7 @@ import pytest
 
 from bevel_tui.plan.decide.decision import NOTHING, ReturningNodes
 from bevel_tui.plan.decide.steps.lost_objects import find_lost_results, list_repairs
-from bevel_tui.plan.running.running import ObjectList, Running
+from bevel_tui.plan.observed.observed_state import ObjectList, ObservedState
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
 
 SPACE = "carrier-net"
@@ -34,7 +34,7 @@ def make_proposal(step: ReleaseStep, job: str, claim: str, claimed: str) -> Any:
         ObjectList("west", "batch/v1", "Job", SPACE): jobs,
         ObjectList("west", "v1", "PersistentVolumeClaim", SPACE): claims,
     }
-    return SimpleNamespace(plan=SimpleNamespace(steps=(step,)), running=Running("net", answers=answers))
+    return SimpleNamespace(plan=SimpleNamespace(steps=(step,)), running=ObservedState("net", answers=answers))
 
 
 @pytest.mark.parametrize(

@@ -17,7 +17,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.helm.driver import HelmOutcome
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
-from bevel_tui.clusters.read_answers import begin_observation
+from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.clusters.state import inventory
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.plan.decide.lost_keys import is_deployed
@@ -461,7 +461,7 @@ async def test_missing_records_are_written_again_without_other_changes(world: An
 async def test_a_network_counts_as_deployed_with_all_its_releases(world: Any) -> None:
     await world.run()
     clusters = {name: ConnectedCluster(name, name, None, cluster) for name, cluster in world.clusters.items()}
-    empty = begin_observation(world.network, clusters)
+    empty = start_observation(world.network, clusters)
     assert await evaluate(lambda running: is_deployed(running, world.plan.steps), empty, clusters)
     record = next(key for key in world.clusters["east"].objects if key[3].startswith("sh.helm.release.v1.validator-1."))
     world.clusters["east"].remove(*record)

@@ -11,7 +11,7 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.load import load, parse
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
@@ -53,14 +53,14 @@ def ports(steps: tuple[Step, ...], cluster: str) -> list[int]:
 
 
 def test_shared_gateway_has_the_ports_of_all_networks() -> None:
-    first = build(ONE, Past.of(ONE))
+    first = build(ONE, RecordedState.of(ONE))
     second = other(ledgerco=("west", 4, 0), delta=("east", 0, 1))
     shared = OtherNetworks(neighbours(first.steps))
-    past = Past.of(second, shared.taken())
-    assert set(past.ports.values()).isdisjoint(shared.taken()["east"] | shared.taken()["west"]) or all(
-        port not in shared.taken()[cluster] for (cluster, _, _), port in past.ports.items()
+    recorded_state = RecordedState.of(second, shared.taken())
+    assert set(recorded_state.ports.values()).isdisjoint(shared.taken()["east"] | shared.taken()["west"]) or all(
+        port not in shared.taken()[cluster] for (cluster, _, _), port in recorded_state.ports.items()
     )
-    plan = build(second, past)
+    plan = build(second, recorded_state)
     owners = {("east", "ambassador", "emissary-ingress"): "besu-two-clusters"}
     there = replace(shared, owners=owners)
     mine = join_shared_releases(plan.steps, there, "other")
@@ -76,7 +76,7 @@ def test_shared_gateway_has_the_ports_of_all_networks() -> None:
 
 
 def test_what_another_network_needs_stays() -> None:
-    plan = build(ONE, Past.of(ONE))
+    plan = build(ONE, RecordedState.of(ONE))
     shared = OtherNetworks(neighbours(build(other(x=("east", 4, 1))).steps, "other"))
     used = {s.id for s in plan.steps if shared.used_by(s)}
     assert used == {

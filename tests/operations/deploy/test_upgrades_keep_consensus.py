@@ -12,13 +12,13 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.clusters.nodes.node_pods import judge_pod
-from bevel_tui.clusters.nodes.node_stops import CLIENT_RETURN
+from bevel_tui.clusters.nodes.node_pods import evaluate_pod
+from bevel_tui.clusters.nodes.node_stops import PEER_SETTLE_SECONDS
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.load import parse
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build
-from bevel_tui.plan.running.node_roles import find_consensus_container
+from bevel_tui.plan.observed.node_roles import find_consensus_container
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.process import ClusterSpec, serve
@@ -108,12 +108,12 @@ async def test_only_peers_of_organizations_restart_in_turn(tmp_path, monkeypatch
 
     async def starts_late(node, pod, waited):  # a simulated peer needs no database, so it starts at once
         if node.role != "peer":
-            return await judge_pod(node, pod, waited)
+            return await evaluate_pod(node, pod, waited)
         asked_namespaces.append(pod["metadata"]["namespace"])
         asked_times.append(time.monotonic())
         return "working" if asked_namespaces.count(asked_namespaces[-1]) > 1 else "unknown"
 
-    monkeypatch.setattr("bevel_tui.operations.deploy.install.release_step.judge_pod", starts_late)
+    monkeypatch.setattr("bevel_tui.operations.deploy.install.release_step.evaluate_pod", starts_late)
     text = Path("presets/fabric-two-clusters.yaml").read_text()
     text = text.replace("orderers: 3", "orderers: 1").replace("peers: 2", "peers: 1")
     before, after = (parse(text.replace("platform:\n", start, 1)) for start in UPGRADES["fabric-one-cluster"])
@@ -131,4 +131,4 @@ async def test_only_peers_of_organizations_restart_in_turn(tmp_path, monkeypatch
                 watch.cancel()
     assert (len(peers.changed), peers.most) == (2, 1)
     assert asked_namespaces == ["supplychain-net"] * 2 + ["carrier-net"] * 2
-    assert peers.last_left_at - asked_times[1] >= CLIENT_RETURN
+    assert peers.last_left_at - asked_times[1] >= PEER_SETTLE_SECONDS

@@ -3,13 +3,13 @@
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.operations.deploy.step_readers import unpack_record
-from bevel_tui.plan.running.running import Running
-from bevel_tui.plan.running.running_cluster import RunningCluster
-from bevel_tui.plan.running.step_questions import UnpackedRecord
+from bevel_tui.plan.observed.cluster_view import ObservedClusterView
+from bevel_tui.plan.observed.observed_state import ObservedState
+from bevel_tui.plan.observed.step_questions import UnpackedRecord
 
 
 async def apply_rule(cluster, rule):
     clusters = {"east": ConnectedCluster("east", "east", None, cluster)}
     return await evaluate(
-        lambda now: rule(RunningCluster(now, "east")), Running(""), clusters, {UnpackedRecord: unpack_record}
+        lambda now: rule(ObservedClusterView(now, "east")), ObservedState(""), clusters, {UnpackedRecord: unpack_record}
     )

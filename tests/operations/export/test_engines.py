@@ -305,7 +305,7 @@ def test_flux_gives_charts_secret_values_as_they_are(case: str) -> None:
     network = network_of(case)
     work = ExportPlan(network, build(network))
     for step in work.releases:
-        if not prerequisites.secret_gaps(step):
+        if not prerequisites.list_secret_gaps(step):
             continue
         spec = flux.build_release(work, step, held=False)["spec"]
         (source,) = spec["valuesFrom"]

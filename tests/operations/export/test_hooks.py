@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from bevel_tui.operations.export.files import run_at_upgrades, write_export
+from bevel_tui.operations.export.files import enable_hooks_on_upgrade, write_export
 
 
 @pytest.mark.parametrize(
@@ -22,7 +22,7 @@ from bevel_tui.operations.export.files import run_at_upgrades, write_export
 )
 def test_install_hooks_run_at_upgrades(before: str, after: str | None) -> None:
     chart = {"charts/sub/templates/job.yaml": before.encode(), "values.yaml": before.encode()}
-    assert run_at_upgrades(chart) == chart | {"charts/sub/templates/job.yaml": (after or before).encode()}
+    assert enable_hooks_on_upgrade(chart) == chart | {"charts/sub/templates/job.yaml": (after or before).encode()}
 
 
 def test_an_export_has_hooks_that_run_again(tmp_path: Path) -> None:

@@ -6,12 +6,12 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.platforms.ethereum.contracts.decide_contract import RunningContracts, WantedContract, decide_contract
+from bevel_tui.platforms.ethereum.contracts.decide_contract import ObservedContracts, WantedContract, decide_contract
 from bevel_tui.records.errors import BevelError
 
 OLD, OTHER = "0x" + "a" * 40, "0x" + "b" * 40
 WANTED = WantedContract("token", [], "6001")
-EMPTY = RunningContracts("0x1", 7, {}, frozenset())
+EMPTY = ObservedContracts("0x1", 7, {}, frozenset())
 RECORD = replace(decide_contract(WANTED, EMPTY).record, address=OLD)
 DEPLOYED = replace(EMPTY, records={"token": RECORD}, with_code=frozenset({OLD, OTHER}))
 

@@ -22,7 +22,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import FOR_CONTRACTS, MANAGED_BY
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, answer
-from bevel_tui.sandbox.workloads.service_backends import component_behind
+from bevel_tui.sandbox.workloads.service_backends import find_service_component
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.session import Deployment
@@ -101,7 +101,7 @@ async def test_node_without_gateway_takes_contracts_and_runs_no_code(tmp_path):
         assert entry.details["arguments"] == ("id: a1", "color: blue", "size: 5")
 
         world = run.box.world
-        node = component_behind(
+        node = find_service_component(
             world, world.sites[run.contexts["east"]], "supplychain-quo", "quorum-node-validator-0", 8545
         )
 

@@ -15,8 +15,8 @@ from bevel_tui.operations.renewal.decide.decide_renewal import list_due_renewals
 from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
 from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.proposal import Command, Proposal
-from bevel_tui.plan.running.running import NotObserved, ObjectList, ObservedCluster, Running
-from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
+from bevel_tui.plan.observed.observed_state import NotObserved, ObjectList, ObservedCluster, ObservedState
+from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate
 from bevel_tui.platforms.fabric.renewal.identities import CA_SECRET
 from bevel_tui.sandbox.ledger_certificates import create_authority, issue_certificate, key_pem, make_subject, new_key
 
@@ -47,7 +47,7 @@ def list_reports(preset, secrets, *, authorities=False):
     ]
     clusters = {cluster.name: ObservedCluster(cluster.context) for cluster in network.clusters}
     answers = {}
-    running = Running(network.name, clusters, answers, time.time())
+    running = ObservedState(network.name, clusters, answers, time.time())
     proposal = Proposal(command=Command("operate"), running=running, network=network, plan=build(network))
     while True:
         try:
@@ -102,4 +102,4 @@ def test_tls_secret_is_renewed_only_if_a_chart_can_have_issued_it(preset, is_ca,
 
 def test_signing_step_refuses_to_turn_an_intermediate_ca_into_a_root():
     with pytest.raises(ValueError, match="only its issuer can renew an intermediate CA"):
-        LongerCertificate(create_intermediate(10)[0], datetime.now(UTC) + timedelta(days=1000))
+        ExtendedCertificate(create_intermediate(10)[0], datetime.now(UTC) + timedelta(days=1000))

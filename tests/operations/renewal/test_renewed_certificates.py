@@ -11,9 +11,9 @@ from bevel_tui.platforms.fabric.renewal.identities import identities
 from bevel_tui.platforms.fabric.renewal.plan_renewal import build_renewal_job, read_results
 from bevel_tui.sandbox.ledger_certificates import (
     create_authority,
-    issue_again,
     issue_certificate,
     make_subject,
+    reissue_certificate,
 )
 
 CA, CA_KEY = create_authority(make_subject("", "ca.org"), ["ca.org"])
@@ -25,10 +25,10 @@ OTHER_CA, OTHER_KEY = create_authority(make_subject("", "ca.org"), ["ca.org"])
 @pytest.mark.parametrize(
     ("new", "why"),
     [
-        (issue_again(OLD, ["orderer1.org"], CA, CA_KEY), None),
+        (reissue_certificate(OLD, ["orderer1.org"], CA, CA_KEY), None),
         (issue_certificate(NAME, ["orderer1.org"], CA, CA_KEY)[0], "it was issued for a different key"),
-        (issue_again(OLD, [], OTHER_CA, OTHER_KEY), "it was not issued by the organization's CA"),
-        (issue_again(OLD, [], CA, CA_KEY, days=10), "it expires no later than the old certificate"),
+        (reissue_certificate(OLD, [], OTHER_CA, OTHER_KEY), "it was not issued by the organization's CA"),
+        (reissue_certificate(OLD, [], CA, CA_KEY, days=10), "it expires no later than the old certificate"),
         (b"nothing", "it was not issued by the organization's CA"),
     ],
 )

@@ -9,7 +9,7 @@ import pytest
 import yaml
 
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.operations.deploy.install.changed_workloads import take_back, take_back_revision
+from bevel_tui.operations.deploy.install.changed_workloads import reclaim_changed_objects, reclaim_for_revision
 from bevel_tui.plan.decide.steps.manual_changes import list_namespace_changes
 from bevel_tui.records.masking.redaction import MASK
 from bevel_tui.records.objects import KubeObject
@@ -209,7 +209,7 @@ async def test_a_put_back_undoes_every_change(release):
     await release.install(4)
     for edit, *_ in reversed(EDITS):
         await release.edit(*edit)
-    await take_back_revision(release.client, "default", OBJECTS, is_put_back=True)
+    await reclaim_for_revision(release.client, "default", OBJECTS, is_put_back=True)
     await release.apply_again()
     assert await release.compare() == ()
 
@@ -222,6 +222,6 @@ async def test_an_upgrade_overwrites_deployed_fields_and_keeps_additions(release
     await release.edit("Service", "replace", "/spec/ports/0/port", 7052)
     await release.edit("ConfigMap", "replace", "/data/node.toml", "other")
     await release.edit("ConfigMap", "add", "/data/TIMEOUT", "60")
-    await take_back(release.client, "default", OBJECTS, render)
+    await reclaim_changed_objects(release.client, "default", OBJECTS, render)
     await release.apply_again()
     assert [change.fields for change in await release.compare()] == [("data.TIMEOUT (added)",)]

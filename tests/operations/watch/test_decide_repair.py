@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.operations.watch.decide_repair import decide_repair
-from bevel_tui.plan.running.running import ObservedCluster, OneObject, Running
+from bevel_tui.plan.observed.observed_state import ObservedCluster, ObservedState, OneObject
 from bevel_tui.records.actions import Action
 from bevel_tui.records.problem import ProblemError
 from bevel_tui.records.steps import ObjectRef
@@ -17,7 +17,7 @@ def decide(kind, present):
     texts = {"title": "", "effect": "", "command": ""}
     action = Action(kind=kind, cluster="east", context="east", namespace="org", name="x", uid="seen", **texts)
     answers = {OneObject("east", REFS[kind]): present}
-    return decide_repair(action, Running("net", {"east": ObservedCluster("east")}, answers))
+    return decide_repair(action, ObservedState("net", {"east": ObservedCluster("east")}, answers))
 
 
 @pytest.mark.parametrize("kind", REFS)

@@ -7,7 +7,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.diagnosis.relations.node_losses import Restart, judge_restart, list_node_losses
+from bevel_tui.diagnosis.relations.node_losses import Restart, evaluate_restart, list_node_losses
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.plan.test_pod_settings import make_network
@@ -25,17 +25,17 @@ async def test_four_validators_on_three_nodes_risk_the_ledger(tmp_path):
 
         async with api.watch([network], kubeconfig=kubeconfig) as watching, asyncio.timeout(60):
 
-            def judge(number):
-                return judge_restart(watching.now(), "east", "one", pod=f"besu-node-validator-{number}-0")
+            def evaluate(number):
+                return evaluate_restart(watching.now(), "east", "one", pod=f"besu-node-validator-{number}-0")
 
             while not (losses := list_node_losses(watching.now(), watching.now().networks[0])):
                 await asyncio.sleep(0.2)
             assert [[service.name for service in loss.services] for loss in losses] == [["the ledger"]]
-            assert judge(1) == Restart()
+            assert evaluate(1) == Restart()
 
             async with await KubeClient.connect("east", kubeconfig) as client:
                 stateful_set = ObjectRef("apps/v1", "StatefulSet", "besu-node-validator-4", "one")
                 await client.patch(stateful_set, {"spec": {"replicas": 0}})
-            while not judge(1).objection:
+            while not evaluate(1).objection:
                 await asyncio.sleep(0.2)
-            assert "validator-4 of one is down" in judge(1).objection and judge(4) == Restart()
+            assert "validator-4 of one is down" in evaluate(1).objection and evaluate(4) == Restart()

@@ -78,7 +78,7 @@ async def test_objects_are_listed_again_after_a_failed_check(
 async def test_late_answers_of_healthy_nodes_end_the_wait_for_blocks(monkeypatch: pytest.MonkeyPatch) -> None:
     rounds, is_waiting = [], asyncio.Event()
 
-    async def ask_nodes(*_: object) -> Any:
+    async def query_nodes(*_: object) -> Any:
         await is_waiting.wait()
         return Health("yes")
 
@@ -87,7 +87,7 @@ async def test_late_answers_of_healthy_nodes_end_the_wait_for_blocks(monkeypatch
         is_waiting.set()
         await asyncio.sleep(0 if is_quick else 60)
 
-    monkeypatch.setattr(checks, "ask_nodes_once", ask_nodes)
+    monkeypatch.setattr(checks, "query_nodes_once", query_nodes)
     monkeypatch.setattr(checks, "probe_once", probe)
     assert await checks.examine_once(SimpleNamespace(now=lambda: SimpleNamespace(checks=())), NETWORK)
     assert rounds == [False, True]

@@ -8,7 +8,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.operations.watch.check_answers import CheckAnswers
+from bevel_tui.operations.watch.check_result_store import CheckResultStore
 from bevel_tui.records.checks import CheckResult, CheckStatus
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.steps import ObjectRef
@@ -25,7 +25,7 @@ def result(status: CheckStatus, host: str = "a.example.test") -> CheckResult:
 
 def test_failures_count_only_when_they_were_asked_after_the_work() -> None:
     moment = 0.0
-    answers = CheckAnswers(lambda: moment)
+    answers = CheckResultStore(lambda: moment)
 
     def asked(at: float, status: CheckStatus = "failed") -> None:
         nonlocal moment

@@ -15,13 +15,13 @@ import yaml
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.clusters.state import inventory, recorded_state
+from bevel_tui.clusters.state import inventory, recorded_state_store
 from bevel_tui.diagnosis.rules.all_rules import apply_rules
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.load import parse
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.network.save import dump
-from bevel_tui.operations.watch import watch_one_cluster
+from bevel_tui.operations.watch import cluster_feed
 from bevel_tui.operations.watch.release_and_vault_details import read_releases
 from bevel_tui.operations.watch.watch import Watching, WatchScope, take_snapshot
 from bevel_tui.operations.watch.watched_kinds import reduce_object
@@ -96,7 +96,7 @@ async def test_a_cluster_that_swallows_connections_is_called_unreachable(
         await asyncio.Event().wait()
         raise AssertionError
 
-    monkeypatch.setattr(watch_one_cluster, "_PATIENCE", 0.2)
+    monkeypatch.setattr(cluster_feed, "_PATIENCE", 0.2)
     path = tmp_path / "kubeconfig"
     cluster = {"name": "far", "cluster": {"server": "https://192.0.2.1:6443"}}
     context = {"name": "far", "context": {"cluster": "far", "user": "u"}}
@@ -173,12 +173,14 @@ async def test_snapshot_expects_the_objects_of_a_grown_network(east: RunningSand
     document["clusters"][0]["context"] = context_of(east)
     first = document["organizations"][0]
     first["fabric"] = {"orderers": 1, "peers": 1, "cli": True}
-    past = Past.of(parse(yaml.safe_dump(document)))
+    recorded_state = RecordedState.of(parse(yaml.safe_dump(document)))
     first["fabric"]["peers"] = 2
     grown = parse(yaml.safe_dump(document))
     async with await KubeClient.connect(context_of(east), str(east.kubeconfig)) as client:
         await inventory.write(client, inventory.document(grown.name, dump(grown), "plan", "east"))
-        await recorded_state.write_config_map(client, recorded_state.document(past.after(grown), grown.name))
+        await recorded_state_store.write_config_map(
+            client, recorded_state_store.document(recorded_state.after(grown), grown.name)
+        )
     for networks, contexts in (([], [context_of(east)]), ([grown], [])):
         snapshot = await api.snapshot(networks, contexts=contexts, kubeconfig=str(east.kubeconfig))
         rendered = [key for step in snapshot.networks[0].steps for key in step.renders]

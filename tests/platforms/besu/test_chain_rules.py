@@ -14,7 +14,7 @@ import pytest
 
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.history import Past, of_data, to_data
+from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.network.load import load, parse
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.network.permanent_facts import resolve_network
@@ -43,30 +43,30 @@ def chain(validators=(3, 1), **settings):
     return besu(platform=settings, organizations=organizations)
 
 
-def observe(past, wanted, now=NOW, read=lambda cluster, ref: None):
-    return replace(past, ledger=history.observe(past, wanted, now, read))
+def observe(recorded_state, wanted, now=NOW, read=lambda cluster, ref: None):
+    return replace(recorded_state, ledger=history.observe(recorded_state, wanted, now, read))
 
 
-def begin(past, wanted, now=NOW):
+def begin(recorded_state, wanted, now=NOW):
     """The past that a run stores before its first step, as the next run reads it."""
-    begun = observe(past, wanted, now).after(wanted).as_begun(past)
+    begun = observe(recorded_state, wanted, now).after(wanted).as_begun(recorded_state)
     return of_data(to_data(begun), begun.applied)
 
 
-def complete(past, wanted, now=NOW):
-    return begin(past, wanted, now).settle({}, "complete")
+def complete(recorded_state, wanted, now=NOW):
+    return begin(recorded_state, wanted, now).settle({}, "complete")
 
 
-def plan_steps(past):
-    return {step.id: step for step in build(past.applied, past).steps}
+def plan_steps(recorded_state):
+    return {step.id: step for step in build(recorded_state.applied, recorded_state).steps}
 
 
-def judge(past, wanted):
-    return [(effect.subject or effect.path, effect.kind) for effect in list_effects(past, wanted)]
+def evaluate(recorded_state, wanted):
+    return [(effect.subject or effect.path, effect.kind) for effect in list_effects(recorded_state, wanted)]
 
 
 def test_changes_are_appended_with_their_times():
-    first = complete(Past.of(chain(**OLD)), chain(evm_version="shanghai", block_period=2))
+    first = complete(RecordedState.of(chain(**OLD)), chain(evm_version="shanghai", block_period=2))
     second = complete(first, chain(evm_version="osaka", empty_block_period=30), NOW + 60)
     early, late = (change.time for change in second.ledger.changes)
     assert (early, late) == (NOW + 840, NOW + 1680)
@@ -83,7 +83,7 @@ def test_changes_are_appended_with_their_times():
 
 
 def test_the_genesis_and_a_second_run_stay_unchanged():
-    founded = Past.of(chain(**OLD))
+    founded = RecordedState.of(chain(**OLD))
     begun = begin(founded, chain(**NEW, gas_limit=10**8))
     before, during, after = map(plan_steps, (founded, begun, begun.settle({}, "complete")))
     assert during["east/mint-bes/genesis"].values == before["east/mint-bes/genesis"].values
@@ -93,7 +93,7 @@ def test_the_genesis_and_a_second_run_stay_unchanged():
 
 
 def test_a_confirmation_follows_all_nodes_and_precedes_new_ones():
-    begun = begin(Past.of(chain(**OLD)), chain(**NEW))
+    begun = begin(RecordedState.of(chain(**OLD)), chain(**NEW))
     steps = plan_steps(begun)
     nodes = {name for name, step in steps.items() if getattr(step, "chart", "") == "besu-node"}
     (change,) = begun.ledger.changes
@@ -108,9 +108,9 @@ def test_a_confirmation_follows_all_nodes_and_precedes_new_ones():
 
 
 def test_only_an_edit_changes_a_rule():
-    changed = complete(Past.of(chain(**NEW)), chain(block_period=5, empty_block_period=7, gas_limit=10**8))
-    assert judge(changed, chain()) == []
-    assert judge(changed, parse(dump(chain(block_period=10)))) == [("block_period", "note")]
+    changed = complete(RecordedState.of(chain(**NEW)), chain(block_period=5, empty_block_period=7, gas_limit=10**8))
+    assert evaluate(changed, chain()) == []
+    assert evaluate(changed, parse(dump(chain(block_period=10)))) == [("block_period", "note")]
     back = complete(changed, chain(block_period=10))  # a record omits the default value
     assert resolve_network(chain(), of_data(to_data(back), back.applied)).platform.block_period == 10
     assert resolve_defaults(load("besu-two-clusters"), changed.applied).platform == changed.applied.platform
@@ -137,28 +137,32 @@ def test_only_an_edit_changes_a_rule():
     ],
 )
 def test_an_edit_is_announced_or_needs_a_new_ledger(founded, edit, expected):
-    assert judge(Past.of(chain(**founded)), chain(**{**founded, **edit})) == expected
+    assert evaluate(RecordedState.of(chain(**founded)), chain(**{**founded, **edit})) == expected
 
 
 def test_london_gets_a_block_that_comes_after_the_restarts():
-    past, wanted = Past.of(chain(**OLD)), chain(block_period=2)
-    assert judge(observe(past, wanted), wanted) == [("block_period", "found")]  # no node answers
-    seen = replace(past, ledger=history.observe(past, wanted, NOW, lambda cluster, ref: None, lambda: 5000))
-    assert judge(seen, wanted) == [("block_period", "note")]
+    recorded_state, wanted = RecordedState.of(chain(**OLD)), chain(block_period=2)
+    assert evaluate(observe(recorded_state, wanted), wanted) == [("block_period", "found")]  # no node answers
+    seen = replace(
+        recorded_state, ledger=history.observe(recorded_state, wanted, NOW, lambda cluster, ref: None, lambda: 5000)
+    )
+    assert evaluate(seen, wanted) == [("block_period", "note")]
     forked = complete(seen.after(wanted).settle({}, "complete"), chain(evm_version="shanghai"), NOW + 9000)
-    assert chain_rules.build_config(past.founding.platform, forked.ledger.changes) == {
+    assert chain_rules.build_config(recorded_state.founding.platform, forked.ledger.changes) == {
         "shanghaiTime": NOW + 9840,
         "transitions": {"qbft": [{"block": 5085, "blockperiodseconds": 2}]},
     }
 
 
 def test_one_of_several_operators_cannot_change_a_timed_rule():
-    assert judge(Past.of(chain(**NEW)), seen_by(chain(block_period=5), ["mint"])) == [("block_period", "found")]
+    assert evaluate(RecordedState.of(chain(**NEW)), seen_by(chain(block_period=5), ["mint"])) == [
+        ("block_period", "found")
+    ]
 
 
 def test_a_version_without_timed_transitions_cannot_follow_a_change():
-    changed = complete(Past.of(chain(evm_version="prague")), chain(block_period=2))
-    assert judge(changed, chain(version="26.2.0")) == [("platform.version", "never")]
+    changed = complete(RecordedState.of(chain(evm_version="prague")), chain(block_period=2))
+    assert evaluate(changed, chain(version="26.2.0")) == [("platform.version", "never")]
 
 
 @pytest.mark.parametrize(
@@ -175,7 +179,7 @@ def test_a_version_without_timed_transitions_cannot_follow_a_change():
 )
 def test_an_interrupted_change_counts_if_the_chain_may_follow_it(validators, confirmed, is_late, states):
     wanted = chain(validators, **NEW)
-    begun = begin(Past.of(chain(validators, **OLD)), wanted)
+    begun = begin(RecordedState.of(chain(validators, **OLD)), wanted)
     (change,) = begun.ledger.changes
     now = change.time + 600 if is_late else NOW + 60
     found = observe(
@@ -187,34 +191,34 @@ def test_an_interrupted_change_counts_if_the_chain_may_follow_it(validators, con
 
 
 def test_a_stopped_validator_cannot_be_voted_out():
-    running, smaller = Past.of(chain((2, 0))), chain((1, 0))
-    assert judge(observe(running, smaller), smaller) == [("validator-2", "risk")]
-    assert judge(observe(running, smaller, read=lambda cluster, ref: READY), smaller) == []
+    running, smaller = RecordedState.of(chain((2, 0))), chain((1, 0))
+    assert evaluate(observe(running, smaller), smaller) == [("validator-2", "risk")]
+    assert evaluate(observe(running, smaller, read=lambda cluster, ref: READY), smaller) == []
 
 
 @pytest.mark.parametrize(("validators", "expected"), [((1, 1), [("validator-buyer-1", "found")]), ((3, 1), [])])
 def test_a_vote_needs_a_chain_that_makes_blocks(validators, expected):
-    running, smaller = Past.of(chain(validators)), chain((validators[0], 0))
+    running, smaller = RecordedState.of(chain(validators)), chain((validators[0], 0))
     failed = {**READY, "status": {}}
-    assert judge(observe(running, smaller, read=lambda cluster, ref: failed), smaller) == expected
+    assert evaluate(observe(running, smaller, read=lambda cluster, ref: failed), smaller) == expected
 
 
 def test_a_validator_that_never_voted_can_be_taken_back():
-    founded, failed = Past.of(chain((1, 0))), {**READY, "status": {}}
+    founded, failed = RecordedState.of(chain((1, 0))), {**READY, "status": {}}
     tried = begin(founded, chain((2, 0)))
-    assert judge(observe(tried, chain((1, 0)), read=lambda cluster, ref: failed), chain((1, 0))) == []
+    assert evaluate(observe(tried, chain((1, 0)), read=lambda cluster, ref: failed), chain((1, 0))) == []
 
 
 @pytest.mark.parametrize("edit", [NEW, {"gas_limit": 10**8}])
 def test_earlier_versions_cannot_read_a_record_with_changed_rules(edit):
-    changed = complete(Past.of(chain(**OLD)), chain(**edit))
+    changed = complete(RecordedState.of(chain(**OLD)), chain(**edit))
     assert of_data(to_data(changed)).ledger == changed.ledger
     assert not to_data(changed)["validators"].isdigit()  # they read it with int()
-    assert to_data(Past.of(chain(**OLD)))["validators"] == "3"
+    assert to_data(RecordedState.of(chain(**OLD)))["validators"] == "3"
 
 
 def test_a_bundle_cannot_put_text_into_the_start_script():
-    data = to_data(begin(Past.of(chain(**OLD)), chain(**NEW)))
+    data = to_data(begin(RecordedState.of(chain(**OLD)), chain(**NEW)))
     data["rule-changes.json"] = data["rule-changes.json"].replace('"block_period": 2', '"block_period": "2\'"')
     with pytest.raises(ValueError, match="block_period"):
         of_data(data)

@@ -15,7 +15,7 @@ from aiohttp import web
 from aiohttp.test_utils import TestServer
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import Past, of_data, to_data
+from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.plan.build import build
@@ -36,8 +36,12 @@ def consortium(*counts: int, **more: Any) -> Network:
     return besu(organizations=organizations, clusters=CLUSTERS[: len(counts)], **more)
 
 
-def find_jobs(network: Network, past: Past | None = None) -> dict[str, ReleaseStep]:
-    steps = [step for step in build(network, past and past.after(network)).steps if isinstance(step, ReleaseStep)]
+def find_jobs(network: Network, recorded_state: RecordedState | None = None) -> dict[str, ReleaseStep]:
+    steps = [
+        step
+        for step in build(network, recorded_state and recorded_state.after(network)).steps
+        if isinstance(step, ReleaseStep)
+    ]
     return {f"{step.organization}/{step.release}": step for step in steps if step.chart == membership_chart.CHART}
 
 
@@ -65,19 +69,21 @@ def test_an_operator_waits_for_votes_only_before_a_removal() -> None:
     running = seen_by(consortium(2, 2), ["buyer"])
     assert not awaited_steps(build(running).steps)
     assert find_jobs(running)["buyer/admit-validators"].later
-    assert not find_jobs(seen_by(consortium(2, 1), ["buyer"]), Past.of(running))["buyer/admit-validators"].later
+    assert not find_jobs(seen_by(consortium(2, 1), ["buyer"]), RecordedState.of(running))[
+        "buyer/admit-validators"
+    ].later
 
 
 def test_former_validators_keep_voting_after_a_restart_of_bevel_tui() -> None:
     shrunk = consortium(2, 0)
-    past = Past.of(consortium(2, 2)).after(shrunk)
-    admission = find_jobs(shrunk, of_data(to_data(past), past.applied))["buyer/admit-validators"]
+    recorded_state = RecordedState.of(consortium(2, 2)).after(shrunk)
+    admission = find_jobs(shrunk, of_data(to_data(recorded_state), recorded_state.applied))["buyer/admit-validators"]
     assert "validator-buyer-2" in admission.values["environment"]["URLS"]
 
 
 @pytest.mark.parametrize(("counts", "is_refused"), [((2, 2), True), ((3, 1), False), ((2, 0), False)])
 def test_an_organization_leaves_only_if_a_majority_stays(counts: tuple[int, int], is_refused: bool) -> None:
-    found = list_effects(Past.of(consortium(*counts)), consortium(counts[0]))
+    found = list_effects(RecordedState.of(consortium(*counts)), consortium(counts[0]))
     assert [effect.kind for effect in found] == ["risk"] * is_refused
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.corrections import list_missing_corrections, list_revisions, take_back_corrections
+from bevel_tui.plan.corrections import list_missing_corrections, list_revisions, revert_missing_corrections
 from bevel_tui.platforms.common.versions.version_facts import list_images
 from bevel_tui.records.steps import ReleaseStep
 from tests.platforms.networks import besu
@@ -22,7 +22,7 @@ def test_running_nodes_keep_their_node_js(defaults):
     steps = [step for step in plan.steps if isinstance(step, ReleaseStep) and step.origin == "ledger"]
     stored = {s.id: {n: r for n, r in list_revisions(s).items() if not n.startswith("node-js")} for s in steps}
     assert list_used(steps) == {list_images("node")[-1]}
-    assert list_used(take_back_corrections(step, stored[step.id]) for step in steps) == {list_images("node")[0]}
+    assert list_used(revert_missing_corrections(step, stored[step.id]) for step in steps) == {list_images("node")[0]}
     node = next(step for step in steps if step.chart == "besu-node")
     assert all(each.is_security for each in list_missing_corrections(node, stored[node.id]))
     assert list_missing_corrections(node, stored[node.id])

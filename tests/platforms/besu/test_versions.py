@@ -10,7 +10,7 @@ import pytest
 from bevel_tui.clusters.survey.doctor import check_defaults
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.defaults import resolve_defaults
-from bevel_tui.network.history import Past
+from bevel_tui.network.history import RecordedState
 from bevel_tui.network.model import Network
 from bevel_tui.plan.build import build, refuse_new_network
 from bevel_tui.plan.chart_manifests import manifests
@@ -24,8 +24,10 @@ from tests.platforms.networks import besu
 ADDRESS = "0x" + "A1" * 20
 
 
-def find_release(network: Network, name: str, past: Past | None = None) -> ReleaseStep:
-    return next(step for step in build(network, past).steps if isinstance(step, ReleaseStep) and step.release == name)
+def find_release(network: Network, name: str, recorded_state: RecordedState | None = None) -> ReleaseStep:
+    return next(
+        step for step in build(network, recorded_state).steps if isinstance(step, ReleaseStep) and step.release == name
+    )
 
 
 def list_version_patches(step: ReleaseStep) -> set[str]:
@@ -62,8 +64,8 @@ def test_new_networks_get_the_newest_version_with_their_features(settings: Any, 
 )
 def test_a_node_gets_only_the_patches_that_it_needs(founded: str, wanted: str, patches: set[str]) -> None:
     network = besu(platform={"version": wanted})
-    past = Past.of(besu(platform={"version": founded})).after(network)
-    assert list_version_patches(find_release(network, "validator-1", past)) == patches
+    recorded_state = RecordedState.of(besu(platform={"version": founded})).after(network)
+    assert list_version_patches(find_release(network, "validator-1", recorded_state)) == patches
 
 
 def test_only_members_with_tessera_use_forest() -> None:
@@ -84,7 +86,7 @@ def test_the_genesis_gets_forks_gas_limit_and_accounts() -> None:
 
 @pytest.mark.parametrize(("field", "value"), [("evm_version", "prague"), ("accounts", [{"address": ADDRESS}])])
 def test_another_genesis_setting_needs_a_new_ledger(field: str, value: Any) -> None:
-    (found,) = list_effects(Past.of(besu()), besu(platform={field: value}))
+    (found,) = list_effects(RecordedState.of(besu()), besu(platform={field: value}))
     assert (found.path, found.kind) == (f"platform.{field}", "found")
 
 
@@ -160,6 +162,6 @@ def test_a_new_chain_avoids_forks_that_its_version_mishandles(version: str, fork
 
 def test_only_a_running_chain_keeps_a_mishandled_fork() -> None:
     network = besu(platform={"version": "26.7.0", "evm_version": "osaka"})
-    assert build(network, Past.of(network)).steps
+    assert build(network, RecordedState.of(network)).steps
     with pytest.raises(BevelError):
         refuse_new_network(network)

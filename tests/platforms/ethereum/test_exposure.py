@@ -39,7 +39,7 @@ def list_objects(network: Network) -> list[Any]:
     return [manifest for step in steps if step.organization == "supplychain" for manifest in manifests(step)]
 
 
-def judge(network: Network, objects: list[Any]) -> dict[str, str]:
+def evaluate(network: Network, objects: list[Any]) -> dict[str, str]:
     by_kind = {kind: [obj for obj in objects if obj["kind"] == kind] for kind in {obj["kind"] for obj in objects}}
     exposures = find_exposures(network, network.organizations[0], NamespaceObjects(by_kind))
     return {exposure.code: "\n".join(exposure.evidence) for exposure in exposures}
@@ -48,7 +48,7 @@ def judge(network: Network, objects: list[Any]) -> dict[str, str]:
 @both
 def test_open_organizations_are_reported(make: Callable[..., Network]) -> None:
     network = as_open(make(platform=TESSERA, vault=NO_CA))
-    found = judge(network, list_objects(network))
+    found = evaluate(network, list_objects(network))
     assert set(found) == {"exposure-admin-port", "exposure-known-password", "exposure-secrets-token"}
     assert re.search(r"-ws [\w ]+ admin, debug", found["exposure-admin-port"])
     assert ("unlocked account" in found["exposure-admin-port"]) == (make is quorum)
@@ -56,7 +56,7 @@ def test_open_organizations_are_reported(make: Callable[..., Network]) -> None:
 
 def test_the_presets_password_in_a_config_map_is_reported() -> None:
     network = as_open(besu("none", platform={**TESSERA, "account_password": {"env": "PW"}}))
-    assert set(judge(network, list_objects(network))) == {"exposure-plain-password", "exposure-secrets-token"}
+    assert set(evaluate(network, list_objects(network))) == {"exposure-plain-password", "exposure-secrets-token"}
 
 
 @both
@@ -64,7 +64,7 @@ def test_the_presets_password_in_a_config_map_is_reported() -> None:
 def test_closed_organizations_pass(make: Callable[..., Network], rpc: str) -> None:
     network = make(platform=TESSERA, vault=NO_CA, exposure={"rpc": rpc})
     objects = list_objects(network)
-    assert judge(network, objects) == {}
+    assert evaluate(network, objects) == {}
     ports = {obj["spec"]["service"].rpartition(":")[2] for obj in objects if obj["kind"] == "Mapping"}
     assert ports == {"443", *{"public": ("8545", "8546"), "token": ("8549",), "none": ()}[rpc]}
 
@@ -73,7 +73,7 @@ def test_closed_organizations_pass(make: Callable[..., Network], rpc: str) -> No
 def test_added_routes_to_inner_ports_are_reported(backend: str) -> None:
     network = besu(platform=TESSERA, vault=NO_CA)
     route = {"kind": "Mapping", "metadata": {"name": "added"}, "spec": {"service": backend}}
-    assert set(judge(network, [*list_objects(network), route])) == {"exposure-admin-port"}
+    assert set(evaluate(network, [*list_objects(network), route])) == {"exposure-admin-port"}
 
 
 @both

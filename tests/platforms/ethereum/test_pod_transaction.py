@@ -11,7 +11,7 @@ from aiohttp import web
 from aiohttp.test_utils import TestServer
 from eth_hash.auto import keccak
 
-from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand
+from bevel_tui.platforms.common.pod_commands import PodCommand, PodOutput
 from bevel_tui.platforms.ethereum.pod_transaction import prove
 from tests.platforms.networks import besu
 
@@ -34,14 +34,14 @@ class Nodes:
         is_known = call["params"] == self.hashes and request.match_info["cluster"] in self.having
         return web.json_response({"result": {"blockNumber": "0x1a"} if is_known else None})
 
-    async def run(self, command: PodCommand) -> PodAnswer:
+    async def run(self, command: PodCommand) -> PodOutput:
         address = f"{self.address}/{command.cluster}"
         addresses = {name: address for name in ("SENDER", "READER") if command.environment[name]}
         environment = {"PATH": os.environ["PATH"], **command.environment, **addresses}
         process = await asyncio.create_subprocess_exec(
             "sh", "-c", command.script, env=environment, stdout=asyncio.subprocess.PIPE
         )
-        return PodAnswer(tuple((await process.communicate())[0].decode().splitlines()))
+        return PodOutput(tuple((await process.communicate())[0].decode().splitlines()))
 
 
 @pytest.mark.parametrize(
@@ -53,6 +53,6 @@ async def test_every_cluster_must_read_the_transaction(having: tuple[str, ...], 
     application.router.add_post("/{cluster}", nodes.answer)
     async with TestServer(application) as server:
         nodes.address = f"127.0.0.1:{server.port}"
-        result = await prove(besu(exposure={"rpc": "none"}), nodes, patience=0)
+        result = await prove(besu(exposure={"rpc": "none"}), nodes, wait_timeout=0)
     assert (result.code, len(nodes.hashes)) == (code, 1)
     assert any(line.endswith("block 26") for line in result.evidence) == bool(having)

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from bevel_tui.platforms.common.checks import Checks
-from bevel_tui.reachability.probe_pod.services import AnswerVerdict, PodProbe
+from bevel_tui.reachability.probe_pod.service_checks import PodProbe, ResponseResult
 from bevel_tui.records.checks import CheckResult
 
 
-def _lies_still(where: str, answer: str) -> AnswerVerdict:
+def _lies_still(where: str, answer: str) -> ResponseResult:
     """`answer` is an HTTP status."""
-    return AnswerVerdict("ok" if answer == "200" else "failed", f"{where} says {answer}", None, (answer,))
+    return ResponseResult("ok" if answer == "200" else "failed", f"{where} says {answer}", None, (answer,))
 
 
 def _common(results: Iterable[CheckResult]) -> Iterator[str]:

@@ -10,7 +10,7 @@ import pytest
 from bevel_tui.platforms.substrate import probes as health
 from bevel_tui.reachability.catalogue import BY_ID
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import HostQuestion, ProbeLog
+from bevel_tui.reachability.probe_pod.script import HostProbe, ProbeLog
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
 
@@ -32,8 +32,8 @@ def says(peers: int, syncing: str = "false") -> str:
 
 
 def test_only_nodes_that_no_gateway_shows_are_asked() -> None:
-    assert health.questions([BESU, NODE]) == [HostQuestion(HOST, (("health", 9933),))]
-    assert health.judge(make_report(), [BESU], 3) == []
+    assert health.questions([BESU, NODE]) == [HostProbe(HOST, (("health", 9933),))]
+    assert health.evaluate(make_report(), [BESU], 3) == []
 
 
 @pytest.mark.parametrize(
@@ -59,7 +59,7 @@ def test_every_answer_is_judged(
     answers: tuple[str, ...], others: int, status: str, code: str | None, words: str
 ) -> None:
     seen = make_report(*answers)
-    (found,) = health.judge(seen, [NODE], others)
+    (found,) = health.evaluate(seen, [NODE], others)
     assert (found.id, found.category, found.cluster, found.vantage) == ("ledger-health", "ledger", "east", "east")
     assert (found.status, found.code) == (status, code)
     assert words in found.summary
@@ -69,7 +69,7 @@ def test_every_answer_is_judged(
 
 
 def test_checks_without_a_pod_are_skipped_with_the_reason() -> None:
-    (found,) = health.judge(PodReport("east", problem=Problem("pods are not allowed: quota")), [NODE], 6)
+    (found,) = health.evaluate(PodReport("east", problem=Problem("pods are not allowed: quota")), [NODE], 6)
     assert found.status == "skipped" and "quota" in found.summary
     assert not health.may_heal(PodReport("east", problem=Problem("quota")), [NODE], 6)
 

@@ -8,9 +8,9 @@ import pytest
 
 from bevel_tui.reachability.catalogue import BY_ID
 from bevel_tui.reachability.ledger_agreement import compare_ledgers
-from bevel_tui.reachability.probe_pod.cluster_paths import PodReport, judge, questions, results_by_cluster
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport, evaluate, questions, results_by_cluster
 from bevel_tui.reachability.probe_pod.job import job, longest_duration
-from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostQuestion, ProbeLog
+from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostProbe, ProbeLog
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
@@ -54,7 +54,7 @@ def matrix(east: ProbeLog, west: ProbeLog, *, dead: str = "", **fields: object) 
     known = results_by_cluster([r for c in ADDRESS for r in here(c, dead=c == dead)])
     asked = {c: questions([endpoint(c)], known[c]) for c in ADDRESS}
     reports = [PodReport("east", east, context="kind-east", namespace="n", **fields), PodReport("west", west)]  # type: ignore[arg-type]
-    return {r.target: r for r in judge(reports, asked, known) if r.id == "cluster-path"}
+    return {r.target: r for r in evaluate(reports, asked, known) if r.id == "cluster-path"}
 
 
 def with_tcp(word: str, *clusters: str) -> ProbeLog:
@@ -180,7 +180,7 @@ def test_without_a_pod_its_row_is_skipped_and_says_why():
         PodReport("east", None, problem=Problem("pods are not allowed: exceeded quota")),
         PodReport("west", well()),
     ]
-    results = judge(reports, asked, known)
+    results = evaluate(reports, asked, known)
     skipped = [r for r in results if r.status == "skipped"]
     assert {(r.id, r.target) for r in skipped} == {
         ("cluster-pod", "a pod"),
@@ -197,7 +197,7 @@ def test_pods_do_not_resolve_missing_names():
     known = results_by_cluster([*here("east"), broken])
     asked = {c: questions([endpoint(c)], known[c]) for c in ADDRESS}
     assert asked["west"] == ()
-    cells = {r.target: r for r in judge([PodReport("east", well())], asked, known)}
+    cells = {r.target: r for r in evaluate([PodReport("east", well())], asked, known)}
     assert cells["east -> west"].status == "skipped"
     assert known["west"].problems[0].summary in cells["east -> west"].summary
 
@@ -208,13 +208,13 @@ def test_pod_tries_each_port_and_certificate_once():
     known.certificates["peer1.east.test", 443] = "aa"
     asked = questions([endpoint("east"), endpoint("east", "peer1"), endpoint("east", port=15010)], known)
     assert asked == (
-        HostQuestion(host("east"), (("tcp", 443), ("tls", 443), ("tcp", 15010))),
-        HostQuestion("peer1.east.test", (("tls", 443),)),
+        HostProbe(host("east"), (("tcp", 443), ("tls", 443), ("tcp", 15010))),
+        HostProbe("peer1.east.test", (("tls", 443),)),
     )
 
 
 def test_probe_job_meets_pod_security_restricted():
-    asked = [HostQuestion("a.test", (("tcp", 1),))] * 33
+    asked = [HostProbe("a.test", (("tcp", 1),))] * 33
     made = job("n", "ns", {"a": "b"}, "image", asked, timeout=5)
     spec = made["spec"]["template"]["spec"]
     (container,) = spec["containers"]

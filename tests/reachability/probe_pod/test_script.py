@@ -12,13 +12,13 @@ import ssl
 
 import pytest
 
-from bevel_tui.reachability.probe_pod.script import MARK, SCRIPT, TIMED_OUT, TIMESTAMP, HostQuestion, ProbeLog, read
+from bevel_tui.reachability.probe_pod.script import MARK, SCRIPT, TIMED_OUT, TIMESTAMP, HostProbe, ProbeLog, read
 
 needs = [program for program in ("sh", "curl", "openssl", "getent") if shutil.which(program) is None]
 runs = pytest.mark.skipif(bool(needs), reason=f"the script's programs are not here: {', '.join(needs)}")
 
 
-async def run(*questions: HostQuestion, timeout: str = "1", path: str = "/usr/bin:/bin") -> ProbeLog:
+async def run(*questions: HostProbe, timeout: str = "1", path: str = "/usr/bin:/bin") -> ProbeLog:
     process = await asyncio.create_subprocess_exec(
         "/bin/sh", "-c", SCRIPT, "probe", *(q.argument for q in questions),
         env={"PATH": path, "PROBE_TIMEOUT": timeout}, stdout=asyncio.subprocess.PIPE,
@@ -48,8 +48,8 @@ async def test_it_tells_names_ports_and_certificates_apart(organization_ca):
         closed = free.getsockname()[1]
         tls_port, tcp_port = (s.sockets[0].getsockname()[1] for s in (secure, plain))
         seen = await run(
-            HostQuestion("127.0.0.1", (("tcp", tcp_port), ("tcp", closed), ("tls", tls_port), ("tls", tcp_port))),
-            HostQuestion("no-such-host.invalid", (("tcp", 80),)),
+            HostProbe("127.0.0.1", (("tcp", tcp_port), ("tcp", closed), ("tls", tls_port), ("tls", tcp_port))),
+            HostProbe("no-such-host.invalid", (("tcp", 80),)),
         )
     secure.close()
     plain.close()
@@ -77,7 +77,7 @@ async def test_an_open_port_that_says_nothing_is_seen_at_once(tmp_path):
     async with await asyncio.start_server(wait, "127.0.0.1", 0) as silent:
         port = silent.sockets[0].getsockname()[1]
         # with a connection that lasts as long as it may, the look would not end in the time that `run` gives it
-        seen = await run(HostQuestion("127.0.0.1", (("tcp", port),)), timeout="3600", path=str(tmp_path))
+        seen = await run(HostProbe("127.0.0.1", (("tcp", port),)), timeout="3600", path=str(tmp_path))
     assert seen.tcp == {("127.0.0.1", port, "127.0.0.1"): "open"}
 
 
@@ -89,13 +89,13 @@ async def test_a_handshake_that_takes_too_long_is_told_as_such():
 
     async with await asyncio.start_server(wait, "127.0.0.1", 0) as silent:
         port = silent.sockets[0].getsockname()[1]
-        seen = await run(HostQuestion("127.0.0.1", (("tls", port),)))
+        seen = await run(HostProbe("127.0.0.1", (("tls", port),)))
     assert seen.tls == {("127.0.0.1", port, "127.0.0.1"): TIMED_OUT}
 
 
 @runs
 async def test_script_checks_more_hosts_than_its_parallel_limit():
-    seen = await run(*(HostQuestion(f"127.0.0.{i}") for i in range(1, 40)))
+    seen = await run(*(HostProbe(f"127.0.0.{i}") for i in range(1, 40)))
     assert len(seen.names) == 39
     assert seen.complete
 
@@ -127,7 +127,7 @@ async def test_script_logs_a_nodes_health_answer_unchanged():
         free.bind(("127.0.0.1", 0))
         closed = free.getsockname()[1]
         ports = [server.sockets[0].getsockname()[1] for server in (well, empty)] + [closed]
-        seen = await run(HostQuestion("127.0.0.1", tuple(("health", port) for port in ports)), timeout="10")
+        seen = await run(HostProbe("127.0.0.1", tuple(("health", port) for port in ports)), timeout="10")
     well.close()
     empty.close()
     assert [json.loads(body)["params"] for body in asked if b"0xaa" in body] == [["0xaa"], [TIMESTAMP, "0xaa"]]
@@ -146,7 +146,7 @@ def test_incomplete_or_foreign_logs_give_no_result():
 
 
 def test_questions_survive_the_way_through_arguments():
-    question = HostQuestion("a.east.test", (("tcp", 443), ("tls", 443), ("health", 9933)))
-    assert HostQuestion.parse(question.argument) == question
+    question = HostProbe("a.east.test", (("tcp", 443), ("tls", 443), ("health", 9933)))
+    assert HostProbe.parse(question.argument) == question
     with pytest.raises(ValueError, match="nothing to try"):
-        HostQuestion.parse("a.east.test/udp:53")
+        HostProbe.parse("a.east.test/udp:53")

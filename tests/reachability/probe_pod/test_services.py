@@ -11,7 +11,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.platforms.ethereum.checks import pod_probes
 from bevel_tui.platforms.fabric.health.checks import POD_PROBES
 from bevel_tui.platforms.registry import platform
-from bevel_tui.reachability.probe_pod import services
+from bevel_tui.reachability.probe_pod import service_checks
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import TIMED_OUT, ProbeLog
 from bevel_tui.records.steps import CheckStep, Endpoint
@@ -51,7 +51,9 @@ CASES = {
 @pytest.mark.parametrize("case", CASES)
 def test_what_a_component_answers_is_judged(case: str) -> None:
     endpoint, seen, status, words = CASES[case]
-    (result,) = services.judge(make_report(endpoint, **seen), [endpoint], {**pod_probes(others=3), **POD_PROBES})  # type: ignore[arg-type]
+    (result,) = service_checks.evaluate(
+        make_report(endpoint, **seen), [endpoint], {**pod_probes(others=3), **POD_PROBES}
+    )  # type: ignore[arg-type]
     assert (result.status, result.vantage) == (status, "east")
     assert words in result.summary
     assert bool(result.remedy and result.command) == (status != "ok")
@@ -62,5 +64,5 @@ def test_every_endpoint_without_a_gateway_is_asked(preset: str) -> None:
     network = load(preset)
     endpoints = [e for s in build(network).steps if isinstance(s, CheckStep) for e in s.endpoints]
     probes = platform(network.platform.type).checks().pod_probes(network)
-    hosts = {question.host for question in services.questions(endpoints, probes)}
+    hosts = {question.host for question in service_checks.questions(endpoints, probes)}
     assert hosts == {endpoint.host for endpoint in endpoints} != set()

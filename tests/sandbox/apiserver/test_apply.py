@@ -79,7 +79,7 @@ def test_apply_without_force_conflicts_on_changed_values_only(mine: dict[str, st
 def test_applying_twice_is_applying_once(first: dict[str, str], second: dict[str, str]) -> None:
     live = apply.apply(None, _map(first), CONFIGMAP, TWO, force=False)
     once = apply.apply(live, _map(second), CONFIGMAP, ONE, force=True)
-    assert apply.same_but_for_times(apply.apply(once, _map(second), CONFIGMAP, ONE, force=False), once)
+    assert apply.is_equal_ignoring_times(apply.apply(once, _map(second), CONFIGMAP, ONE, force=False), once)
 
 
 @given(DATA, DATA)

@@ -18,7 +18,7 @@ from bevel_tui.network.load import load as read
 from bevel_tui.network.model import Network
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.snapshot import Access, ClusterSnapshot, LedgerFigures, Snapshot
+from bevel_tui.records.snapshot import Access, ClusterSnapshot, LedgerMetrics, Snapshot
 from bevel_tui.records.snapshot_file import load
 
 FILE = Path(__file__).parent / "besu-two-clusters.snapshot.json.gz"
@@ -30,10 +30,10 @@ def healthy() -> Snapshot:
     """A network that is well, with what its nodes say of their ledger."""
     snapshot = load(FILE)
     ledgers = (
-        LedgerFigures(
+        LedgerMetrics(
             "east", "supplychain", "validator-1", height=120, peers=5, network="besu-two-clusters", block_age=4.0
         ),
-        LedgerFigures(
+        LedgerMetrics(
             "west", "carrier", "member-carrier-1", height=119, peers=4, network="besu-two-clusters", block_age=4.0
         ),
     )

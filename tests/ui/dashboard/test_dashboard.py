@@ -27,7 +27,7 @@ from bevel_tui.ui.dashboard.finding_tree import Findings, finding_label
 from bevel_tui.ui.dashboard.log_box import mark_level
 from bevel_tui.ui.dashboard.nodes_tab import NodesTab
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen, ScreenSubject
-from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
+from bevel_tui.ui.dashboard.organization_screen import OrganizationScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.deployment.check_screen import CheckScreen
@@ -135,7 +135,7 @@ async def test_inside_of_an_organization(size: tuple[int, int], snapshot: Compar
     async with dashboard(Played(image_gone()), size) as (pilot, _):
         await pilot.press("shift+tab", "down", "enter")
         await settle(pilot)
-        assert isinstance(pilot.app.screen, PlaceScreen)
+        assert isinstance(pilot.app.screen, OrganizationScreen)
         snapshot(pilot, "dashboard-organization")
 
 
@@ -202,7 +202,7 @@ async def test_every_screen_can_be_read_in_every_theme() -> None:
         await settle(pilot)
         await pilot.press("5", "home", "down", "enter")
         await settle(pilot)
-        assert isinstance(pilot.app.screen, PlaceScreen)
+        assert isinstance(pilot.app.screen, OrganizationScreen)
         await legible(pilot)
 
 
@@ -357,7 +357,7 @@ async def test_read_only_offers_nothing() -> None:
 async def test_releases_of_argo_cd_are_named_and_not_changed() -> None:
     async with dashboard(Played(argocd())) as (pilot, source):
         place = source.overview.clusters[0].organizations[0].place
-        pilot.app.push_screen(PlaceScreen(source, place))
+        pilot.app.push_screen(OrganizationScreen(source, place))
         await settle(pilot)
         tree = pilot.app.screen.query_one("#releases", Tree)
         row = next(node for node in tree.root.children if node.data.name == "validator-1")

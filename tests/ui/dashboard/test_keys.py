@@ -17,7 +17,7 @@ from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.dashboard import network_screen
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
 from bevel_tui.ui.dashboard.object_and_logs_screen import ObjectScreen
-from bevel_tui.ui.dashboard.organization_screen import PlaceScreen
+from bevel_tui.ui.dashboard.organization_screen import OrganizationScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.filter_line import FilterLine
@@ -100,7 +100,7 @@ async def test_question_mark_lists_the_keys_of_this_screen():
 @pytest.mark.parametrize(
     ("query", "kind"),
     [
-        ("carrier in west", PlaceScreen),
+        ("carrier in west", OrganizationScreen),
         (f"pod {POD}", ObjectScreen),
         ("svc member-supplychain", ObjectScreen),
         ("POD-IMG", FindingScreen),

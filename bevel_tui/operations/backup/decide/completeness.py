@@ -10,7 +10,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.plan.build import build
-from bevel_tui.plan.running.stored_records import read_facts
+from bevel_tui.plan.observed.stored_records import read_facts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network_record import founding_name

@@ -17,10 +17,10 @@ from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.operations.backup.decide.restore_conflicts import OrganizationIdentity, contradicts, identity_of
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.cluster_domain import refuse_restore_to_other_domain
-from bevel_tui.plan.running import cluster_identities, fingerprints, stored_records
-from bevel_tui.plan.running.placement import NetworkSite
-from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each
-from bevel_tui.plan.running.stored_records import NETWORK_KEY, StoredHistory
+from bevel_tui.plan.observed import cluster_identities, fingerprints, stored_records
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, Question, apply_to_each
+from bevel_tui.plan.observed.placement import NetworkSite
+from bevel_tui.plan.observed.stored_records import NETWORK_KEY, StoredHistory
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError, Code
@@ -31,7 +31,7 @@ from bevel_tui.records.text.shell import kubectl
 
 
 @dataclass(frozen=True, slots=True)
-class FormerNodes:
+class SourceClusterNodes:
     """The StatefulSets still running in the cluster that a backup was taken from, and the kubeconfig for that cluster."""
 
     identity: str = ""
@@ -41,7 +41,7 @@ class FormerNodes:
 
 
 @dataclass(frozen=True, slots=True)
-class NodesInFormerCluster(Question[FormerNodes]):
+class NodesInSourceCluster(Question[SourceClusterNodes]):
     """A query for the nodes still running in the backup's source cluster.
 
     The result is empty if that cluster does not respond, because it may have been lost.
@@ -61,7 +61,7 @@ class RestoreProposal:
     outdated: tuple[Object, ...] = ()
 
 
-def decide_restore(backup: Backup, allowed: Collection[str], running: Running) -> RestoreProposal:
+def decide_restore(backup: Backup, allowed: Collection[str], running: ObservedState) -> RestoreProposal:
     """Decide what a restore creates. Raises BevelError(destructive-change) if the restore is refused.
 
     In `running`, the target cluster must have the same name as the backup's cluster.
@@ -77,7 +77,7 @@ def decide_restore(backup: Backup, allowed: Collection[str], running: Running) -
     return RestoreProposal(tuple(missing), loss_gate.issue_permit(effects, allowed), tuple(outdated))
 
 
-def _list_outdated_records(backup: Backup, running: Running) -> list[Object]:
+def _list_outdated_records(backup: Backup, running: ObservedState) -> list[Object]:
     """Return the target cluster's records if another cluster has replaced it.
 
     If the backup was taken after a later move, the returned records contain the backup's data.
@@ -100,7 +100,7 @@ def _read_saved_homes(backup: Backup) -> Mapping[str, cluster_identities.Home]:
     return NetworkSite(backup.network, backup.context, "", _read_saved_records(backup)).homes
 
 
-def list_missing_objects(backup: Backup, running: Running) -> list[Object]:
+def list_missing_objects(backup: Backup, running: ObservedState) -> list[Object]:
     """Return the backed-up objects that are missing from the cluster, except passwords that have since been replaced.
 
     Raises BevelError if existing objects conflict with the backup.
@@ -120,7 +120,7 @@ def list_missing_objects(backup: Backup, running: Running) -> list[Object]:
         elif present is not None and contradicts(obj, KubeObject(present), identity):
             subject = f"{obj.kind} {obj.namespace}/{obj.name}"
             effects.append(replace(_describe_restore(backup, running), subject=subject, facts=Fact.OTHER_CONTENT))
-    loss_gate.enforce(loss_gate.judge(effects))
+    loss_gate.enforce(loss_gate.evaluate(effects))
     return missing
 
 
@@ -137,19 +137,19 @@ def list_namespaces(backup: Backup) -> list[str]:
     return [obj.name for obj in map(KubeObject, backup.objects) if obj.kind == "Namespace"]
 
 
-def find_former_nodes(backup: Backup, running: Running) -> FormerNodes:
-    """Return the nodes still running in the backup's source cluster, as the result of a `NodesInFormerCluster` query."""
+def find_source_cluster_nodes(backup: Backup, running: ObservedState) -> SourceClusterNodes:
+    """Return the nodes still running in the backup's source cluster, as the result of a `NodesInSourceCluster` query."""
     identity = running.identity(backup.cluster)
     kubeconfig = running.clusters[backup.cluster].kubeconfig
     for namespace in list_namespaces(backup):
         sets = map(Workload, running.list(backup.cluster, "apps/v1", "StatefulSet", namespace))
         names = tuple(stateful_set.name for stateful_set in sets if stateful_set.ready_replicas)
         if names:
-            return FormerNodes(identity, namespace, names, kubeconfig)
-    return FormerNodes()
+            return SourceClusterNodes(identity, namespace, names, kubeconfig)
+    return SourceClusterNodes()
 
 
-def _check_cluster_domain(backup: Backup, running: Running) -> None:
+def _check_cluster_domain(backup: Backup, running: ObservedState) -> None:
     try:
         network = read_deployed_network(backup)
     except BevelError:  # the next deployment checks its own preset
@@ -177,14 +177,14 @@ def _read_recorded_keys(backup: Backup, history: StoredHistory) -> fingerprints.
     return {} if is_record_older else fingerprints.read_recorded(history.founding).get(backup.organization, {})
 
 
-def _describe_restore(backup: Backup, running: Running) -> Effect:
+def _describe_restore(backup: Backup, running: ObservedState) -> Effect:
     words = {"network": backup.network, "source": backup.context, "context": running.clusters[backup.cluster].context}
     return Effect(action="restore", steps=(backup.organization,), organization=backup.organization, words=words)
 
 
-def _find_duplicate_nodes(backup: Backup, running: Running, restore: Effect) -> list[Effect]:
+def _find_duplicate_nodes(backup: Backup, running: ObservedState, restore: Effect) -> list[Effect]:
     """Return an effect if nodes with the same keys are still running in the backup's source cluster."""
-    former = running.answer(NodesInFormerCluster())
+    former = running.answer(NodesInSourceCluster())
     identity = running.identity(backup.cluster)
     if not (former.names and former.identity and identity) or former.identity == identity:
         return []
@@ -193,7 +193,7 @@ def _find_duplicate_nodes(backup: Backup, running: Running, restore: Effect) -> 
     return [replace(restore, users=nodes, words={**restore.words, "command": command})]
 
 
-def _compare_records(backup: Backup, running: Running, restore: Effect) -> list[Effect]:
+def _compare_records(backup: Backup, running: ObservedState, restore: Effect) -> list[Effect]:
     history = running.records_in(backup.cluster)
     name = backup.organization
     conflicts = [*_compare_fingerprints(backup, running), *_compare_history(backup, history)]
@@ -226,7 +226,7 @@ def _compare_history(backup: Backup, history: StoredHistory) -> Iterator[str]:
             yield "the backup is from a network in different clusters"
 
 
-def _compare_fingerprints(backup: Backup, running: Running) -> Iterator[str]:
+def _compare_fingerprints(backup: Backup, running: ObservedState) -> Iterator[str]:
     """Describe each namespace or claim whose fingerprint does not match the keys in the backup."""
     for namespace in (running.namespace(backup.cluster, name) for name in list_namespaces(backup)):
         for obj in map(KubeObject, (namespace.manifest, *namespace.claims)):
@@ -234,25 +234,25 @@ def _compare_fingerprints(backup: Backup, running: Running) -> Iterator[str]:
                 yield f"{obj.kind} {obj.name} was used with different keys"
 
 
-def _compare_neighbours(backup: Backup, running: Running) -> Iterator[str]:
+def _compare_neighbours(backup: Backup, running: ObservedState) -> Iterator[str]:
     """Describe each other organization in the cluster whose keys differ from those recorded in the backup."""
     saved = _read_saved_records(backup).founding
     try:
-        past = stored_records.read_facts(saved)
+        recorded_state = stored_records.read_facts(saved)
     except stored_records.UNREADABLE:  # the record is missing or was written by a newer version
         return
     for name, keys in fingerprints.read_recorded(saved).items():
-        neighbour = past.joined.get(name)
+        neighbour = recorded_state.joined.get(name)
         if neighbour is None or name == backup.organization or neighbour.cluster != backup.cluster:
             continue
         with contextlib.suppress(Forbidden):  # the namespace belongs to another operator
             if fingerprints.contradicts(
-                keys, running.namespace(backup.cluster, namespace_of(past.founding, neighbour)).secrets
+                keys, running.namespace(backup.cluster, namespace_of(recorded_state.founding, neighbour)).secrets
             ):
                 yield f"the backup has different keys for {name}"
 
 
-def _find_owners(backup: Backup, running: Running) -> Iterator[tuple[str, str]]:
+def _find_owners(backup: Backup, running: ObservedState) -> Iterator[tuple[str, str]]:
     """Yield (namespace, network) for each inventory that has an organization with the backup's name and namespace."""
     for record in map(KubeObject, running.list(backup.cluster, "v1", "ConfigMap", HOME, labels=NETWORK)):
         try:

@@ -17,7 +17,7 @@ from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.decide.decide_volumes import SNAPSHOTS
 from bevel_tui.operations.backup.decide.pull_secrets import list_missing_pull_secrets
 from bevel_tui.operations.object_parts import select_fields
-from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind, apply_to_each
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED, UNFINISHED
 from bevel_tui.records.network import Storage
@@ -48,7 +48,7 @@ class RestoredVolumes:
 
 
 def decide_restored_volumes(
-    backup: Backup, network: Network, storage_class: str | None, running: Running
+    backup: Backup, network: Network, storage_class: str | None, running: ObservedState
 ) -> RestoredVolumes:
     """Decide which volumes to restore. `storage_class` is the StorageClass that the user specified, if any.
 
@@ -81,7 +81,7 @@ def _describe_existing_volume(volume: SavedVolume, claim: KubeObject) -> str:
     )
 
 
-def _require_snapshot_controller(running: Running, cluster: str) -> None:
+def _require_snapshot_controller(running: ObservedState, cluster: str) -> None:
     try:
         running.list(cluster, f"{SNAPSHOTS}/v1", "VolumeSnapshotClass")
     except UnknownKind:
@@ -106,7 +106,7 @@ class _StorageClass(KubeObject):
 
 
 def _assign_cluster_classes(
-    running: Running, cluster: str, volumes: Iterable[SavedVolume], storage: Storage | None, chosen: str | None
+    running: ObservedState, cluster: str, volumes: Iterable[SavedVolume], storage: Storage | None, chosen: str | None
 ) -> list[SavedVolume]:
     """Assign an existing StorageClass to each volume, except for volumes that use their release's own class.
 
@@ -159,7 +159,7 @@ def _order_classes(classes: Iterable[Object]) -> list[_StorageClass]:
 
 
 def _list_temporary_classes(
-    running: Running, cluster: str, volumes: Iterable[SavedVolume], storage: Storage | None, chosen: str | None
+    running: ObservedState, cluster: str, volumes: Iterable[SavedVolume], storage: Storage | None, chosen: str | None
 ) -> list[Object]:
     """Return the temporary StorageClasses that must be created for these volumes.
 
@@ -221,7 +221,7 @@ def settings_for(
     return {**settings, "reclaimPolicy": saved["reclaimPolicy"]} if "reclaimPolicy" in saved else settings
 
 
-def _unsuitable_class_error(running: Running, cluster: str, missing: str, names: Iterable[str]) -> BevelError:
+def _unsuitable_class_error(running: ObservedState, cluster: str, missing: str, names: Iterable[str]) -> BevelError:
     message = f"The cluster in context {running.clusters[cluster].context!r} has no {missing}."
     remedy = f"Specify a StorageClass with --storage-class. Available: {', '.join(sorted(names)) or 'none'}"
     return BevelError(Code.USAGE, message, remedy=remedy)

@@ -16,13 +16,20 @@ from bevel_tui.operations.backup.decide.pull_secrets import list_missing_pull_se
 from bevel_tui.operations.backup.decide.volume_nodes import WORKLOAD_KINDS, Place, VolumeNode, list_volume_nodes
 from bevel_tui.operations.object_parts import select_fields
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running import volume_marks
-from bevel_tui.plan.running.rights import MissingRights, Permission, describe_needs, render_roles
-from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each, collect_each, pair_each
-from bevel_tui.plan.running.running_values import FLUX_NAME
+from bevel_tui.plan.observed import volume_marks
+from bevel_tui.plan.observed.installed_values import FLUX_NAME
+from bevel_tui.plan.observed.observed_state import (
+    Forbidden,
+    ObservedState,
+    UnknownKind,
+    apply_to_each,
+    collect_each,
+    pair_each,
+)
+from bevel_tui.plan.observed.rbac import MissingPermissions, Permission, describe_needs, render_roles
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.records.argocd import application_of
+from bevel_tui.records.argocd import get_argocd_application
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import UNFINISHED
 from bevel_tui.records.objects import KubeObject, MutableObject, Workload
@@ -145,7 +152,7 @@ def _plan_organization(
     """Plan the backup of these nodes' volumes. Raises BevelError if the user does not have the required permissions."""
     running = proposal.running
     namespace = namespace_of(proposal.network, organization)
-    require_rights(running, organization.cluster, namespace, method)
+    require_volume_permissions(running, organization.cluster, namespace, method)
     usable: list[tuple[VolumeNode, dict[str, KubeObject]]] = []
     problems: list[str] = []
     for node, claims in pair_each(partial(_read_claims, running), nodes):
@@ -171,7 +178,7 @@ def _plan_organization(
     return OrganizationVolumes(copies, incomplete=incomplete, pull_secrets=tuple(pull_secrets))
 
 
-def _read_claims(running: Running, node: VolumeNode) -> dict[str, KubeObject]:
+def _read_claims(running: ObservedState, node: VolumeNode) -> dict[str, KubeObject]:
     """Return the node's claims by name. A missing claim is returned as an empty object."""
 
     def read_claim(name: str) -> KubeObject:
@@ -203,7 +210,7 @@ def find_unsaveable_claims(node: VolumeNode, claims: Mapping[str, KubeObject]) -
     return problems
 
 
-def require_rights(running: Running, cluster: str, namespace: str, method: Method) -> None:
+def require_volume_permissions(running: ObservedState, cluster: str, namespace: str, method: Method) -> None:
     """Raise BevelError if the user may not back up the volumes in a namespace.
 
     The error includes the Roles to apply.
@@ -218,7 +225,7 @@ def require_rights(running: Running, cluster: str, namespace: str, method: Metho
         useful.add(
             Permission(None, "", "persistentvolumes", "get")
         )  # without this, the backup falls back to copying files
-    denied = running.answer(MissingRights(cluster, frozenset(required | useful)))
+    denied = running.answer(MissingPermissions(cluster, frozenset(required | useful)))
     if not required.isdisjoint(denied):
         raise BevelError(
             Code.ACCESS_DENIED,
@@ -228,7 +235,7 @@ def require_rights(running: Running, cluster: str, namespace: str, method: Metho
         )
 
 
-def _plan_copy(running: Running, method: Method, node: VolumeNode, claims: Mapping[str, KubeObject]) -> NodeCopy:
+def _plan_copy(running: ObservedState, method: Method, node: VolumeNode, claims: Mapping[str, KubeObject]) -> NodeCopy:
     volumes = {name: _describe_volume(running, node, claim) for name, claim in claims.items()}
     by_driver = _find_snapshot_classes(running, node.cluster) if method == "snapshot" else {}
     drivers = {name: _find_driver(running, node.cluster, claim) if by_driver else "" for name, claim in claims.items()}
@@ -237,7 +244,7 @@ def _plan_copy(running: Running, method: Method, node: VolumeNode, claims: Mappi
     return NodeCopy(node, volumes, {name: by_driver[driver] for name, driver in drivers.items()})
 
 
-def _find_snapshot_classes(running: Running, cluster: str) -> dict[str, str]:
+def _find_snapshot_classes(running: ObservedState, cluster: str) -> dict[str, str]:
     """Map each CSI driver to its VolumeSnapshotClass.
 
     The result is empty if the cluster does not support snapshots or the user may not list the classes.
@@ -250,7 +257,7 @@ def _find_snapshot_classes(running: Running, cluster: str) -> dict[str, str]:
     return {obj.text("driver"): obj.name for obj in default_last}
 
 
-def _get_if_allowed(running: Running, cluster: str, ref: ObjectRef) -> KubeObject:
+def _get_if_allowed(running: ObservedState, cluster: str, ref: ObjectRef) -> KubeObject:
     """Return the object, or an empty object if it does not exist or the user may not read it."""
     try:
         return KubeObject(running.get(cluster, ref))
@@ -258,13 +265,13 @@ def _get_if_allowed(running: Running, cluster: str, ref: ObjectRef) -> KubeObjec
         return KubeObject()
 
 
-def _find_driver(running: Running, cluster: str, claim: KubeObject) -> str:
+def _find_driver(running: ObservedState, cluster: str, claim: KubeObject) -> str:
     """Return the CSI driver of a claim's volume, or "" if it has none or the user may not read PersistentVolumes."""
     ref = ObjectRef("v1", "PersistentVolume", str(claim.spec.get("volumeName")))
     return _get_if_allowed(running, cluster, ref).spec.text("csi", "driver")
 
 
-def _describe_volume(running: Running, node: VolumeNode, claim: KubeObject) -> SavedVolume:
+def _describe_volume(running: ObservedState, node: VolumeNode, claim: KubeObject) -> SavedVolume:
     """Return the claim and its StorageClass in a form that can be recreated, without the binding to a volume or
     machine.
     """
@@ -287,14 +294,14 @@ def _select_metadata(obj: KubeObject) -> MutableObject:
     return select_fields({**obj.meta, "annotations": annotations}, "name", "namespace", "labels", "annotations")
 
 
-def advise_pause(node: VolumeNode, context: str) -> str:
+def describe_how_to_pause(node: VolumeNode, context: str) -> str:
     """Return instructions for pausing the controller that manages the node.
 
     Unless they are paused, Argo CD and Flux restart a stopped node within seconds.
     """
     workload = node.workloads[0]
     labels = workload.labels
-    application = application_of(workload)
+    application = get_argocd_application(workload)
     if application:
         command = f"argocd app set {quoted(application)} --sync-policy none"
         return f"Disable automated sync for the Application, and re-enable it after the backup: {command}"

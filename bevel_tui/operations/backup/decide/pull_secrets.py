@@ -6,7 +6,7 @@ The Secret exists only while the network is deployed.
 from __future__ import annotations
 
 from bevel_tui.network.model import Network
-from bevel_tui.plan.running.running import Running
+from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.platforms.common.release_steps import secret_steps
 from bevel_tui.records.steps import ObjectRef, SecretStep
@@ -20,7 +20,7 @@ def list_pull_secrets(network: Network, organization: str) -> list[SecretStep]:
     return [step for step in steps if step.name == network.registry.pull_secret]
 
 
-def list_missing_pull_secrets(running: Running, network: Network, organization: str) -> list[SecretStep]:
+def list_missing_pull_secrets(running: ObservedState, network: Network, organization: str) -> list[SecretStep]:
     """Return the steps for the pull secrets that are missing from the organization's namespace."""
     return [
         step

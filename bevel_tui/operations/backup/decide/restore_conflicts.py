@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup.decide.completeness import plan_steps, produced_objects
-from bevel_tui.plan.running.fingerprints import list_password_secrets
+from bevel_tui.plan.observed.fingerprints import list_password_secrets
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, USER_STATE, read_public_key
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.labels import HOME
@@ -55,7 +55,7 @@ def identity_of(network: Network, organization: str) -> OrganizationIdentity:
     )
 
 
-def is_of_controller(obj: KubeObject) -> bool:
+def is_controller_managed(obj: KubeObject) -> bool:
     """Return whether a controller in the cluster manages the object and would recreate it."""
     return bool(obj.owners) or any(name.startswith(_CONTROLLERS) for name in (*obj.labels, *obj.annotations))
 
@@ -65,7 +65,7 @@ def contradicts(saved: KubeObject, present: KubeObject, identity: OrganizationId
 
     If `identity` is None, any difference in the data is a conflict, except for renewed certificates.
     """
-    if saved.namespace == HOME or is_of_controller(present):
+    if saved.namespace == HOME or is_controller_managed(present):
         return False
     if USER_STATE in present.annotations:  # a user's keys can be replaced
         return False

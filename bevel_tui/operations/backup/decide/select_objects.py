@@ -10,7 +10,7 @@ from datetime import UTC, datetime
 from bevel_tui.network.model import Organization
 from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.operations.backup.decide.completeness import produced_objects
-from bevel_tui.operations.backup.decide.restore_conflicts import is_of_controller
+from bevel_tui.operations.backup.decide.restore_conflicts import is_controller_managed
 from bevel_tui.operations.object_parts import select_fields
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.proposal import Proposal
@@ -85,7 +85,7 @@ def _select_irreplaceable(
     for obj in objects:
         if _is_system_object(obj) or (obj.kind, obj.namespace, obj.name) in recreated:
             continue
-        if obj.name in needed or not is_of_controller(obj):
+        if obj.name in needed or not is_controller_managed(obj):
             yield obj
 
 

@@ -18,13 +18,13 @@ from bevel_tui.network.model import Cluster, Network
 from bevel_tui.network.rules.load_balancers import (
     AWS_SCHEME,
     AWS_TARGETS,
-    OWN_SOURCE,
-    drops_own_traffic,
+    NO_CLIENT_IP_PRESERVATION,
+    drops_hairpin_traffic,
     has_aws_scheme,
 )
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease
 from bevel_tui.plan.decide.obstacle import make_problem
-from bevel_tui.plan.running.running import Forbidden, Question, Running
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, Question
 from bevel_tui.platforms.common.step_ids import gateway_ready_id
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.survey import Provider
@@ -62,7 +62,7 @@ async def read_api_server(client: ClusterClient) -> ApiServer:
     return ApiServer(version.get("gitVersion", ""), client.server, groups)
 
 
-def judge_provider(running: Running, network: Network, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def check_cloud_provider(running: ObservedState, network: Network, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Return the provider-specific obstacles to installing new releases. All `releases` must be in the same cluster."""
     new_steps = [release.step for release in releases if release.is_new]
     if not new_steps or network.gateway.type == "none":
@@ -97,7 +97,7 @@ def _check_scheme(cluster: Cluster, *, is_internal: bool) -> Iterator[Problem]:
     outcome = "The built-in EKS controller will make it public"
     annotations = f"{AWS_SCHEME}: internal"
     if is_internal:
-        annotations += f", {AWS_TARGETS}: {OWN_SOURCE}"
+        annotations += f", {AWS_TARGETS}: {NO_CLIENT_IP_PRESERVATION}"
         outcome = "The cluster's controller makes it internal by default, so it will only be reachable from its VPC"
     cause = f"the preset does not set a scheme for the gateway's EKS load balancer. {outcome}"
     remedy = (
@@ -108,9 +108,11 @@ def _check_scheme(cluster: Cluster, *, is_internal: bool) -> Iterator[Problem]:
 
 
 def _check_hairpin(cluster: Cluster, *, has_controller: bool) -> Iterator[Problem]:
-    if drops_own_traffic(cluster.gateway_annotations, has_controller=has_controller):
+    if drops_hairpin_traffic(cluster.gateway_annotations, has_controller=has_controller):
         cause = "an internal network load balancer drops some connections from its own cluster, and nodes and Jobs rely on them"
-        remedy = f"Add `{AWS_TARGETS}: {OWN_SOURCE}` to the `gateway_annotations` of cluster {cluster.name}."
+        remedy = (
+            f"Add `{AWS_TARGETS}: {NO_CLIENT_IP_PRESERVATION}` to the `gateway_annotations` of cluster {cluster.name}."
+        )
         yield make_problem("path-hairpin", cause, remedy, is_certain=False)
 
 

@@ -28,16 +28,16 @@ from bevel_tui.operations.deploy.admission.planned_workloads import (
     as_applied,
     build_claims,
     build_pod,
-    is_created_now,
+    is_applied_by_helm,
 )
 from bevel_tui.plan.decide.obstacle import make_problem
-from bevel_tui.plan.running.running import Question
+from bevel_tui.plan.observed.observed_state import Question
 from bevel_tui.records.objects import Object, Pod, Workload
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_all
 
-TRIAL_NAMESPACE = "default"
+DRY_RUN_NAMESPACE = "default"
 #: The maximum number of concurrent requests per namespace.
 _MAX_CONCURRENT_REQUESTS = 8
 #: The maximum number of objects listed in one obstacle.
@@ -93,7 +93,7 @@ async def try_releases(access: ConnectedCluster, question: DryRunsOf, releases: 
         trials.try_workload(release, as_applied(obj, question.namespace))
         for release in first.values()
         for obj in release.objects
-        if is_created_now(obj, is_new=release.is_new)
+        if is_applied_by_helm(obj, is_new=release.is_new)
     )
     return DryRun(access.name, access.context, question.namespace, trials.admitted, tuple(trials.denials))
 

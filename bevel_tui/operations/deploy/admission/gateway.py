@@ -16,7 +16,7 @@ from functools import cached_property
 
 from bevel_tui.gateways.common import exposed_endpoints
 from bevel_tui.network.model import Cluster, Network
-from bevel_tui.plan.running.running import Forbidden, Running, UnknownKind, apply_to_each, collect_each
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind, apply_to_each, collect_each
 from bevel_tui.reachability.gateway_addresses import UNPUBLISHABLE_REMEDY, is_ip, is_private, is_publishable
 from bevel_tui.records.gateways import listeners
 from bevel_tui.records.gateways.facts import GATEWAY_API, GATEWAYS
@@ -38,8 +38,8 @@ _MIXED_PORT = (
 )
 
 
-def judge_gateway(
-    running: Running, network: Network, cluster: Cluster, nodes: Sequence[ReleaseStep], namespaces: frozenset[str]
+def check_shared_gateway(
+    running: ObservedState, network: Network, cluster: Cluster, nodes: Sequence[ReleaseStep], namespaces: frozenset[str]
 ) -> list[Problem]:
     """Return the problems that keep a cluster's existing gateway from serving the releases in `nodes`.
 
@@ -69,7 +69,7 @@ def judge_gateway(
     return []
 
 
-def _has_kind(running: Running, cluster: Cluster, kind: str, needs: Sequence[RouteNeed]) -> bool:
+def _has_kind(running: ObservedState, cluster: Cluster, kind: str, needs: Sequence[RouteNeed]) -> bool:
     try:
         running.list(cluster.name, GATEWAY_API, kind, needs[0].namespace)
     except UnknownKind:
@@ -77,7 +77,7 @@ def _has_kind(running: Running, cluster: Cluster, kind: str, needs: Sequence[Rou
     return True
 
 
-def _list_routes(running: Running, cluster: str, gateway_type: str) -> list[Route] | None:
+def _list_routes(running: ObservedState, cluster: str, gateway_type: str) -> list[Route] | None:
     """Return the routes in all namespaces, or None if the user is not allowed to list them."""
 
     def read(kind: str) -> list[Route]:
@@ -94,7 +94,7 @@ def _list_routes(running: Running, cluster: str, gateway_type: str) -> list[Rout
 
 
 def _check_controller(
-    running: Running, network: Network, cluster: Cluster, needs: Sequence[RouteNeed], namespaces: frozenset[str]
+    running: ObservedState, network: Network, cluster: Cluster, needs: Sequence[RouteNeed], namespaces: frozenset[str]
 ) -> Iterator[Problem]:
     """Check for conflicts on HAProxy Ingress or Emissary, where routes claim ports and hostnames without a listener."""
     name = (cluster.existing_gateway and cluster.existing_gateway.ingress_class) or "haproxy"
@@ -107,7 +107,7 @@ def _check_controller(
         yield from _report_conflict(conflicting, need, namespaces)
 
 
-def _check_ingress_class(running: Running, cluster: str, name: str) -> Iterator[Problem]:
+def _check_ingress_class(running: ObservedState, cluster: str, name: str) -> Iterator[Problem]:
     """Check that the IngressClass belongs to HAProxy Ingress.
 
     Any other controller would treat the Ingress for a TCP port as the default backend for all of its hosts.
@@ -139,7 +139,7 @@ def _report_conflict(conflicting: Sequence[Route], need: RouteNeed, namespaces: 
 
 @dataclass(frozen=True)
 class _SharedGateway:
-    running: Running
+    running: ObservedState
     cluster: Cluster
     gateway: KubeObject
     needs: Sequence[RouteNeed]
@@ -171,7 +171,7 @@ class _SharedGateway:
         if accepted.is_false and accepted.reason != "ListenersNotValid":
             cause = f"the controller has not accepted {self._title} ({accepted.reason}: {accepted.message})"
             yield Problem(cause, "Ask the Gateway's owner to fix it.", code=_CODE)
-        refused = listeners.list_refused_listeners(self.gateway, self.needs)
+        refused = listeners.list_rejected_listeners(self.gateway, self.needs)
         if refused:
             remedy = "Ask the Gateway's owner to fix these listeners. Traefik needs an entry point for each port."
             yield Problem(
@@ -197,7 +197,7 @@ class _SharedGateway:
 
     def _check_conflicts(self) -> Iterator[Problem]:
         for need in self.needs:
-            listener = listeners.find_carrier(self.gateway, need)
+            listener = listeners.find_matching_listener(self.gateway, need)
             if listener is None:
                 continue
             if self._routes is None:
@@ -234,7 +234,7 @@ class _SharedGateway:
         for need in self.needs:
             is_served = listeners.is_served(self.gateway, need, labels)
             if not is_served and (remedy := self._advise_label(need, labels) or self._advise_namespace(need)):
-                name = JsonView(listeners.find_carrier(self.gateway, need)).text("name")
+                name = JsonView(listeners.find_matching_listener(self.gateway, need)).text("name")
                 cause = f"listener {name} of {self._title} does not allow routes from namespace {need.namespace}"
                 remedies.setdefault(remedy, Problem(cause, remedy, code=_CODE))
             else:
@@ -256,7 +256,7 @@ class _SharedGateway:
 
     def _describe_blocked(self, need: RouteNeed) -> Problem:
         alternative = _OTHER_PORTS if need.protocol == "tcp" else _OTHER_HOSTS
-        listener = listeners.find_carrier(self.gateway, need)
+        listener = listeners.find_matching_listener(self.gateway, need)
         if listener:
             cause = f"listener {listener['name']} of {self._title} does not allow {choose_kind(need)}s from namespace {need.namespace}"
             return Problem(
@@ -279,7 +279,7 @@ class _SharedGateway:
 
     def _advise_namespace(self, need: RouteNeed) -> str:
         """Suggest adding the namespace to a listener that selects namespaces by name, as bevel-tui's listeners do."""
-        listener = JsonView(listeners.find_carrier(self.gateway, need))
+        listener = JsonView(listeners.find_matching_listener(self.gateway, need))
         selector = listener.part("allowedRoutes", "namespaces", "selector")
         rules = [(rule["key"], rule["operator"]) for rule in selector.parts("matchExpressions")]
         is_by_name = rules == [(NAMESPACE_LABEL, "In")] and not selector.flag("matchLabels")

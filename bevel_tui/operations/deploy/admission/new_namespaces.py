@@ -16,7 +16,7 @@ from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.diagnosis.messages.admission_refusals import find_refusal
 from bevel_tui.plan.decide.obstacle import make_problem
-from bevel_tui.plan.running.running import Forbidden, Question, Running, pair_each
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, Question, pair_each
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.labels import HOME, MANAGED_BY, network_labels
 from bevel_tui.records.objects import MutableObject
@@ -36,7 +36,7 @@ _REQUIRED_KEY_PATTERNS = (
 
 
 @dataclass(frozen=True, slots=True)
-class NamespaceTrial(Question[str]):
+class NamespaceDryRun(Question[str]):
     """A query that dry-runs a new namespace.
 
     The result is the policy's rejection message, or empty if it is admitted.
@@ -53,7 +53,7 @@ class NamespaceTrial(Question[str]):
         return {"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}
 
 
-async def try_namespace(client: ClusterClient, trial: NamespaceTrial) -> str:
+async def try_namespace(client: ClusterClient, trial: NamespaceDryRun) -> str:
     """Dry-run the creation of a namespace and return the policy's rejection message, or "" if there is none.
 
     Raises ApiError if the cluster does not respond.
@@ -68,17 +68,17 @@ async def try_namespace(client: ClusterClient, trial: NamespaceTrial) -> str:
     return ""
 
 
-def judge_new_namespaces(running: Running, cluster: str, steps: Sequence[Step]) -> list[Problem]:
+def check_new_namespaces(running: ObservedState, cluster: str, steps: Sequence[Step]) -> list[Problem]:
     """Return an obstacle for each policy that rejects a new namespace. `steps` are the cluster's pending steps."""
 
-    def find_message(trial: NamespaceTrial) -> str:
+    def find_message(trial: NamespaceDryRun) -> str:
         try:
             exists = running.namespace(cluster, trial.name).manifest is not None
         except Forbidden:
             return ""
         return "" if exists else running.answer(trial)
 
-    by_policy: dict[str, dict[NamespaceTrial, str]] = {}
+    by_policy: dict[str, dict[NamespaceDryRun, str]] = {}
     for trial, message in pair_each(find_message, _list_trials(running.network, cluster, steps)):
         if message:
             by_policy.setdefault(message.replace(trial.name, ""), {})[trial] = message
@@ -86,32 +86,32 @@ def judge_new_namespaces(running: Running, cluster: str, steps: Sequence[Step]) 
     return [_describe(context, steps[0], refused) for refused in by_policy.values()]
 
 
-def _list_trials(network: str, cluster: str, steps: Sequence[Step]) -> list[NamespaceTrial]:
+def _list_trials(network: str, cluster: str, steps: Sequence[Step]) -> list[NamespaceDryRun]:
     if not steps:
         return []
-    trials = [NamespaceTrial(cluster, HOME, tuple(label for label in network_labels("").items() if label[1]))]
+    trials = [NamespaceDryRun(cluster, HOME, tuple(label for label in network_labels("").items() if label[1]))]
     for step in steps:
         if isinstance(step, NamespaceStep):
             labels = (*step.labels, *network_labels(network).items())
-            trials.append(NamespaceTrial(cluster, str(step.namespace), labels))
+            trials.append(NamespaceDryRun(cluster, str(step.namespace), labels))
         elif isinstance(step, ReleaseStep):  # these annotations let Helm adopt an existing object
             owner = (
                 ("meta.helm.sh/release-name", step.release),
                 ("meta.helm.sh/release-namespace", str(step.namespace)),
             )
             refs = list_rendered(step, "Namespace")
-            trials += [NamespaceTrial(cluster, ref.name, ((MANAGED_BY, "Helm"),), owner) for ref in refs]
+            trials += [NamespaceDryRun(cluster, ref.name, ((MANAGED_BY, "Helm"),), owner) for ref in refs]
     return list({trial.name: trial for trial in trials}.values())
 
 
-def _describe(context: str, step: Step, refused: dict[NamespaceTrial, str]) -> Problem:
+def _describe(context: str, step: Step, refused: dict[NamespaceDryRun, str]) -> Problem:
     message = next(iter(refused.values()))
     cause = f"the cluster rejects the new namespaces {', '.join(trial.name for trial in refused)}: {message}"
     if "failed calling webhook" in message:
         problem = make_problem("WL-CREATE", cause, "Check that the webhook's pods are running.", is_certain=False)
         return problem.at_step(step.cluster, step.id)
     remedy = "Ask the cluster's administrator to create them; bevel-tui then uses them as they are."
-    command = write_creation(context, refused, message)
+    command = format_create_command(context, refused, message)
     if command:
         remedy = f"Create them with the metadata that the policy requires; bevel-tui then uses them as they are. Replace each VALUE and run:\n{command}\n"
     elif len(refused) > 1 or next(iter(refused)).name != HOME:
@@ -119,7 +119,7 @@ def _describe(context: str, step: Step, refused: dict[NamespaceTrial, str]) -> P
     return make_problem("WH-DENIED", cause, remedy).at_step(step.cluster, step.id)
 
 
-def write_creation(context: str, trials: Iterable[NamespaceTrial], message: str) -> str:
+def format_create_command(context: str, trials: Iterable[NamespaceDryRun], message: str) -> str:
     """Return a command that creates the namespaces with the labels and annotations that a rejection asks for.
 
     Return "" if `message` is not about labels or annotations.

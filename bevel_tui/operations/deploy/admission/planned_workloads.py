@@ -16,7 +16,7 @@ from bevel_tui.operations.deploy.run.step_tools import StepTools
 from bevel_tui.plan.chart_manifests import find_behaviour, manifests
 from bevel_tui.plan.decide.decision import pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running.release_records import objects
+from bevel_tui.plan.observed.release_records import objects
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.volumes import list_claims
 from bevel_tui.records.objects import KubeObject, MutableObject, Object, Workload
@@ -90,7 +90,7 @@ def _describe_shape(step: ReleaseStep, workloads: tuple[Workload, ...]) -> str:
     return json.dumps(shape, default=str)
 
 
-def is_created_now(obj: KubeObject, *, is_new: bool) -> bool:
+def is_applied_by_helm(obj: KubeObject, *, is_new: bool) -> bool:
     """Return whether Helm creates or updates the object during this install or upgrade.
 
     Completed Jobs are left alone.

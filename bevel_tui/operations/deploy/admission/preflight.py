@@ -21,7 +21,7 @@ from bevel_tui.operations.deploy.admission.volumes import list_planned_volumes
 from bevel_tui.plan.chart_manifests import find_behaviour, manifests
 from bevel_tui.plan.decide.decision import will_change
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running.running import Forbidden, NoAnswer, Question, Running
+from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer, ObservedState, Question
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
@@ -32,37 +32,37 @@ from bevel_tui.records.text.shell import in_context
 
 
 @dataclass(frozen=True, slots=True)
-class GetsAddresses(Question[bool]):
+class AssignsAddresses(Question[bool]):
     """A query for whether bevel-tui itself assigns addresses to a cluster's load balancers."""
 
     cluster: str
 
 
-async def read_gets_addresses(access: ConnectedCluster) -> bool:
+async def read_assigns_addresses(access: ConnectedCluster) -> bool:
     """Return whether bevel-tui itself assigns addresses to the cluster's load balancers."""
     if access.simulation is not None:
         return access.simulation.load_balancer
     return find_by_context(access.context) is not None
 
 
-def _list_if_readable(running: Running, cluster: str, kind: str) -> Sequence[Object] | None:
+def _list_if_readable(running: ObservedState, cluster: str, kind: str) -> Sequence[Object] | None:
     try:
         return running.list(cluster, KINDS[kind], kind)
     except (Forbidden, NoAnswer):  # these lists can be large, and a deployment can do without them
         return None
 
 
-def _read_server(running: Running, cluster: str) -> ApiServer:
+def _read_server(running: ObservedState, cluster: str) -> ApiServer:
     with suppress(Forbidden):
         return running.answer(ApiServerOf(cluster))
     return ApiServer()
 
 
-def _read_objects(running: Running, cluster: str) -> ClusterFacts:
+def _read_objects(running: ObservedState, cluster: str) -> ClusterFacts:
     return ClusterFacts(partial(_list_if_readable, running, cluster))
 
 
-def judge_same_cluster(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def check_duplicate_cluster(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Report a cluster that appears twice in the preset.
 
     A run that changed both entries would block on its own Lease.
@@ -80,7 +80,7 @@ def judge_same_cluster(proposal: Proposal, cluster: str, releases: Sequence[Plan
     return [describe_same_cluster(aliases[0], cluster, is_certain=is_certain).at_step(cluster, step)]
 
 
-def _has_same_machines(running: Running, *clusters: str) -> bool:
+def _has_same_machines(running: ObservedState, *clusters: str) -> bool:
     """Return whether two clusters run on the same machines.
 
     Comparing UIDs is not enough, because clusters cloned from one disk image or etcd snapshot share their UID.
@@ -96,7 +96,7 @@ def _identify_machine(node: KubeObject) -> tuple[str, ...]:
     return node.uid, node.status.text("nodeInfo", "bootID"), *list_node_addresses(node)
 
 
-def judge_ip_family(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def check_planned_ip_family(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Warn if new releases would be installed in an IPv6-only cluster."""
     step = next((release.step for release in releases if release.is_new), None)
     if step is None:
@@ -105,7 +105,7 @@ def judge_ip_family(proposal: Proposal, cluster: str, releases: Sequence[Planned
     return [problem.at_step(cluster, step.id)] if problem else []
 
 
-def judge_storage(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def check_planned_storage(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Report new claims that could not be bound to a volume.
 
     They share a StorageClass, so only the first is checked.
@@ -126,7 +126,7 @@ def judge_storage(proposal: Proposal, cluster: str, releases: Sequence[PlannedRe
     return [replace(problem, remedy=remedy).at_step(cluster, step.id)]
 
 
-def judge_load_balancer(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
+def check_planned_load_balancers(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     """Report any gateway installed by bevel-tui whose Service has no address yet and may never get one."""
     running = proposal.running
     obstacles = []
@@ -143,7 +143,7 @@ def judge_load_balancer(proposal: Proposal, cluster: str, releases: Sequence[Pla
             facts,
             provider=detect_provider(server.version, server.url, facts.nodes, server.groups),
             api_groups=server.groups,
-            gets_addresses=running.answer(GetsAddresses(cluster)),
+            gets_addresses=running.answer(AssignsAddresses(cluster)),
         )
         problem = check_load_balancer(facts, [port.number("port") for port in service.ports], ref).problem
         if problem:

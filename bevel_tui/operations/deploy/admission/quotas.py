@@ -9,9 +9,9 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from decimal import Decimal
 
-from bevel_tui.operations.deploy.admission.planned_workloads import WORKLOADS, PlannedRelease, is_created_now
+from bevel_tui.operations.deploy.admission.planned_workloads import WORKLOADS, PlannedRelease, is_applied_by_helm
 from bevel_tui.plan.decide.obstacle import make_problem
-from bevel_tui.plan.running.running import Running
+from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.platforms.common.volumes import get_size, list_claims
 from bevel_tui.records.objects import ContainerSpec, KubeObject, Pod, PodSpec
 from bevel_tui.records.problem import Problem
@@ -28,8 +28,8 @@ _REMEDIES = {
 }
 
 
-def judge_quotas(
-    running: Running, releases: Sequence[PlannedRelease], admitted: Mapping[tuple[str, str], Pod]
+def check_planned_quotas(
+    running: ObservedState, releases: Sequence[PlannedRelease], admitted: Mapping[tuple[str, str], Pod]
 ) -> list[Problem]:
     """Return an obstacle for each quota that the changing releases of one namespace would exceed.
 
@@ -69,7 +69,7 @@ def _sum_planned(releases: Iterable[PlannedRelease], admitted: Mapping[tuple[str
     job = Usage()
     for release in releases:
         for obj in release.objects:
-            if not is_created_now(obj, is_new=release.is_new):
+            if not is_applied_by_helm(obj, is_new=release.is_new):
                 continue
             usage = Usage()
             if obj.kind in WORKLOADS:

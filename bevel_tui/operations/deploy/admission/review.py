@@ -1,6 +1,6 @@
 """Run all admission checks on the releases that a run will change. If nothing changes, no requests are sent.
 
-`_check_admission` is a pure function of the observed state (`Running`). It requests dry runs like any other query, and
+`_check_admission` is a pure function of the observed state (`ObservedState`). It requests dry runs like any other query, and
 `find_obstacles` supplies the readers that perform them.
 """
 
@@ -16,21 +16,21 @@ from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.gateways.common import exposed_endpoints
 from bevel_tui.operations.deploy.admission import preflight
-from bevel_tui.operations.deploy.admission.cloud_provider import ApiServerOf, judge_provider, read_api_server
-from bevel_tui.operations.deploy.admission.dry_run import TRIAL_NAMESPACE, DryRunsOf, try_releases
-from bevel_tui.operations.deploy.admission.first_run import judge_free_room, judge_new_releases
-from bevel_tui.operations.deploy.admission.gateway import judge_gateway
-from bevel_tui.operations.deploy.admission.new_namespaces import NamespaceTrial, judge_new_namespaces, try_namespace
+from bevel_tui.operations.deploy.admission.cloud_provider import ApiServerOf, check_cloud_provider, read_api_server
+from bevel_tui.operations.deploy.admission.dry_run import DRY_RUN_NAMESPACE, DryRunsOf, try_releases
+from bevel_tui.operations.deploy.admission.gateway import check_shared_gateway
+from bevel_tui.operations.deploy.admission.new_namespaces import NamespaceDryRun, check_new_namespaces, try_namespace
 from bevel_tui.operations.deploy.admission.planned_workloads import PlannedRelease, list_planned_releases
-from bevel_tui.operations.deploy.admission.quotas import judge_quotas
-from bevel_tui.operations.deploy.admission.volumes import PatchTrial, judge_volumes, try_patch
+from bevel_tui.operations.deploy.admission.quotas import check_planned_quotas
+from bevel_tui.operations.deploy.admission.schedulability import check_free_capacity, check_schedulability
+from bevel_tui.operations.deploy.admission.volumes import PatchDryRun, check_volume_changes, try_patch
 from bevel_tui.operations.deploy.run.step_tools import StepTools
-from bevel_tui.plan.decide.cluster_domain import judge_cluster_domain
+from bevel_tui.plan.decide.cluster_domain import check_cluster_domain
 from bevel_tui.plan.decide.decision import list_unsettled
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.masked_json import MASK
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, collect_each, select_each
 from bevel_tui.plan.route_chart import list_needs
-from bevel_tui.plan.running.running import Forbidden, Running, collect_each, select_each
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.problem import Problem
@@ -44,9 +44,9 @@ async def find_obstacles(proposal: Proposal, tools: StepTools, rendered: Mapping
     releases = await list_planned_releases(proposal, tools, rendered)
     readers: Readers = {
         ApiServerOf: lambda question: read_api_server(tools.clusters[question.cluster].client),
-        preflight.GetsAddresses: lambda question: preflight.read_gets_addresses(tools.clusters[question.cluster]),
-        NamespaceTrial: lambda trial: try_namespace(tools.clusters[trial.cluster].client, trial),
-        PatchTrial: lambda trial: try_patch(tools.clusters[trial.cluster], trial),
+        preflight.AssignsAddresses: lambda question: preflight.read_assigns_addresses(tools.clusters[question.cluster]),
+        NamespaceDryRun: lambda trial: try_namespace(tools.clusters[trial.cluster].client, trial),
+        PatchDryRun: lambda trial: try_patch(tools.clusters[trial.cluster], trial),
         DryRunsOf: lambda question: try_releases(tools.clusters[question.cluster], question, releases),
     }
     obstacles = await apply_rule(partial(_check_admission, releases), proposal, tools.clusters, readers)
@@ -59,19 +59,19 @@ def _check_admission(releases: Sequence[PlannedRelease], proposal: Proposal) -> 
     Raises Forbidden or NoAnswer.
     """
     rules = [
-        preflight.judge_same_cluster,
-        preflight.judge_ip_family,
+        preflight.check_duplicate_cluster,
+        preflight.check_planned_ip_family,
         _check_new_namespaces,
         _check_volumes,
-        preflight.judge_storage,
+        preflight.check_planned_storage,
         _check_namespaces,
         _check_nodes,
         _check_provider,
-        preflight.judge_load_balancer,
+        preflight.check_planned_load_balancers,
         _check_gateway,
     ]
     if not proposal.network.probe.admission:
-        rules = [preflight.judge_same_cluster, _check_volumes, _check_provider, _check_gateway]
+        rules = [preflight.check_duplicate_cluster, _check_volumes, _check_provider, _check_gateway]
     rules.append(_check_domain)
     names = [cluster.name for cluster in proposal.network.clusters if cluster.name in proposal.running.clusters]
     by_cluster = {name: [release for release in releases if release.step.cluster == name] for name in names}
@@ -79,27 +79,29 @@ def _check_admission(releases: Sequence[PlannedRelease], proposal: Proposal) -> 
 
 
 def _check_volumes(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
-    return judge_volumes(proposal.running, cluster, [release.step for release in releases], proposal.former_steps)
+    return check_volume_changes(
+        proposal.running, cluster, [release.step for release in releases], proposal.former_steps
+    )
 
 
 def _check_nodes(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
-    obstacles = judge_new_releases(proposal.running, proposal.network, releases)
+    obstacles = check_schedulability(proposal.running, proposal.network, releases)
     is_unschedulable = any(obstacle.code.startswith("POD-SCHED-") for obstacle in obstacles)
-    return obstacles if is_unschedulable else obstacles + judge_free_room(proposal.running, releases)
+    return obstacles if is_unschedulable else obstacles + check_free_capacity(proposal.running, releases)
 
 
 def _check_domain(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
-    return judge_cluster_domain(proposal, cluster, [release.step for release in releases])
+    return check_cluster_domain(proposal, cluster, [release.step for release in releases])
 
 
 def _check_provider(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
-    return judge_provider(proposal.running, proposal.network, releases)
+    return check_cloud_provider(proposal.running, proposal.network, releases)
 
 
 def _check_new_namespaces(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
     unsettled = list_unsettled(proposal.decisions)
     steps = [step for step in proposal.plan.steps if step.cluster == cluster and step.id in unsettled]
-    return judge_new_namespaces(proposal.running, cluster, steps)
+    return check_new_namespaces(proposal.running, cluster, steps)
 
 
 def _check_namespaces(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
@@ -108,22 +110,22 @@ def _check_namespaces(proposal: Proposal, cluster: str, releases: Sequence[Plann
     missing = tuple(select_each(lambda name: running.namespace(cluster, name).manifest is None, names))
     questions = [DryRunsOf(cluster, name, (name,)) for name in names if name not in missing]
     if missing:
-        questions.append(DryRunsOf(cluster, TRIAL_NAMESPACE, missing))
+        questions.append(DryRunsOf(cluster, DRY_RUN_NAMESPACE, missing))
 
     def check_namespace(question: DryRunsOf) -> list[Problem]:
         dry_run = running.answer(question)
         if question.planned == missing:
-            return dry_run.list_general_obstacles(missing[0], _has_own_level(running, cluster, TRIAL_NAMESPACE))
+            return dry_run.list_general_obstacles(missing[0], _has_own_level(running, cluster, DRY_RUN_NAMESPACE))
         obstacles = dry_run.list_obstacles()
         with suppress(Forbidden):
             own_releases = [release for release in releases if release.step.namespace == question.namespace]
-            obstacles += judge_quotas(running, own_releases, dry_run.admitted)
+            obstacles += check_planned_quotas(running, own_releases, dry_run.admitted)
         return obstacles
 
     return collect_each(check_namespace, questions)
 
 
-def _has_own_level(running: Running, cluster: str, namespace: str) -> bool:
+def _has_own_level(running: ObservedState, cluster: str, namespace: str) -> bool:
     with suppress(Forbidden):
         return "pod-security.kubernetes.io/enforce" in KubeObject(running.namespace(cluster, namespace).manifest).labels
     return False
@@ -139,7 +141,7 @@ def _check_gateway(proposal: Proposal, cluster: str, releases: Sequence[PlannedR
     first = next((step for step in with_routes if step.id in unsettled_ids), None)
     if first is None:
         return []
-    problems = judge_gateway(
+    problems = check_shared_gateway(
         proposal.running, network, network.cluster(cluster), nodes, _list_namespaces(proposal, cluster)
     )
     return [problem.at_step(cluster, first.id) for problem in dict.fromkeys(problems)]

@@ -16,13 +16,13 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.volume_expansion import (
     ALLOW_EXPANSION,
     PlannedClaim,
-    is_fixed_chart_class,
+    is_unexpandable_chart_class,
     list_claim_refs,
     list_planned_claims,
 )
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.obstacle import make_problem
-from bevel_tui.plan.running.running import Forbidden, Question, Running, apply_to_each, pair_each
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, Question, apply_to_each, pair_each
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS, get_size
 from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.problem import Problem
@@ -34,7 +34,7 @@ _FIELDS = "`pods.volume`, `pods.database_volume` or `pods.size`"
 
 
 @dataclass(frozen=True, slots=True)
-class PatchTrial(Question[str]):
+class PatchDryRun(Question[str]):
     """A query that dry-runs a JSON merge patch.
 
     The result is the rejection message, or empty if the patch is accepted.
@@ -45,7 +45,7 @@ class PatchTrial(Question[str]):
     patch: str
 
 
-async def try_patch(access: ConnectedCluster, trial: PatchTrial) -> str:
+async def try_patch(access: ConnectedCluster, trial: PatchDryRun) -> str:
     """Dry-run a patch and return the API server's rejection message, or "" if it is accepted. Raises ApiError."""
     try:
         await access.client.try_patch(trial.ref, json.loads(trial.patch))
@@ -56,8 +56,8 @@ async def try_patch(access: ConnectedCluster, trial: PatchTrial) -> str:
     return ""
 
 
-def judge_volumes(
-    running: Running, cluster: str, steps: Sequence[ReleaseStep], former_steps: Sequence[Step] = ()
+def check_volume_changes(
+    running: ObservedState, cluster: str, steps: Sequence[ReleaseStep], former_steps: Sequence[Step] = ()
 ) -> list[Problem]:
     """Return the obstacles to updating the claims of one cluster's changing releases.
 
@@ -77,7 +77,7 @@ def judge_volumes(
 
 
 def list_planned_volumes(
-    running: Running, cluster: str, steps: Sequence[ReleaseStep]
+    running: ObservedState, cluster: str, steps: Sequence[ReleaseStep]
 ) -> list[tuple[ReleaseStep, PlannedClaim]]:
     """Return all claims that the releases need, whether they already exist or not."""
     objects = dict(pair_each(partial(running.get, cluster), (ref for step in steps for ref in list_claim_refs(step))))
@@ -125,7 +125,7 @@ def _check_template(step: ReleaseStep, planned: PlannedClaim, installed: Object 
     return None
 
 
-def _check_expansion(running: Running, cluster: str, planned: PlannedClaim) -> tuple[str, str] | None:
+def _check_expansion(running: ObservedState, cluster: str, planned: PlannedClaim) -> tuple[str, str] | None:
     """Return a cause and remedy if the cluster would reject the claim's expansion."""
     if not planned.must_grow or planned.claim is None:
         return None
@@ -133,9 +133,9 @@ def _check_expansion(running: Running, cluster: str, planned: PlannedClaim) -> t
     class_ref = ObjectRef("storage.k8s.io/v1", "StorageClass", name)
     is_chart_class = False
     with suppress(Forbidden):
-        is_chart_class = bool(name) and is_fixed_chart_class(running.get(cluster, class_ref) or {})
+        is_chart_class = bool(name) and is_unexpandable_chart_class(running.get(cluster, class_ref) or {})
     ref, patch = (class_ref, ALLOW_EXPANSION) if is_chart_class else (planned.ref, planned.size_patch)
-    refusal = running.answer(PatchTrial(cluster, ref, json.dumps(patch)))
+    refusal = running.answer(PatchDryRun(cluster, ref, json.dumps(patch)))
     if not refusal:
         return None
     remedy = f"Keep {get_size(planned.claim)} in the preset ({_FIELDS})."

@@ -42,7 +42,7 @@ async def read_gateway_addresses(client: ClusterClient, step: AddressStep | None
     return balancer_addresses(service or {})
 
 
-def in_plan(ctx: RunContext, here: str) -> AddressOf:
+def make_address_lookup(ctx: RunContext, here: str) -> AddressOf:
     """Return a function that looks up addresses for the steps in cluster `here`."""
 
     async def address_of(fact: ClusterFact) -> str:
@@ -133,7 +133,7 @@ def read_recorded_address(recorded: Recorded, text: str) -> str | None:
     return None
 
 
-async def nodes_or_none(client: ClusterClient) -> tuple[str, ...]:
+async def read_node_addresses_if_allowed(client: ClusterClient) -> tuple[str, ...]:
     """Return the nodes' IPv4 addresses, or an empty tuple if the user is not allowed to list nodes."""
     try:
         return await node_addresses(client)

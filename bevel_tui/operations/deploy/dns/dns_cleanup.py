@@ -20,7 +20,7 @@ from bevel_tui.operations.deploy.dns.addresses import read_gateway_addresses
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Result
-from bevel_tui.plan.running.gateway_service import find_missing_names
+from bevel_tui.plan.observed.gateway_service import find_missing_names
 from bevel_tui.plan.step_queries import find_gateway
 from bevel_tui.reachability.dns.updates import UpdateError
 from bevel_tui.records.events import Notice, StepWaiting
@@ -29,7 +29,7 @@ from bevel_tui.records.steps import AddressStep, DnsStep, ObjectRef
 
 #: Seconds to wait for external-dns. It reconciles once a minute (``interval`` in its chart), and some providers are
 #: slow.
-PATIENCE = 180.0
+TIMEOUT_SECONDS = 180.0
 #: Seconds to wait instead if this machine cannot query any authoritative server.
 BLIND = 75.0
 #: Seconds between queries.
@@ -139,4 +139,4 @@ def _explain_timeout(seconds: float, *, is_unverifiable: bool) -> str | None:
     """Return the reason to give up after waiting for `seconds`, or None to keep waiting."""
     if is_unverifiable:
         return "this machine cannot reach an authoritative server to confirm its deletion" if seconds >= BLIND else None
-    return f"external-dns did not remove it within {PATIENCE:.0f} s" if seconds >= PATIENCE else None
+    return f"external-dns did not remove it within {TIMEOUT_SECONDS:.0f} s" if seconds >= TIMEOUT_SECONDS else None

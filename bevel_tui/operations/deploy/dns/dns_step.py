@@ -25,7 +25,7 @@ from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import DONE, Result
 from bevel_tui.plan.decide.decision import pair_releases
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.running.running import Forbidden, NoAnswer
+from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer
 from bevel_tui.plan.step_queries import add_needed_ids, get_gateway_of, map_needs, select_releases
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id
 from bevel_tui.platforms.registry import platform
@@ -47,7 +47,7 @@ from bevel_tui.tasks import run_tasks
 AGAIN = 5.0
 #: Seconds to wait for hostnames with an embedded address to resolve. These need no records, so waiting longer won't
 #: help.
-ADDRESS_NAMES_PATIENCE = 60.0
+ADDRESS_NAMES_TIMEOUT_SECONDS = 60.0
 #: The initial and maximum interval, in seconds, between checks of external-dns while the records are missing.
 FIRST_PAUSE = 2.0
 LONGEST_PAUSE = 20.0
@@ -241,7 +241,7 @@ async def _check_address_names(ctx: RunContext, step: DnsStep, addresses: tuple[
         return Result.failed(cause, address_names.advise_address(address, service), code=Code.GATEWAY_ADDRESS)
     states = ctx.tools.reach.gate(ctx.access(step), replace(step, mode="manual"), (address,))
     loop = asyncio.get_running_loop()
-    deadline = loop.time() + ADDRESS_NAMES_PATIENCE
+    deadline = loop.time() + ADDRESS_NAMES_TIMEOUT_SECONDS
     problem = f"the name servers for {step.domain} to respond"
     while (seconds_left := deadline - loop.time()) > 0:
         ctx.report_wait(step, problem)
@@ -269,7 +269,7 @@ async def find_dns_obstacle(
     if step.mode != "external-dns" or not step.domain:
         return None
     with contextlib.suppress(ApiError):
-        result = await reach.makes_records(access, step, get_gateway_of(plan.steps, step))
+        result = await reach.check_record_controller(access, step, get_gateway_of(plan.steps, step))
         return result if result.status in {"failed", "warning"} else None
     return None
 

@@ -22,7 +22,7 @@ from bevel_tui.reachability.dns.answers import Lookup
 from bevel_tui.reachability.dns.external_dns import CHECK, ExternalDnsController, ExternalDnsFacts
 from bevel_tui.reachability.dns.private_zones import PROBE_LABEL
 from bevel_tui.reachability.dns.resolver import Resolver
-from bevel_tui.reachability.dns_records import is_ip, leads_there
+from bevel_tui.reachability.dns_records import is_ip, resolves_to_gateway
 from bevel_tui.reachability.gateway_addresses import is_private
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.gateways.external_dns_annotations import ANNOTATIONS, TARGETS, announced, list_names
@@ -194,7 +194,7 @@ async def check_external_dns(
             missing_secret="" if controller.ready else await _find_missing_secret(access, controller),
         )
         owners.setdefault(controller.owner, (access.name, domain))
-    verdict = external_dns.judge(facts)
+    verdict = external_dns.evaluate(facts)
     return report(
         status=verdict.status,
         summary=verdict.words,
@@ -218,7 +218,7 @@ def _has_current_record(lookup: Lookup, gateway_addresses: tuple[str, ...]) -> b
     """
     if not lookup.addresses:
         return False
-    return not all(map(is_ip, gateway_addresses)) or leads_there(lookup.addresses, (), gateway_addresses, ())
+    return not all(map(is_ip, gateway_addresses)) or resolves_to_gateway(lookup.addresses, (), gateway_addresses, ())
 
 
 async def _read_error(access: ConnectedCluster, controller: ExternalDnsController) -> str:
@@ -255,7 +255,7 @@ async def find_obstacle(access: ConnectedCluster, domain: str, ref: ObjectRef | 
     controller = external_dns.choose_controller(controllers, domain, name, JsonView(service).value("metadata"))
     if controller is None:
         return None if _is_simulated(access) else "external-dns is not running in the cluster"
-    return external_dns.reason_to_keep(controller, domain)
+    return external_dns.explain_retained_record(controller, domain)
 
 
 async def _can_list_services(access: ConnectedCluster, controller: ExternalDnsController) -> bool | None:

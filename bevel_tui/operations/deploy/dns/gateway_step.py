@@ -8,7 +8,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.local_networks import find_by_context
-from bevel_tui.network.rules.load_balancers import describe_ended_tls
+from bevel_tui.network.rules.load_balancers import describe_tls_termination
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, skip_for
 from bevel_tui.records.events import AddressKnown
@@ -20,7 +20,7 @@ from bevel_tui.records.steps import AddressStep, DnsStep, Step
 from bevel_tui.records.text.shell import kubectl, quoted
 
 #: Seconds to wait for missing ports after the Service has an address.
-PORT_PATIENCE = 30.0
+PORT_TIMEOUT_SECONDS = 30.0
 
 
 async def perform(ctx: RunContext, step: AddressStep) -> Result:
@@ -43,7 +43,7 @@ async def perform(ctx: RunContext, step: AddressStep) -> Result:
     kind = step.service.kind
     await object_cache.follow((kind, "Event"))
     reported = ""
-    seconds_left = PORT_PATIENCE
+    seconds_left = PORT_TIMEOUT_SECONDS
     while not ctx.cancel.stopping.is_set():
         # This step starts before the gateway's pods are ready, so it has to stop if the gateway fails.
         failed_needs = [need for need in ctx.progress.find_unfinished(step.needs) if need in ctx.progress.results]
@@ -126,7 +126,7 @@ def _describe_wait(step: AddressStep, service: KubeService, missing: tuple[int, 
 async def _record_addresses(ctx: RunContext, step: AddressStep, service: KubeService) -> None:
     addresses = ctx.progress.gateway_addresses[step.id] = balancer_addresses(service)
     # Preset validation cannot see an existing gateway's annotations, so check them here.
-    text = describe_ended_tls(service.annotations)
+    text = describe_tls_termination(service.annotations)
     if text:
         ctx.warn(step, f"{step.title}: {text}")
     name = f"{step.service.namespace}/{step.service.name}"

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 
 #: How long, in seconds, a cluster's resolvers may cache a negative response.
-PATIENCE = 300.0
+TIMEOUT_SECONDS = 300.0
 #: Seconds between queries.
 AGAIN = 2.0
 
@@ -44,7 +44,7 @@ def _is_optional(ctx: RunContext, step: Step | None) -> bool:
 async def wait_for_names(ctx: RunContext, step: ReleaseStep) -> bool:
     """Wait until pods can resolve every hostname that `step` needs. Return False if the run is stopped.
 
-    Return True immediately if a probe pod cannot be started. Raises BevelError(STEP_FAILED) after `PATIENCE` seconds,
+    Return True immediately if a probe pod cannot be started. Raises BevelError(STEP_FAILED) after `TIMEOUT_SECONDS` seconds,
     or ApiError.
     """
     needed_names = {name for need in step.waits if need.until == "resolved" for name in need.names}
@@ -52,7 +52,7 @@ async def wait_for_names(ctx: RunContext, step: ReleaseStep) -> bool:
     if needed_names <= ctx.resolved_names[step.cluster]:
         return True  # no need to queue behind other releases' queries
     loop = asyncio.get_running_loop()
-    deadline = loop.time() + (0.0 if optional else PATIENCE)
+    deadline = loop.time() + (0.0 if optional else TIMEOUT_SECONDS)
     async with ctx.query_locks[step.cluster]:
         while needed_names - ctx.resolved_names[step.cluster]:
             if not await _try_query(ctx, step):

@@ -15,7 +15,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.operation import evaluate_in_context
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state.bundle_file import Bundle, Item, creation_time, declared_private, item_of
-from bevel_tui.network.history import COMPLETED_KEY, STAGE_KEY, Past, to_data
+from bevel_tui.network.history import COMPLETED_KEY, STAGE_KEY, RecordedState, to_data
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.network.save import dump_record
@@ -26,9 +26,9 @@ from bevel_tui.operations.deploy.install.handoff_step import source_object
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.decide.steps.step_actions import inspect_objects
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.ownership import acting_in, facts_of, list_own_clusters, owed_steps, owners_of
-from bevel_tui.plan.running.running import Running
-from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.observed.cluster_view import ObservedClusterView
+from bevel_tui.plan.observed.observed_state import ObservedState
+from bevel_tui.plan.ownership import facts_of, list_own_clusters, list_required_clusters, owed_steps, owners_of
 from bevel_tui.plan.step_queries import get_gateway_of
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError, Code
@@ -53,12 +53,12 @@ async def make_bundle(
     options: RunOptions | None = None,
     *,
     agreed: str = "",
-    past: Past | None = None,
+    recorded_state: RecordedState | None = None,
     parts: Backends | None = None,
 ) -> Bundle:
     """Return a sealed bundle with all material that is ready for the organizations in `receivers`.
 
-    `agreed` is the ID of the plan that both operators should have. `past` is the network's recorded state, which
+    `agreed` is the ID of the plan that both operators should have. `recorded_state` is the network's recorded state, which
     organizations that join later need.
 
     Raises BevelError with USAGE for invalid organization names, HANDOFF_EMPTY if nothing is ready, STEP_FAILED if the
@@ -89,7 +89,7 @@ async def make_bundle(
             "items": [item.model_dump() for item in ready_material.items],
             "done": ready_material.done,
             "addresses": dict(sorted(ready_material.addresses.items())),
-            "memory": _recorded_state_for(past, receiver_names),
+            "memory": _recorded_state_for(recorded_state, receiver_names),
             "pending": list(dict.fromkeys(ready_material.pending)),
         }
     )
@@ -113,8 +113,8 @@ class _NeededMaterial:
         """The names of the clusters that hold the material."""
         names = {str(fact.cluster) for fact in self.facts}
         for step, needs in self.exports:
-            names.update(acting_in(step), (need.cluster for need in needs))
-        return names.union(*map(acting_in, self.due.values()))
+            names.update(list_required_clusters(step), (need.cluster for need in needs))
+        return names.union(*map(list_required_clusters, self.due.values()))
 
 
 def _find_needed_material(network: Network, plan: Plan, receiver_names: set[str]) -> _NeededMaterial:
@@ -153,21 +153,23 @@ class _ReadyMaterial:
     pending: list[str] = field(default_factory=list)
 
 
-def _recorded_state_for(past: Past | None, receivers: set[str]) -> dict[str, str]:
+def _recorded_state_for(recorded_state: RecordedState | None, receivers: set[str]) -> dict[str, str]:
     """Return the recorded state to include in the bundle.
 
     It is empty if the receivers are all founders and already have the same state, which holds until a channel gains
     members or the platform settings change.
     """
-    if past is None:
+    if recorded_state is None:
         return {}
-    founders = {organization.name for organization in past.founding.organizations}
-    history = platform(past.founding.platform.type).history()
-    grew = history is not None and history.grew(past)
+    founders = {organization.name for organization in recorded_state.founding.organizations}
+    history = platform(recorded_state.founding.platform.type).history()
+    grew = history is not None and history.grew(recorded_state)
     # This operator's deployment progress does not apply to the receivers' clusters.
-    shared = {key: text for key, text in to_data(past).items() if key not in (STAGE_KEY, COMPLETED_KEY)}
-    shared["running.yaml"] = dump_record(past.deployed)  # new members need the current version, not the founding one
-    has_other_settings = past.deployed.platform.model_dump() != past.founding.platform.model_dump()
+    shared = {key: text for key, text in to_data(recorded_state).items() if key not in (STAGE_KEY, COMPLETED_KEY)}
+    shared["running.yaml"] = dump_record(
+        recorded_state.deployed
+    )  # new members need the current version, not the founding one
+    has_other_settings = recorded_state.deployed.platform.model_dump() != recorded_state.founding.platform.model_dump()
     return shared if grew or has_other_settings or not receivers <= founders else {}
 
 
@@ -192,12 +194,12 @@ def _check_receivers(network: Network, names: Iterable[str]) -> set[str]:
     return receiver_names
 
 
-def _is_ready(running: Running, name: str, step: ReleaseStep | NamespaceStep | SecretStep | KeysStep) -> bool:
+def _is_ready(running: ObservedState, name: str, step: ReleaseStep | NamespaceStep | SecretStep | KeysStep) -> bool:
     if isinstance(step, NamespaceStep):
         return running.namespace(name, step.namespace).manifest is not None
     if not isinstance(step, ReleaseStep):
         return running.get(name, ObjectRef("v1", "Secret", step.name, step.namespace)) is not None
-    cluster = RunningCluster(running, name)
+    cluster = ObservedClusterView(running, name)
     records = cluster.records(str(step.namespace), step.release)
     return bool(records) and records[-1].status == "deployed" and inspect_objects(cluster, step) == ("", True)
 
@@ -260,5 +262,5 @@ class _BundleReader:
         addresses = await read_gateway_addresses(access.client, get_gateway_of(self.plan.steps, step))
         if not addresses:
             return False
-        async with aclosing(self.reach.gate(access, step, addresses, patience=0)) as states:
+        async with aclosing(self.reach.gate(access, step, addresses, wait_timeout=0)) as states:
             return (await anext(states)).ready

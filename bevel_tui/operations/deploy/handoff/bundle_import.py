@@ -12,15 +12,21 @@ from dataclasses import dataclass
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.state import received_bundles
-from bevel_tui.clusters.state.bundle_file import Bundle, bundle_error, check_bundle, declared_private, explain_misfit
+from bevel_tui.clusters.state.bundle_file import (
+    Bundle,
+    bundle_error,
+    check_bundle,
+    declared_private,
+    explain_item_mismatch,
+)
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations
 from bevel_tui.operations.connections import explain_api_errors, open_clusters
 from bevel_tui.operations.deploy.backends import Backends
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.ownership import acting_in, awaited_steps, facts_of, owners_of
-from bevel_tui.plan.running.past import list_genesis_names
+from bevel_tui.plan.observed.recorded_state_loader import list_genesis_names
+from bevel_tui.plan.ownership import awaited_steps, facts_of, list_required_clusters, owners_of
 from bevel_tui.records.effects import GENESIS, Effect, Fact
 from bevel_tui.records.steps import HandoffStep
 from bevel_tui.records.text.address_names import is_ipv4
@@ -102,10 +108,10 @@ def _check_items(network: Network, plan: Plan, bundle: Bundle, reasons: list[str
         elif owners_of(network, step).isdisjoint(bundle.senders):
             reasons.append(f"{item.handoff}: this material cannot come from {', '.join(bundle.senders)}")
         else:
-            reason = explain_misfit(step, item, declared_private(plan.steps, step))
+            reason = explain_item_mismatch(step, item, declared_private(plan.steps, step))
             if reason:
                 reasons.append(f"{item.handoff}: {reason}")
-            clusters.update(acting_in(step))
+            clusters.update(list_required_clusters(step))
         seen_handoffs.add(item.handoff)
     return clusters
 
@@ -118,7 +124,7 @@ def _check_done_steps(network: Network, plan: Plan, bundle: Bundle, reasons: lis
         if name not in waiting or owners_of(network, by_id[name]).isdisjoint(bundle.senders):
             reasons.append(f"{name}: no step in your deployment needs it")
         else:
-            clusters.update(cluster for step in waiting[name] for cluster in acting_in(step))
+            clusters.update(cluster for step in waiting[name] for cluster in list_required_clusters(step))
     return clusters
 
 
@@ -182,7 +188,7 @@ async def store_bundle(
     async with open_clusters(network, fit.clusters, options.kubeconfig, parts.connect) as clusters:
         with explain_api_errors(None):
             received = await received_bundles.read((access.client for access in clusters.values()), network.name)
-        loss_gate.enforce(loss_gate.judge(compare_genesis(network, bundle, received), options.allow_destructive))
+        loss_gate.enforce(loss_gate.evaluate(compare_genesis(network, bundle, received), options.allow_destructive))
         new_flags = await gather_all(store_in(clusters[name]) for name in fit.clusters)
     changed_clusters = tuple(name for name, new in zip(fit.clusters, new_flags, strict=True) if new)
     return Taken(fit.clusters, changed_clusters, fit.notes)

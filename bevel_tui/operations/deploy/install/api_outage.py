@@ -20,7 +20,7 @@ from bevel_tui.clusters.state.lease import Lease
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.operations.deploy.run.event_log import Emitter
 from bevel_tui.operations.deploy.run.task_scheduler import Result
-from bevel_tui.plan.ownership import acting_in
+from bevel_tui.plan.ownership import list_required_clusters
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice, StepWaiting
 from bevel_tui.records.steps import ObjectRef, Step
@@ -108,7 +108,7 @@ async def retry_after_outage(
         except (ApiError, BevelError) as error:
             if attempts > _count_retries(error) or cancel.stopping.is_set():
                 raise
-            for cluster in (name for name in acting_in(step) if name in run_clusters.clusters):
+            for cluster in (name for name in list_required_clusters(step) if name in run_clusters.clusters):
                 if not await _wait_for_cluster(run_clusters, step, cluster, cancel, error, PAUSE * attempts):
                     return Result("cancelled", "stopped while the cluster was not responding")
 

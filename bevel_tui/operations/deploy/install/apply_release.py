@@ -9,11 +9,11 @@ from dataclasses import replace
 
 from bevel_tui.clusters.cluster_values import fill_cluster_values, fill_object_values
 from bevel_tui.clusters.helm.driver import HelmOperation, HelmOutcome, Verb
-from bevel_tui.clusters.mesh_sidecars import let_release_finish
+from bevel_tui.clusters.mesh_sidecars import adapt_release_to_mesh
 from bevel_tui.clusters.read_revisions import installed_objects, release_records
 from bevel_tui.clusters.stop_pause_retry import GRACE
 from bevel_tui.clusters.volume_expansion import expand_claims, read_planned_claims
-from bevel_tui.operations.deploy.dns.addresses import in_plan
+from bevel_tui.operations.deploy.dns.addresses import make_address_lookup
 from bevel_tui.operations.deploy.install.api_outage import check_response
 from bevel_tui.operations.deploy.install.delete_before_upgrade import remove_obstacles
 from bevel_tui.operations.deploy.install.release_objects import awaited_objects
@@ -27,7 +27,7 @@ from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, Repair, find_situation, hooks_of
 from bevel_tui.plan.decide.steps.release_digests import LENGTH, release_digest
 from bevel_tui.plan.decide.steps.secret_variables import add_stamp, stamp_secret
-from bevel_tui.plan.running.release_records import KEPT
+from bevel_tui.plan.observed.release_records import KEPT
 from bevel_tui.platforms.common.service_names import has_short_names
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import LogLine, ReleaseApplied
@@ -143,7 +143,7 @@ async def _prepare_operation(
 ) -> HelmOperation:
     """Write a private copy of the chart and fill in the values read from the cluster. Raises ApiError or BevelError."""
     access = ctx.access(step)
-    values = await fill_cluster_values(step.values, access.client, in_plan(ctx, step.cluster))
+    values = await fill_cluster_values(step.values, access.client, make_address_lookup(ctx, step.cluster))
     values = await fill_object_values(values, access.client)
     labels = await _build_record_labels(ctx, step, decision, digest)
     if step.env_secret is not None and decision.form is None:
@@ -152,7 +152,7 @@ async def _prepare_operation(
     folder = ctx.tools.folder / step.id.replace("/", "_")
     folder.mkdir(mode=0o700, parents=True, exist_ok=True)
     # A placeholder chart's manifests are generated from the values, so pass in the cluster's values, but never secrets.
-    step = await let_release_finish(access.client, replace(step, values=values))
+    step = await adapt_release_to_mesh(access.client, replace(step, values=values))
     chart = await ctx.tools.charts.prepare(step, folder, ctx.handoffs.files_of(step.id))
     operation = describe_operation(verb, step, access)
     return replace(operation, chart=chart, values=ctx.tools.secrets.fill(step.values), labels=labels)

@@ -36,7 +36,7 @@ class _ObjectPair(NamedTuple):
     live: Object
 
 
-async def take_back(
+async def reclaim_changed_objects(
     client: ClusterClient,
     namespace: str,
     installed: Iterable[Object],
@@ -68,7 +68,7 @@ async def take_back(
     return notices
 
 
-async def take_back_revision(
+async def reclaim_for_revision(
     client: ClusterClient, namespace: str, wanted: Sequence[Object], *, is_put_back: bool = False
 ) -> None:
     """Reclaim changed objects before Helm applies a stored revision, checking all of them for downgrades.

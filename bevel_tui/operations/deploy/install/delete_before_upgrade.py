@@ -19,9 +19,9 @@ from bevel_tui.operations.deploy.install import aggregated_roles, changed_worklo
 from bevel_tui.operations.deploy.install.api_outage import check_response
 from bevel_tui.operations.deploy.install.helm_field_manager import migrate_field_manager
 from bevel_tui.operations.deploy.run.run_context import RunContext
-from bevel_tui.plan.decide.repair_table import Repair, to_forget
-from bevel_tui.plan.running.release_records import objects
-from bevel_tui.plan.running.running import pair_each
+from bevel_tui.plan.decide.repair_table import Repair, select_records_to_delete
+from bevel_tui.plan.observed.observed_state import pair_each
+from bevel_tui.plan.observed.release_records import objects
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import KubeObject, Object, Workload
@@ -67,9 +67,9 @@ async def remove_obstacles(
     await migrate_field_manager(client, str(step.namespace), old_objects)
     await aggregated_roles.release_rules(client, step)
     if repair.verb == "upgrade":
-        for text in await changed_workloads.take_back(client, str(step.namespace), old_objects, render):
+        for text in await changed_workloads.reclaim_changed_objects(client, str(step.namespace), old_objects, render):
             ctx.notify(step, text)
-    for record in to_forget(records, repair.forget):
+    for record in select_records_to_delete(records, repair.forget):
         await client.delete(ObjectRef("v1", "Secret", record.secret, step.namespace))
 
 

@@ -15,11 +15,15 @@ from dataclasses import dataclass, field
 from bevel_tui.clusters.jobs import recreate_job
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.diagnosis.object_fields import events_about, reports_back_off
-from bevel_tui.operations.deploy.install.outdated_pods import find_stuck_pods, is_backing_off, may_fail_once_more
+from bevel_tui.operations.deploy.install.outdated_pods import (
+    can_survive_another_failure,
+    find_stuck_pods,
+    is_backing_off,
+)
 from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import KubeEvent, Pod, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.steps import ObjectRef
@@ -29,7 +33,7 @@ from bevel_tui.records.text.shell import kubectl
 _WATCH_TIMEOUT_SECONDS = 30.0
 #: Seconds after which an unchanged finding counts again. The kubelet and scheduler retry within 300 s, and controllers
 #: within 1000 s (client-go, DefaultControllerRateLimiter).
-PATIENCE = 1030.0
+TIMEOUT_SECONDS = 1030.0
 
 #: The kinds that Kubernetes retries automatically. Findings about other kinds always count.
 _RETRIED_KINDS = {"Pod", "Job", "StatefulSet", "DaemonSet", "Deployment", "ReplicaSet", "PersistentVolumeClaim"}
@@ -56,7 +60,7 @@ class EarlierFailures:
         pods = self.objects.list_pods()
         jobs = map(Workload, self.objects.object_cache.objects().get("Job", ()))
         self._backed_off = frozenset(pod.uid for pod in pods if is_backing_off(pod))
-        self._failed_jobs = frozenset(job.uid for job in jobs if judge_readiness("Job", job).state == "failed")
+        self._failed_jobs = frozenset(job.uid for job in jobs if evaluate_readiness("Job", job).state == "failed")
         # Attempts from earlier runs do not count as errors of this step.
         self.objects.history |= frozenset(pod.uid for pod in pods)
 
@@ -116,7 +120,7 @@ class EarlierFailures:
             if pod.uid not in backed_off - self._deleted or workload not in own_workloads or not is_backing_off(pod):
                 continue
             job = self.objects.object_cache.get("Job", workload.name) if workload.kind == "Job" else None
-            if job is None or may_fail_once_more(Workload(job)):
+            if job is None or can_survive_another_failure(Workload(job)):
                 await self._delete_waiting_pod(pod)
 
     async def _delete_waiting_pod(self, pod: Pod) -> None:
@@ -136,7 +140,7 @@ class EarlierFailures:
         """Recreate the given Jobs if they belong to this release."""
         for ref in self.objects.targets:
             job = self.objects.find(ref) if ref.kind == "Job" else None
-            if job is None or job.uid not in failed_jobs or judge_readiness("Job", job).state != "failed":
+            if job is None or job.uid not in failed_jobs or evaluate_readiness("Job", job).state != "failed":
                 continue
             self._report(f"Recreating Job {ref.namespace}/{ref.name} because it failed before this step started.")
             await recreate_job(self.objects.access.client, ref, "failed")
@@ -153,7 +157,7 @@ class EarlierFailures:
         self.objects.ctx.notify(self.objects.step, text)
 
 
-def failure_signs(snapshot: ClusterSnapshot, finding: Finding) -> FailureFingerprint:
+def fingerprint_failure(snapshot: ClusterSnapshot, finding: Finding) -> FailureFingerprint:
     """Return a fingerprint that changes whenever the finding's object fails again.
 
     It consists of the object's UID, event counts and container restart counts. Back-off events are excluded, because
@@ -174,18 +178,20 @@ class OldFindings:
     _seen: dict[str, FailureFingerprint] = field(default_factory=dict)
     _since: float | None = None
 
-    def judge(self, snapshot: ClusterSnapshot, findings: Iterable[Finding], now: float) -> list[Finding]:
+    def evaluate(self, snapshot: ClusterSnapshot, findings: Iterable[Finding], now: float) -> list[Finding]:
         """Return the findings, marking as non-terminal those whose object has not failed again since the wait started."""
         findings = list(findings)
         if self._since is None:
             self._since = now
-            self._seen = {finding.id: failure_signs(snapshot, finding) for finding in findings if _is_retried(finding)}
-        if now - self._since >= PATIENCE:
+            self._seen = {
+                finding.id: fingerprint_failure(snapshot, finding) for finding in findings if _is_retried(finding)
+            }
+        if now - self._since >= TIMEOUT_SECONDS:
             return findings
         return [self._downgrade_if_old(snapshot, finding) for finding in findings]
 
     def _downgrade_if_old(self, snapshot: ClusterSnapshot, finding: Finding) -> Finding:
-        if _is_retried(finding) and self._seen.get(finding.id) == failure_signs(snapshot, finding):
+        if _is_retried(finding) and self._seen.get(finding.id) == fingerprint_failure(snapshot, finding):
             return finding.model_copy(update={"terminal": False})
         return finding
 

@@ -16,7 +16,7 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.exec_streams import CommandFailed
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.plan.decide.steps.lost_objects import find_deleted, find_derived_objects
-from bevel_tui.plan.running.mounted_objects import MountedObject
+from bevel_tui.plan.observed.mounted_objects import MountedObject
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import kubectl

@@ -68,7 +68,7 @@ def is_backing_off(pod: Pod) -> bool:
     return any(status.waiting.reason.endswith("BackOff") for status in pod.all_statuses)
 
 
-def may_fail_once_more(job: Workload) -> bool:
+def can_survive_another_failure(job: Workload) -> bool:
     """Return whether a Job can survive one more failure. Deleting its pod counts as a failure."""
     return job.status.number("failed") + 1 < job.spec.number("backoffLimit", default=6)
 

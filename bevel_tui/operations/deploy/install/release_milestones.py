@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from bevel_tui.operations.deploy.run.task_scheduler import TaskHold
-from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef, StepNeed
 
@@ -19,7 +19,7 @@ Find = Callable[[ObjectRef], KubeObject | None]
 
 
 @dataclass(slots=True)
-class ReleaseParts:
+class ReleaseMilestones:
     """Tells the scheduler when a release reaches each of the `wanted` milestones."""
 
     wanted: tuple[StepNeed, ...] = ()
@@ -57,7 +57,7 @@ class ReleaseParts:
                 return False
             if need.until == "made" and existing_object.uid in self._preexisting_uids:
                 return False
-            if need.until == "ready" and judge_readiness(ref.kind, existing_object).state != "ready":
+            if need.until == "ready" and evaluate_readiness(ref.kind, existing_object).state != "ready":
                 return False
         return True
 

@@ -12,24 +12,24 @@ from dataclasses import replace
 from functools import partial
 
 from bevel_tui.clusters.nodes.node_control import read_pods
-from bevel_tui.clusters.nodes.node_pods import NodePods, judge_pod
+from bevel_tui.clusters.nodes.node_pods import NodePods, evaluate_pod
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import wait_for_names
 from bevel_tui.operations.deploy.install.apply_release import apply_release
-from bevel_tui.operations.deploy.install.node_turns import wait_for_turn
-from bevel_tui.operations.deploy.install.release_milestones import ReleaseParts
+from bevel_tui.operations.deploy.install.release_milestones import ReleaseMilestones
 from bevel_tui.operations.deploy.install.reset_round_timers import resume_ledger
+from bevel_tui.operations.deploy.install.rolling_restart import wait_for_turn
 from bevel_tui.operations.deploy.install.terminating_objects import wait_for_deleted_objects
-from bevel_tui.operations.deploy.install.wait_for_ledger import take_ledger
+from bevel_tui.operations.deploy.install.wait_for_ledger import wait_for_ledger_sync
 from bevel_tui.operations.deploy.install.wait_until_ready import STOPPED_WAIT, ReleaseWait
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result, TaskHold
 from bevel_tui.plan.decide import gateway_users, loss_gate
 from bevel_tui.plan.decide.decision import Decision
 from bevel_tui.plan.decide.repair_table import TABLE, hooks_of
-from bevel_tui.plan.running.node_roles import find_consensus_container, find_endorser, list_consensus_sets
-from bevel_tui.plan.running.running import Running, pair_each
+from bevel_tui.plan.observed.node_roles import find_consensus_container, find_endorser, list_consensus_sets
+from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
 from bevel_tui.plan.step_queries import list_rendered
-from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import helm
@@ -53,14 +53,14 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: fl
     decision = _decide_with_files(ctx, step, ctx.decisions[step.id])
     if decision.action == "refuse":
         return _describe_refusal(ctx, step, decision)
-    ledger_result = await take_ledger(ctx, step) or await resume_ledger(ctx, step)
+    ledger_result = await wait_for_ledger_sync(ctx, step) or await resume_ledger(ctx, step)
     if ledger_result:
         return ledger_result
     step = decision.form or decision.uncorrected or step
     waiting = ReleaseWait.of(ctx, step)
     if decision.action == "install":
         later = {product.ref: product.awaited for product in step.produces}
-        waiting.parts = ReleaseParts(tuple(ctx.schedule.parts.get(step.id, ())), hold, later)
+        waiting.parts = ReleaseMilestones(tuple(ctx.schedule.parts.get(step.id, ())), hold, later)
         waiting.parts.reached("begun")
     await waiting.follow()
     if decision.action != "none":
@@ -160,7 +160,7 @@ async def _wait_for_rejoin(ctx: RunContext, step: ReleaseStep, waiting: ReleaseW
         if unfinished:
             return unfinished
     if ctx.schedule.stops is not None:
-        ctx.schedule.stops.note_return(step.id)
+        ctx.schedule.stops.record_node_return(step.id)
     return None
 
 
@@ -171,9 +171,9 @@ async def _list_starting_pods(
     # List the pods directly, because the pod watch can lag behind the StatefulSet watch.
     new_pods = [pod for pod in map(Pod, await read_pods(node)) if pod.uid not in old_uids]
     waited = asyncio.get_running_loop().time() - started
-    return unready or [pod.name for pod in new_pods if await judge_pod(node, pod, waited) != "working"]
+    return unready or [pod.name for pod in new_pods if await evaluate_pod(node, pod, waited) != "working"]
 
 
-def _list_unready_pods(running: Running, step: ReleaseStep, sets: Iterable[ObjectRef]) -> list[str]:
+def _list_unready_pods(running: ObservedState, step: ReleaseStep, sets: Iterable[ObjectRef]) -> list[str]:
     later = pair_each(partial(running.get, step.cluster), (ref for ref in sets if ref in step.later))
-    return [f"{ref.name}-0" for ref, obj in later if judge_readiness(ref.kind, obj).state != "ready"]
+    return [f"{ref.name}-0" for ref, obj in later if evaluate_readiness(ref.kind, obj).state != "ready"]

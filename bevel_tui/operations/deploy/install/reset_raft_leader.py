@@ -12,8 +12,8 @@ from bevel_tui.clusters.nodes.node_control import delete_pods, read_pods, wait_u
 from bevel_tui.clusters.nodes.node_pods import NodePods
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
-from bevel_tui.plan.decide.decision import ForgetfulNodes
-from bevel_tui.plan.running.node_roles import list_consensus_sets
+from bevel_tui.plan.decide.decision import OrderersWithLostBlocks
+from bevel_tui.plan.observed.node_roles import list_consensus_sets
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
 from bevel_tui.records.objects import Pod
@@ -24,7 +24,7 @@ from bevel_tui.records.text.shell import kubectl
 _REJOIN_TIMEOUT_SECONDS = 300.0
 
 
-async def restart_other_nodes(ctx: RunContext, nodes: ForgetfulNodes, step: ReleaseStep) -> Result | None:
+async def restart_other_nodes(ctx: RunContext, nodes: OrderersWithLostBlocks, step: ReleaseStep) -> Result | None:
     """Restart the other nodes, at most once per run, before the node of `step` rejoins. Raises ApiError.
 
     Return None if the step can proceed, or its result otherwise.
@@ -54,7 +54,7 @@ async def restart_other_nodes(ctx: RunContext, nodes: ForgetfulNodes, step: Rele
     return None
 
 
-def _is_returning(nodes: ForgetfulNodes, step: ReleaseStep) -> bool:
+def _is_returning(nodes: OrderersWithLostBlocks, step: ReleaseStep) -> bool:
     """Return whether the release is one of the rejoining nodes or stores its result in one of them."""
     sets = {ref for node in nodes.returning if node.cluster == step.cluster for ref in list_consensus_sets(node)}
     return step in nodes.returning or not sets.isdisjoint(step.stores_in)

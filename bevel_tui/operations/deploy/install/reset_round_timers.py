@@ -1,15 +1,15 @@
 """Restart the validators if the ledger is still halted after this run has restored the missing ones.
 
 Normally the final checks reset round timeouts that have grown during an outage
-(`operations.deploy.probe.grown_rounds`). That is too late for the Job that admits validators, which needs new blocks.
+(`operations.deploy.probe.round_timeouts`). That is too late for the Job that admits validators, which needs new blocks.
 In this case, the run already knows that quorum was lost.
 """
 
 from __future__ import annotations
 
 from bevel_tui.clusters.nodes.node_control import read_pods
-from bevel_tui.clusters.nodes.node_pods import judge_pod
-from bevel_tui.operations.deploy.probe.grown_rounds import (
+from bevel_tui.clusters.nodes.node_pods import evaluate_pod
+from bevel_tui.operations.deploy.probe.round_timeouts import (
     describe_validator,
     list_validators,
     restart_validators,
@@ -55,4 +55,4 @@ async def resume_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
 async def _is_working(ctx: RunContext, validator: ReleaseStep) -> bool:
     """Return whether a newly started validator has received or produced a block."""
     node = describe_validator(ctx, validator)
-    return "working" in [await judge_pod(node, pod, waited=0.0) for pod in await read_pods(node)]
+    return "working" in [await evaluate_pod(node, pod, waited=0.0) for pod in await read_pods(node)]

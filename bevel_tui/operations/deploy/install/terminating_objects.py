@@ -22,7 +22,7 @@ from typing import Literal
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.object_watches import ObjectCache
-from bevel_tui.clusters.wait_until_gone import until_gone
+from bevel_tui.clusters.wait_until_gone import wait_until_deleted
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.steps.object_actions import is_deletion_blocked
@@ -35,7 +35,7 @@ from bevel_tui.records.steps import NamespaceStep, ObjectRef, ReleaseStep
 from bevel_tui.tasks import gather_all, run_tasks
 
 #: Seconds to wait for a namespace to be deleted. Its pods may take 30 s to terminate.
-PATIENCE = 60.0
+TIMEOUT_SECONDS = 60.0
 #: Seconds before each annotation update that triggers another deletion attempt.
 _RETRIGGER_INTERVAL_SECONDS = 5.0
 
@@ -51,7 +51,7 @@ async def _wait_for_namespace(run: Run, step: NamespaceStep) -> None:
     text = f"Namespace {step.namespace} is still being deleted. The run will start when the deletion is complete."
     run.emit(Notice(cluster=step.cluster, step=step.id, text=text))
     with contextlib.suppress(ApiError):  # skip the wait if the user is not allowed to watch namespaces
-        await run.cancel.unless_stopped(until_gone(client, ref, is_deletion_blocked), PATIENCE)
+        await run.cancel.unless_stopped(wait_until_deleted(client, ref, is_deletion_blocked), TIMEOUT_SECONDS)
 
 
 async def wait_for_deleted_objects(ctx: RunContext, step: ReleaseStep, cache: ObjectCache, *, repaired: bool) -> None:
@@ -65,7 +65,7 @@ async def wait_for_deleted_objects(ctx: RunContext, step: ReleaseStep, cache: Ob
     if not definitions and not others:
         return
     ctx.report_wait(step, *(f"{ref.kind} {ref.name} to be deleted" for ref in (*definitions, *others)))
-    await gather_all([wait_for_definitions(client, definitions), *(until_gone(client, ref) for ref in others)])
+    await gather_all([wait_for_definitions(client, definitions), *(wait_until_deleted(client, ref) for ref in others)])
 
 
 async def _list_deleted_objects(
@@ -94,7 +94,7 @@ async def wait_for_definitions(client: ClusterClient, refs: Iterable[ObjectRef])
 
 async def _wait_for_definition(client: ClusterClient, ref: ObjectRef) -> None:
     async with run_tasks(_trigger_deletion(client, ref)):
-        await until_gone(client, ref)
+        await wait_until_deleted(client, ref)
 
 
 async def _trigger_deletion(client: ClusterClient, ref: ObjectRef) -> None:

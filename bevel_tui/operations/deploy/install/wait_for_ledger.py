@@ -12,10 +12,10 @@ from bevel_tui.operations.deploy.probe.check_step import choose_retry_time
 from bevel_tui.operations.deploy.probe.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
-from bevel_tui.plan.running.node_roles import list_consensus_sets
-from bevel_tui.plan.running.questions import NewestBlocks
+from bevel_tui.plan.observed.node_roles import list_consensus_sets
+from bevel_tui.plan.observed.questions import NewestBlocks
 from bevel_tui.records.errors import Code
-from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import kubectl
@@ -25,7 +25,7 @@ _BLOCK_POLL_SECONDS = 2.0
 _JOB_POLL_SECONDS = 1.0
 
 
-async def take_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
+async def wait_for_ledger_sync(ctx: RunContext, step: ReleaseStep) -> Result | None:
     """Recreate any deleted objects, then wait until the validators ordered before `step` have synced the ledger.
 
     Return None if the step can proceed, or its result otherwise.
@@ -109,7 +109,7 @@ async def _rerun_jobs(ctx: RunContext, step: ReleaseStep, names: Iterable[str]) 
         text = f"Rerunning Job {step.namespace}/{name} because the volume that stored its result was lost."
         ctx.notify(step, text)
         await replace_job(client, ref, job)
-        while (state := judge_readiness("Job", await read_job(ref)).state) != "ready":
+        while (state := evaluate_readiness("Job", await read_job(ref)).state) != "ready":
             if state == "failed":
                 command = f"{kubectl(ctx.access(step).context, step.namespace)} logs job/{name} --all-containers"
                 return Result.failed(

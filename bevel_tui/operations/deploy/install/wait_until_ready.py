@@ -14,13 +14,13 @@ from bevel_tui.clusters.jobs import recreate_job
 from bevel_tui.operations.deploy.install.earlier_failures import EarlierFailures, OldFindings
 from bevel_tui.operations.deploy.install.outdated_pods import find_outdated_pods
 from bevel_tui.operations.deploy.install.release_logs import ReleaseLogs
-from bevel_tui.operations.deploy.install.release_milestones import ReleaseParts
+from bevel_tui.operations.deploy.install.release_milestones import ReleaseMilestones
 from bevel_tui.operations.deploy.install.release_objects import ReleaseObjects, find_workload
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.records.events import FindingRaised, ResourceChanged
 from bevel_tui.records.findings import Diagnosis, Finding, insert_context
-from bevel_tui.records.kubernetes.readiness import Readiness, has_readiness_rule, is_job_finishing, judge_readiness
+from bevel_tui.records.kubernetes.readiness import Readiness, evaluate_readiness, has_readiness_rule, is_job_finishing
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
@@ -33,7 +33,7 @@ _DEBOUNCE = 0.05
 #: Unschedulable for 15 s).
 _RECHECK_SECONDS = 1.0
 #: Seconds to wait for the objects that a release's Jobs create, once everything else is ready.
-PRODUCED_PATIENCE = 60.0
+PRODUCED_TIMEOUT_SECONDS = 60.0
 _MAX_REASONS_SHOWN = 8
 #: After this many seconds, also watch the pods of dependencies in other namespaces.
 _WATCH_DEPENDENCIES_AFTER = 10.0
@@ -56,7 +56,7 @@ class ReleaseWait:
     earlier_failures: EarlierFailures
     job_reruns: JobReruns
     #: The release's milestones that other steps are waiting for.
-    parts: ReleaseParts = field(default_factory=ReleaseParts)
+    parts: ReleaseMilestones = field(default_factory=ReleaseMilestones)
     _old_findings: OldFindings = field(default_factory=OldFindings)
     _states: dict[ObjectRef, Readiness] = field(default_factory=dict)
     _state_changed_at: float = field(default_factory=lambda: asyncio.get_running_loop().time())
@@ -152,7 +152,7 @@ class ReleaseWait:
             is_hook = ref in self.objects.hooks
             if is_hook and (existing_object is None or existing_object.uid in self.objects.history):
                 continue
-            state = judge_readiness(ref.kind, existing_object)
+            state = evaluate_readiness(ref.kind, existing_object)
             if state.state == "progressing" and self._is_finishing(ref, existing_object):
                 state = Readiness("ready", "complete")
             if state != self._states.get(ref):
@@ -213,7 +213,7 @@ class ReleaseWait:
         """Return findings for the errors logged by unfinished Jobs."""
         missing_products = () if hooks else self.objects.find_missing_products()
         refs = (*self.objects.targets, *self.objects.hooks) if hooks else self.objects.targets
-        states = {ref: judge_readiness("Job", self.objects.find(ref)).state for ref in refs if ref.kind == "Job"}
+        states = {ref: evaluate_readiness("Job", self.objects.find(ref)).state for ref in refs if ref.kind == "Job"}
         open_jobs = [ref for ref, state in states.items() if missing_products or state not in {"ready", "failed"}]
         return self.logs.job_errors.findings(self.step.cluster, open_jobs, missing_products)
 
@@ -234,7 +234,7 @@ class ReleaseWait:
         own_workloads = self.objects.own_workloads(hooks=hooks)
         needed_workloads = self.objects.needed_workloads(partly=now - self._state_changed_at > _STUCK_AFTER)
         outdated_pods = find_outdated_pods(snapshot.of("StatefulSet"), snapshot.of("Pod"))
-        for finding in self._old_findings.judge(snapshot, findings, now):
+        for finding in self._old_findings.evaluate(snapshot, findings, now):
             obj = snapshot.find(finding.kind, finding.namespace, finding.name)
             if obj is None or (finding.kind == "Pod" and obj.uid in outdated_pods):
                 continue
@@ -264,7 +264,9 @@ class ReleaseWait:
         now = asyncio.get_running_loop().time()
         if self._complete_since is None:
             self._complete_since = now
-        if now - self._complete_since < max(PRODUCED_PATIENCE, *(product.within for product in self.step.produces)):
+        if now - self._complete_since < max(
+            PRODUCED_TIMEOUT_SECONDS, *(product.within for product in self.step.produces)
+        ):
             return None
         ref = missing_products[0]
         return Finding(
@@ -330,7 +332,7 @@ class JobReruns:
 
     async def rerun_if_due(self, jobs: Sequence[KubeObject], missing: tuple[ObjectRef, ...], now: float) -> None:
         """Rerun the step's existing `jobs` if objects are still `missing` after the delay. Raises ApiError."""
-        are_complete = {judge_readiness("Job", job).state for job in jobs} == {"ready"}
+        are_complete = {evaluate_readiness("Job", job).state for job in jobs} == {"ready"}
         if not self.step.rerun or not missing or not are_complete or self.times >= len(_RERUN_AFTER):
             self._since = None
             return

@@ -16,7 +16,7 @@ from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.dns.addresses import find_gateway_step, locate_endpoints
-from bevel_tui.operations.deploy.probe.grown_rounds import end_grown_rounds
+from bevel_tui.operations.deploy.probe.round_timeouts import reset_grown_round_timeouts
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.operations.deploy.run.event_log import Emitter
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
@@ -48,7 +48,7 @@ class CheckSettings:
     - `inside`: also run checks from pods
     - `ready`: waits until an endpoint can be checked
     - `transaction`: send a test transaction
-    - `judge`: computes the final line from all results, replacing the default summary
+    - `evaluate`: computes the final line from all results, replacing the default summary
     """
 
     reach: Reachability
@@ -63,7 +63,7 @@ class CheckSettings:
     inside: bool = False
     ready: Ready | None = None
     transaction: bool = False
-    judge: Callable[[Sequence[CheckResult]], Awaitable[CheckResult | None]] | None = None
+    evaluate: Callable[[Sequence[CheckResult]], Awaitable[CheckResult | None]] | None = None
 
 
 async def perform(ctx: RunContext, step: CheckStep, answered: Callable[[RunContext, CheckStep], None]) -> Result:
@@ -109,7 +109,7 @@ async def _check_components(
     ctx: RunContext, step: CheckStep, settings: CheckSettings, answered: Callable[[RunContext, CheckStep], None]
 ) -> Result:
     needs = ctx.progress.needs.get(step.id, ())
-    await end_grown_rounds(ctx, step)
+    await reset_grown_round_timeouts(ctx, step)
     result = await run_checks(settings, ctx.access(step), step)
     if result.outcome == "failed" and ctx.progress.find_unfinished(needs):
         await ctx.progress.wait_for_success(needs)  # they can take minutes, and may fix the failure
@@ -224,13 +224,15 @@ async def _check_with_others(
     rounds.end.leave(step.id)
     await rounds.end.wait()
     line = rounds.proof(step.cluster, settings.plan.network_name)
-    if settings.judge is not None and rounds.first(step.cluster):
-        line = await settings.judge([*rounds.list_results(), *([line] if line else [])]) or line
+    if settings.evaluate is not None and rounds.first(step.cluster):
+        line = await settings.evaluate([*rounds.list_results(), *([line] if line else [])]) or line
     if line is not None:
         report(line)
 
 
-async def ask_elsewhere(reach: Reachability, near: ConnectedCluster, step: CheckStep, emit: Emitter) -> Result:
+async def check_unmanaged_cluster(
+    reach: Reachability, near: ConnectedCluster, step: CheckStep, emit: Emitter
+) -> Result:
     """Check the hostnames and services of another operator's cluster from this machine. Raises ApiError.
 
     Endpoints whose addresses only that operator can look up are skipped.

@@ -25,13 +25,13 @@ from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.operations.deploy.dns.addresses import find_gateway_step
 from bevel_tui.operations.deploy.probe import check_step
 from bevel_tui.operations.deploy.probe.check_step import STOPPED, choose_retry_time, summarize_results
-from bevel_tui.operations.deploy.probe.ledger_verdict import find_first_cause, judge_ledger
+from bevel_tui.operations.deploy.probe.ledger_health import check_ledger_health, find_first_cause
 from bevel_tui.operations.deploy.run.check_barriers import CheckProgress, CheckRounds
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.task_scheduler import Result
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running import stored_records
+from bevel_tui.plan.observed import stored_records
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.events import CheckDone, FindingRaised
@@ -224,7 +224,7 @@ async def _check_ledger(ctx: RunContext, step: CheckStep) -> CheckResult | None:
         return None
     results = [*ctx.checks.results.list_results(), total]
     retry = choose_retry_time(ctx.network)
-    line = await judge_ledger(ctx.proposal, ctx.clusters, results, retry, holds_lease=True)
+    line = await check_ledger_health(ctx.proposal, ctx.clusters, results, retry, holds_lease=True)
     if line.status == "failed":
         cause = await find_first_cause(ctx.proposal, ctx.clusters, results)
         if cause:

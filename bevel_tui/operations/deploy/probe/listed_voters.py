@@ -12,13 +12,13 @@ from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.observe import evaluate
-from bevel_tui.clusters.read_answers import Readers, begin_observation
+from bevel_tui.clusters.read_answers import Readers, start_observation
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.network.model import Network
 from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.network_facts import list_voters
-from bevel_tui.plan.running.ledger_members import LedgerMembers, find_ledger_lists
-from bevel_tui.plan.running.running import Running
+from bevel_tui.plan.observed.ledger_members import LedgerMembers, find_ledger_lists
+from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import ListedVoters
@@ -26,21 +26,21 @@ from bevel_tui.records.snapshot import ListedVoters
 
 def needs_listed_voters(health: Health) -> bool:
     """Return whether the voter lists could change the verdict and there is a node to query for them."""
-    return health.lacks_consensus and any(state.figures for state in health.nodes)
+    return health.is_consensus_down and any(state.figures for state in health.nodes)
 
 
 async def read_listed_voters(
-    network: Network, plan: Plan, past: PermanentFacts, clusters: Mapping[str, ConnectedCluster]
+    network: Network, plan: Plan, recorded_state: PermanentFacts, clusters: Mapping[str, ConnectedCluster]
 ) -> tuple[ListedVoters, ...]:
     """Return the value for `NetworkFacts.voters`, falling back to the records if the ledger does not respond in time."""
     from bevel_tui.operations.deploy.ledger_access import read_ledger_members
 
-    def find_voters(running: Running) -> tuple[ListedVoters, ...]:
-        return list_voters(network, replace(past, listed=find_ledger_lists(running, past, plan)))
+    def find_voters(running: ObservedState) -> tuple[ListedVoters, ...]:
+        return list_voters(network, replace(recorded_state, listed=find_ledger_lists(running, recorded_state, plan)))
 
     readers: Readers = {LedgerMembers: partial(read_ledger_members, clusters)}
     try:
         async with asyncio.timeout(network.probe.timeout):
-            return await evaluate(find_voters, begin_observation(network, clusters), clusters, readers)
+            return await evaluate(find_voters, start_observation(network, clusters), clusters, readers)
     except (BevelError, TimeoutError):
-        return list_voters(network, past)
+        return list_voters(network, recorded_state)

@@ -8,7 +8,7 @@ from dataclasses import replace
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.plan.decide.lost_volumes import list_transaction_endpoints
-from bevel_tui.plan.running.questions import NewestBlocks
+from bevel_tui.plan.observed.questions import NewestBlocks
 from bevel_tui.records.steps import CheckStep, Endpoint, ReleaseStep
 from bevel_tui.tasks import gather_all
 

@@ -17,7 +17,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.probe_pod import place_in, run_probe
 from bevel_tui.clusters.route_objects import Routes
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.dns.addresses import nodes_or_none
+from bevel_tui.operations.deploy.dns.addresses import read_node_addresses_if_allowed
 from bevel_tui.operations.deploy.probe import exposure
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.platforms.common.checks import BetweenNodes, Checks, ReachedNode
@@ -29,10 +29,10 @@ from bevel_tui.reachability.dns.private_zones import PROBE_LABEL, PodNames
 from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns_records import is_ip, normalize_address, records, zone_lines
 from bevel_tui.reachability.gateway_addresses import choose_addresses, is_private
-from bevel_tui.reachability.ledger_questions import Ask, NodeInterface, NodeQuestions, ProtocolProbe
-from bevel_tui.reachability.probe_pod import cluster_paths, services
+from bevel_tui.reachability.ledger_probes import Ask, NodeInterface, NodeQueries, ProtocolProbe
+from bevel_tui.reachability.probe_pod import cluster_paths, service_checks
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import HostQuestion
+from bevel_tui.reachability.probe_pod.script import HostProbe
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.reachability.protocols.tls import Trust
@@ -91,18 +91,18 @@ class _PodTest:
         self._health = checks.health
         self._probes = checks.pod_probes(network)
 
-    def list_questions(self) -> list[HostQuestion]:
+    def list_questions(self) -> list[HostProbe]:
         about_health = self._health.questions(self._own) if self._health else ()
-        return [*chain(*self.paths.values()), *about_health, *services.questions(self._own, self._probes)]
+        return [*chain(*self.paths.values()), *about_health, *service_checks.questions(self._own, self._probes)]
 
     def evaluate_own_nodes(self, report: PodReport) -> list[CheckResult]:
-        about_health = self._health.judge(report, self._own, self._other_nodes) if self._health else ()
-        return [*services.judge(report, self._own, self._probes), *about_health]
+        about_health = self._health.evaluate(report, self._own, self._other_nodes) if self._health else ()
+        return [*service_checks.evaluate(report, self._own, self._probes), *about_health]
 
     def may_heal(self, report: PodReport) -> bool:
         return (
             cluster_paths.may_heal(report, self.paths, self.earlier)
-            or services.may_heal(report, self._own, self._probes)
+            or service_checks.may_heal(report, self._own, self._probes)
             or (self._health is not None and self._health.may_heal(report, self._own, self._other_nodes))
         )
 
@@ -138,15 +138,15 @@ class LiveReachability:
         return self._resolvers[access.name]
 
     async def gate(
-        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], *, patience: float | None = None
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], *, wait_timeout: float | None = None
     ) -> AsyncGenerator[GateState]:
         """Yield the domain's DNS state repeatedly until it points to the gateway."""
-        from bevel_tui.reachability.dns.wait import PATIENCE, gate
+        from bevel_tui.reachability.dns.wait import TIMEOUT_SECONDS, gate
         from bevel_tui.reachability.dns.zone_changes import read_changes
 
         simulated = access.simulation is not None
         resolver = self._choose_resolver(access)
-        is_single_attempt = patience == 0
+        is_single_attempt = wait_timeout == 0
         pods = None
         self._is_deploying |= not is_single_attempt
         if not is_single_attempt and not read_address(step.domain):
@@ -161,7 +161,7 @@ class LiveReachability:
             # Simulated records appear in simulated time, so poll more often.
             first=0.2 if simulated else 1.0,
             longest=1.0 if simulated else 5.0,
-            patience=PATIENCE if patience is None else patience,
+            wait_timeout=TIMEOUT_SECONDS if wait_timeout is None else wait_timeout,
         )
         try:
             async for state in states:
@@ -266,7 +266,9 @@ class LiveReachability:
         await gather_or_stop(*(ask(endpoint, each) for endpoint in endpoints for each in choose_addresses(addresses)))
         return failures
 
-    async def makes_records(self, access: ConnectedCluster, step: DnsStep, gateway: AddressStep) -> CheckResult:
+    async def check_record_controller(
+        self, access: ConnectedCluster, step: DnsStep, gateway: AddressStep
+    ) -> CheckResult:
         """Check the external-dns controller that should create a domain's records. Raises ApiError."""
         return await self._check_external_dns(access, step.domain, gateway)
 
@@ -307,7 +309,7 @@ class LiveReachability:
         step: CheckStep,
         gateway: AddressStep | None,
         retry: float,
-        questions: NodeQuestions,
+        questions: NodeQueries,
         probes: Mapping[str, ProtocolProbe],
         ready: Ready | None = None,
         exposure_probes: Mapping[str, Ask] | None = None,
@@ -315,7 +317,7 @@ class LiveReachability:
         self._checked[step.cluster] = access
         addresses, ports, service = await _read_gateway(access, gateway)
         if any(endpoint.node_port for endpoint in step.endpoints):
-            addresses = await nodes_or_none(access.client)
+            addresses = await read_node_addresses_if_allowed(access.client)
         self._gateways.update(dict.fromkeys(addresses, step.cluster))
         uses_external_dns = self._network.dns_mode(self._network.cluster(step.cluster)) == "external-dns"
         if uses_external_dns and gateway is not None and addresses and step.domain:
@@ -461,7 +463,9 @@ class LiveReachability:
         if health is not None:
             for result in health.compare(rounds.reports.values(), rounds.endpoints, report.cluster, rounds.results):
                 yield result
-        for result in cluster_paths.judge(list(rounds.reports.values()), test.paths, test.earlier, only=report.cluster):
+        for result in cluster_paths.evaluate(
+            list(rounds.reports.values()), test.paths, test.earlier, only=report.cluster
+        ):
             yield result
 
     async def _repeat_probe(self, access: ConnectedCluster, test: _PodTest, retry: float) -> PodReport:
@@ -475,7 +479,7 @@ class LiveReachability:
             if is_repeated and self.report_retry is not None:
                 for result in (
                     *test.evaluate_own_nodes(report),
-                    *cluster_paths.judge([report], test.paths, test.earlier),
+                    *cluster_paths.evaluate([report], test.paths, test.earlier),
                 ):
                     self.report_retry(result, max(0.0, deadline - loop.time()))
             if is_last:
@@ -484,11 +488,9 @@ class LiveReachability:
 
     async def resolve_inside(self, access: ConnectedCluster, namespace: str, names: Sequence[str]) -> PodReport:
         """Resolve `names` from a pod in `namespace`."""
-        return await self._run_probe(access, [HostQuestion(name) for name in names], namespace)
+        return await self._run_probe(access, [HostProbe(name) for name in names], namespace)
 
-    async def _run_probe(
-        self, access: ConnectedCluster, questions: list[HostQuestion], namespace: str = ""
-    ) -> PodReport:
+    async def _run_probe(self, access: ConnectedCluster, questions: list[HostProbe], namespace: str = "") -> PodReport:
         place = place_in(self._network, access.name)
         if place is None or not self._network.probe.pods:
             reason = "none of your organizations is in this cluster" if self._network.probe.pods else _NO_PODS
@@ -497,7 +499,7 @@ class LiveReachability:
             problem = Problem("none of the network's hostnames can be resolved")
             return PodReport(access.name, namespace=place.namespace, problem=problem)
         place = replace(place, namespace=namespace or place.namespace)
-        return await run_probe(access, self._network, place, questions, patience=self._network.probe.timeout)
+        return await run_probe(access, self._network, place, questions, wait_timeout=self._network.probe.timeout)
 
     async def elsewhere(self, near: ConnectedCluster, step: CheckStep) -> AsyncIterator[CheckResult]:
         """Check another operator's cluster from this machine, reporting failures as warnings. Raises ApiError."""

@@ -24,9 +24,9 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.helm.driver import HelmDriver, HelmOperation, HelmOutcome
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.kube.guarded_client import may_identify_ledger
-from bevel_tui.clusters.state import inventory, received_bundles, recorded_state
+from bevel_tui.clusters.state import inventory, received_bundles, recorded_state_store
 from bevel_tui.clusters.stop_pause_retry import GRACE, Cancellation
-from bevel_tui.clusters.wait_until_gone import until_gone
+from bevel_tui.clusters.wait_until_gone import wait_until_deleted
 from bevel_tui.operations.deploy.dns.dns_cleanup import withdraw_records
 from bevel_tui.operations.deploy.install import aggregated_roles
 from bevel_tui.operations.deploy.install.api_outage import check_response, explain_api_error, retry_after_outage
@@ -36,14 +36,14 @@ from bevel_tui.operations.deploy.run.step_tools import describe_operation
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
 from bevel_tui.plan.decide.removals import (
     InstalledReleases,
-    find_applying_program,
+    find_managing_tool,
     is_removable,
     list_installed_releases,
     records_id,
 )
+from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer
+from bevel_tui.plan.observed.release_records import release_of
 from bevel_tui.plan.removal_order import cluster_of, step_object
-from bevel_tui.plan.running.release_records import release_of
-from bevel_tui.plan.running.running import Forbidden, NoAnswer
 from bevel_tui.plan.step_queries import locate_release, put_needs_first
 from bevel_tui.records.errors import Code
 from bevel_tui.records.events import Notice, ReleaseApplied, StepWaiting
@@ -58,9 +58,9 @@ from bevel_tui.tasks import gather_all
 _HOOK_TIMEOUT = 120
 _RETRY = "Run the same command again. It skips objects that have already been removed."
 #: Seconds to wait for the API server to delete a CustomResourceDefinition and its objects.
-DEFINITION_GONE = 120.0
+CRD_DELETION_TIMEOUT_SECONDS = 120.0
 #: Seconds to wait for a deleted claim to disappear. This is longer than its pod's grace period.
-CLAIM_GONE = 120.0
+CLAIM_DELETION_TIMEOUT_SECONDS = 120.0
 
 
 async def read_installed_releases(run: Run, steps: Sequence[Step]) -> InstalledReleases:
@@ -78,12 +78,12 @@ async def delete_records(
     """
     client = access.client
     if not permit.allows("delete", records_id(access.name)):
-        await recorded_state.keep_inventory(access, network, last_inventory)
+        await recorded_state_store.keep_inventory(access, network, last_inventory)
         await inventory.remove(client, network)
         return
     await inventory.remove(client, network)
     with permit.use(records_id(access.name), access.context, HOME):
-        await recorded_state.forget(client, network)
+        await recorded_state_store.forget(client, network)
         await received_bundles.forget(client, network)
         home = await client.get(ObjectRef("v1", "Namespace", HOME))
         other_records = await client.list("v1", "ConfigMap", HOME, labels=f"{MANAGED_BY}={US}")
@@ -136,7 +136,9 @@ class Removal:
         """
         access = self.run.clusters[cluster]
         with contextlib.suppress(ApiError):
-            is_gone = await self.cancel.unless_stopped(until_gone(access.client, claim), CLAIM_GONE)
+            is_gone = await self.cancel.unless_stopped(
+                wait_until_deleted(access.client, claim), CLAIM_DELETION_TIMEOUT_SECONDS
+            )
             if is_gone or self.cancel.stopping.is_set():
                 return
         text = (
@@ -185,7 +187,7 @@ class Removal:
         if records:
             await aggregated_roles.remove(access.client, step)
             failed = await self._uninstall_release(step, access, hooks=purge and self._needs_hooks(step, records))
-            failed = failed or await self._definitions_gone(step, access)
+            failed = failed or await self._wait_for_crd_deletion(step, access)
             if failed is not None:
                 return failed
             await _delete_replaced_config_maps(step, access)
@@ -195,7 +197,7 @@ class Removal:
         return Result("ok" if has_changed else "unchanged")
 
     async def _find_reason_to_retain(self, step: ReleaseStep, records: tuple[Record, ...]) -> Result | None:
-        applied = await self.run.evaluate(lambda now: find_applying_program(now, step, records))
+        applied = await self.run.evaluate(lambda now: find_managing_tool(now, step, records))
         if applied is not None:
             return Result("unchanged", f"retained: managed by {applied.program}", kept_by=applied.program)
         if records and not is_removable(self.run.proposal, step, records):
@@ -287,7 +289,7 @@ class Removal:
         # it.
         self._deleted_claims -= {(step.cluster, c) for _, c in self._deleted_claims if c.namespace == step.namespace}
         self._report_wait(step, ref)
-        if not await self.cancel.unless_stopped(until_gone(access.client, ref)):
+        if not await self.cancel.unless_stopped(wait_until_deleted(access.client, ref)):
             return Result("cancelled", "stopped while the namespace was being deleted")
         return Result("ok")
 
@@ -305,7 +307,7 @@ class Removal:
         waiting_for = tuple(f"{ref.kind} {ref.name} to be deleted" for ref in refs)
         self.run.emit(StepWaiting(step=step.id, cluster=step.cluster, waiting_for=waiting_for))
 
-    async def _definitions_gone(self, step: ReleaseStep, access: ConnectedCluster) -> Result | None:
+    async def _wait_for_crd_deletion(self, step: ReleaseStep, access: ConnectedCluster) -> Result | None:
         """Wait until the release's CustomResourceDefinitions are gone. Return None on success, or the step's result.
 
         The API server deletes all of their objects first, including any that a new deployment creates in the meantime.
@@ -314,13 +316,13 @@ class Removal:
         if not refs:
             return None
         self._report_wait(step, *refs)
-        if await self.cancel.unless_stopped(wait_for_definitions(access.client, refs), DEFINITION_GONE):
+        if await self.cancel.unless_stopped(wait_for_definitions(access.client, refs), CRD_DELETION_TIMEOUT_SECONDS):
             return None
         if self.cancel.stopping.is_set():
             return Result("cancelled", "stopped while CRDs were being deleted")
         names = ", ".join(ref.name for ref in await list_deleted_definitions(access.client, step))
         return Result.failed(
-            f"CustomResourceDefinition {names} is still being deleted after {DEFINITION_GONE:.0f} s.",
+            f"CustomResourceDefinition {names} is still being deleted after {CRD_DELETION_TIMEOUT_SECONDS:.0f} s.",
             "Check all namespaces for remaining objects of that kind (kubectl get), then run the same command again.",
         )
 

@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from bevel_tui.clusters.kube.client import ApiError
-from bevel_tui.clusters.state import inventory, recorded_state
+from bevel_tui.clusters.state import inventory, recorded_state_store
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records, read_installed_releases
 from bevel_tui.operations.deploy.run.outcome_exit_code import to_planned_step
@@ -48,7 +48,7 @@ async def roll_back(run: Run, ctx: RunContext, before: Mapping[str, Mapping[str,
         permit = await _issue_permit(run, renamed)
         await Removal(run, ctx.tools.driver, installed_releases, permit, cancel).carry_out(renamed, needs)
     if all(run.progress.results[step.id].outcome in {"ok", "unchanged"} for step in renamed):
-        kept = recorded_state.select_inventory(run.proposal.running.records.values())
+        kept = recorded_state_store.select_inventory(run.proposal.running.records.values())
         await gather_all(_restore_inventory(ctx, name, data, permit, kept) for name, data in before.items())
 
 
@@ -67,7 +67,7 @@ async def _issue_permit(run: Run, steps: tuple[Step, ...]) -> Permit:
     changes = await run.evaluate(
         lambda now: removals.list_for_rollback(replace(run.proposal, running=now), steps, inherited, founded)
     )
-    for text in loss_gate.describe_kept(loss_gate.judge(changes)):
+    for text in loss_gate.describe_kept(loss_gate.evaluate(changes)):
         run.warn(text)
     return loss_gate.issue_permit(changes)
 

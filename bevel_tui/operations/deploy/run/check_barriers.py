@@ -12,7 +12,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from bevel_tui.clusters.state import inventory
-from bevel_tui.reachability.ledger_check_verdict import Words, summarize_proof
+from bevel_tui.reachability.ledger_summary import Words, summarize_ledger_checks
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import CheckStep, Endpoint
@@ -90,7 +90,7 @@ class CheckRounds:
         """Return the ledger summary, or None if `cluster` is not the first cluster or no node was queried."""
         if not self.first(cluster):
             return None
-        return summarize_proof(self._ledger.values(), cluster, network, self._common)
+        return summarize_ledger_checks(self._ledger.values(), cluster, network, self._common)
 
     def forget(self, cluster: str) -> None:
         """Discard a cluster's results before its checks are rerun."""

@@ -6,14 +6,14 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.state import inventory, recorded_state
-from bevel_tui.network.history import Past
+from bevel_tui.clusters.state import inventory, recorded_state_store
+from bevel_tui.network.history import RecordedState
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removals import list_home_clusters, records_id
-from bevel_tui.plan.running import cluster_identities
-from bevel_tui.plan.running.fingerprints import Fingerprint
+from bevel_tui.plan.observed import cluster_identities
+from bevel_tui.plan.observed.fingerprints import Fingerprint
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject, MutableObject
 
@@ -22,7 +22,7 @@ from bevel_tui.records.objects import KubeObject, MutableObject
 class FoundingRecord:
     """The data that a run stores about the ledger: its permanent facts and each organization's key fingerprint."""
 
-    state: Past | None
+    state: RecordedState | None
     fingerprints: Mapping[str, Fingerprint] = field(default_factory=dict)
 
 
@@ -30,7 +30,9 @@ def make_founding_document(proposal: Proposal, record: FoundingRecord) -> Mutabl
     """Return the ConfigMap for a founding record, or None for a caller-supplied plan, which has no such record."""
     if record.state is None:
         return None
-    return recorded_state.document(record.state, proposal.running.network, record.fingerprints, _list_homes(proposal))
+    return recorded_state_store.document(
+        record.state, proposal.running.network, record.fingerprints, _list_homes(proposal)
+    )
 
 
 def _list_homes(proposal: Proposal) -> dict[str, cluster_identities.Home]:
@@ -54,7 +56,7 @@ def find_outdated_records(
     for cluster in proposal.running.clusters:
         new_inventory = _make_inventory(proposal, cluster, pending_mark)
         if proposal.removed and proposal.former_state is not None:
-            new_inventory["data"][recorded_state.LEAVING_KEY] = dump_record(proposal.former_state.applied)
+            new_inventory["data"][recorded_state_store.LEAVING_KEY] = dump_record(proposal.former_state.applied)
         for document in (new_inventory, founding) if founding else (new_inventory,):
             if not inventory.is_current(proposal.running.get(cluster, KubeObject(document).ref), document["data"]):
                 outdated.setdefault(cluster, []).append(document)
@@ -89,7 +91,7 @@ async def write_records(access: ConnectedCluster, records: list[MutableObject]) 
             if inventory.NETWORK_KEY in record["data"]:
                 await inventory.write(access.client, record)
             else:
-                await recorded_state.write_config_map(access.client, record)
+                await recorded_state_store.write_config_map(access.client, record)
 
 
 async def write_final_inventory(run: Run, access: ConnectedCluster) -> None:
@@ -99,6 +101,6 @@ async def write_final_inventory(run: Run, access: ConnectedCluster) -> None:
         if access.name not in list_home_clusters(run.proposal):
             await inventory.remove(access.client, name)
             with run.proposal.permit.use(records_id(access.name), access.context, HOME):
-                await recorded_state.forget(access.client, name)
+                await recorded_state_store.forget(access.client, name)
             return
         await inventory.write(access.client, _make_inventory(run.proposal, access.name))

@@ -15,7 +15,7 @@ from bevel_tui.records.steps import CheckStep, ReleaseStep, Step
 _CLIENT_FACING_ROLES = ("peer", "member", "node", "validator", "steward", "notary", "orderer")
 
 
-def judge_run(progress: Progress, *, interrupted: bool, expired: bool) -> tuple[RunOutcome, ExitCode]:
+def evaluate_run(progress: Progress, *, interrupted: bool, expired: bool) -> tuple[RunOutcome, ExitCode]:
     """Return a run's outcome and exit code. A stop request after the last step does not affect them."""
     bad = {step: result.outcome for step, result in progress.results.items() if not _is_successful(result)}
     if not bad and not progress.rolled_back:

@@ -28,11 +28,11 @@ class Reachability(Protocol):
     report_retry: ReportRetry | None
 
     def gate(
-        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], *, patience: float | None = None
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], *, wait_timeout: float | None = None
     ) -> AsyncGenerator[GateState]:
         """Yield the domain's DNS state until it resolves to the gateway. The last state yielded is ready.
 
-        `patience` is how long to wait, in seconds, for resolvers to drop cached responses. Pass 0 to query only once.
+        `wait_timeout` is how long to wait, in seconds, for resolvers to drop cached responses. Pass 0 to query only once.
         """
         ...
 
@@ -71,7 +71,9 @@ class Reachability(Protocol):
         """Probe the endpoints directly at `addresses`, bypassing DNS, and return the failures by endpoint ID."""
         ...
 
-    async def makes_records(self, access: ConnectedCluster, step: DnsStep, gateway: AddressStep) -> CheckResult:
+    async def check_record_controller(
+        self, access: ConnectedCluster, step: DnsStep, gateway: AddressStep
+    ) -> CheckResult:
         """Check the external-dns controller that should create a domain's records. Raises ApiError."""
         ...
 

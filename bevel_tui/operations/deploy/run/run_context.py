@@ -12,7 +12,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.node_stops import NodeStops
 from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.read_answers import Readers, begin_observation
+from bevel_tui.clusters.read_answers import Readers, start_observation
 from bevel_tui.clusters.state.lease import Lease
 from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl
 from bevel_tui.network.model import Network
@@ -83,7 +83,7 @@ class RunContext:
 
     async def evaluate(self, rule: Callable[[Proposal], T], readers: Readers | None = None) -> T:
         """Apply a pure rule to the proposal, using the current state of the clusters. Raises BevelError."""
-        now = replace(self.proposal, running=begin_observation(self.network, self.clusters), decisions=self.decisions)
+        now = replace(self.proposal, running=start_observation(self.network, self.clusters), decisions=self.decisions)
         return await apply_rule(rule, now, self.clusters, readers)
 
     def access(self, step: Step) -> ConnectedCluster:

@@ -17,7 +17,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.clusters.read_answers import begin_observation
+from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.clusters.shared_connections import end_observation
 from bevel_tui.clusters.state.lease import Lease
 from bevel_tui.clusters.stop_pause_retry import Cancellation, RunControl, TimeBudget
@@ -26,8 +26,8 @@ from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.operations.deploy.run.event_log import Emitter
 from bevel_tui.operations.deploy.run.outcome_exit_code import (
     duration_of,
+    evaluate_run,
     find_worst_step,
-    judge_run,
     list_endpoints,
     measure_critical_path,
     to_planned_step,
@@ -37,7 +37,7 @@ from bevel_tui.operations.deploy.run.step_tools import StepTools, open_tools
 from bevel_tui.operations.deploy.run.task_scheduler import ControlCallbacks, Result, Task
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.graph import Plan
-from bevel_tui.plan.running.running import Running
+from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.events import (
@@ -169,7 +169,7 @@ class Run:
         early.
         """
         plan = self.command.plan or self.command.planner(self.preset, None)
-        return Proposal(command=self.command, running=Running(self.preset.name), network=self.preset, plan=plan)
+        return Proposal(command=self.command, running=ObservedState(self.preset.name), network=self.preset, plan=plan)
 
     @property
     def network(self) -> Network:
@@ -188,9 +188,9 @@ class Run:
         if self._started:
             self.emit_notices(proposal.notices)
 
-    async def evaluate(self, rule: Callable[[Running], T]) -> T:
+    async def evaluate(self, rule: Callable[[ObservedState], T]) -> T:
         """Apply a pure rule to the current state of the clusters. Raises BevelError."""
-        return await evaluate(rule, begin_observation(self.network, self.clusters), self.clusters)
+        return await evaluate(rule, start_observation(self.network, self.clusters), self.clusters)
 
     def warn(self, text: str, *, cluster: str | None = None) -> None:
         """Emit a warning."""
@@ -313,7 +313,7 @@ class Run:
         return _Ending("timed-out", ExitCode.TIMEOUT, message, code=str(Code.TIMEOUT))
 
     def _summarize_steps(self, *, interrupted: bool) -> _Ending:
-        outcome, exit_code = judge_run(self.progress, interrupted=interrupted, expired=self.cancel.expired)
+        outcome, exit_code = evaluate_run(self.progress, interrupted=interrupted, expired=self.cancel.expired)
         step_id = find_worst_step(self.progress)
         if outcome != "ok" and step_id:
             result = self.progress.results[step_id]

@@ -60,7 +60,7 @@ def describe_operation(verb: Verb, step: ReleaseStep, access: ConnectedCluster) 
     )
 
 
-def has_doubtful_secrets(preset: Network) -> bool:
+def has_unset_or_special_secrets(preset: Network) -> bool:
     """Return whether any of the preset's secrets is unset or contains special characters.
 
     This is only a quick test. Whether such a secret is really a problem depends on the steps in the plan.

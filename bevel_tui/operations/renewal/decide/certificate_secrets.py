@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from bevel_tui.clusters.secret_certificates import take_certificates
 from bevel_tui.network.model import Network, Organization
 from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
-from bevel_tui.plan.running.organization_certificates import read_expiry
-from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
+from bevel_tui.plan.observed.organization_certificates import read_expiry
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.renewal.certificates import SelfSignedSecret, certificates_in
 from bevel_tui.platforms.common.renewal.renewal_records import (
@@ -22,7 +22,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
 )
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.protocols.certificates import read_pem
-from bevel_tui.reachability.protocols.tls import names_any_of
+from bevel_tui.reachability.protocols.tls import covers_any_host
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.renewal import Renewal, State
 from bevel_tui.records.snapshot import CertificateFacts
@@ -61,7 +61,7 @@ class CertificateSecret:
         return tuple(
             name
             for name in self.own.names
-            if server_certificate is not None and not names_any_of(server_certificate, (name,))
+            if server_certificate is not None and not covers_any_host(server_certificate, (name,))
         )
 
     @property
@@ -90,7 +90,7 @@ class CertificateSecret:
 
 
 def find_due_secrets(
-    network: Network, running: Running, wanted: RenewalScope
+    network: Network, running: ObservedState, wanted: RenewalScope
 ) -> tuple[list[CertificateSecret], list[Renewal]]:
     """Return the managed organizations' Secrets that are due for renewal, and reports for those that cannot be renewed."""
     certificates = platform(network.platform.type).certificates()

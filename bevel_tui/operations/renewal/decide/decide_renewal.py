@@ -9,8 +9,8 @@ from bevel_tui.network.model import Network
 from bevel_tui.operations.renewal.decide.certificate_secrets import CertificateSecret, find_due_secrets
 from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope, list_due_organizations
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running.organization_certificates import OrganizationCertificates, find_preparing_container
-from bevel_tui.plan.running.running import apply_to_each
+from bevel_tui.plan.observed.observed_state import apply_to_each
+from bevel_tui.plan.observed.organization_certificates import OrganizationCertificates, find_preparing_container
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import Step

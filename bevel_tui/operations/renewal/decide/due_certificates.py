@@ -7,15 +7,15 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 
 from bevel_tui.network.model import Network, Organization
-from bevel_tui.plan.running.organization_certificates import (
+from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
+from bevel_tui.plan.observed.organization_certificates import (
     CA_PERIOD,
     UNFINISHED,
     OrganizationCertificates,
     read_expiry,
     read_organization,
 )
-from bevel_tui.plan.running.running import Running, apply_to_each
-from bevel_tui.plan.running.user_states import find_record, find_users, list_unfinished
+from bevel_tui.plan.observed.user_states import find_record, find_users, list_unfinished
 from bevel_tui.platforms.common.renewal.renewal_records import (
     REVOKED,
     EnrolledIdentity,
@@ -50,7 +50,7 @@ class RenewalScope:
 
 
 def list_due_organizations(
-    network: Network, running: Running, wanted: RenewalScope
+    network: Network, running: ObservedState, wanted: RenewalScope
 ) -> tuple[OrganizationCertificates, ...]:
     """Return the managed organizations, each with the certificates that are due. Raises BevelError."""
     own = [organization for organization in network.organizations if organization.managed]
@@ -89,7 +89,7 @@ def _user_lookup_error(name: str, matches: list[str], known: list[str]) -> Bevel
 
 
 def _decide_organization(
-    network: Network, organization: Organization, running: Running, wanted: RenewalScope
+    network: Network, organization: Organization, running: ObservedState, wanted: RenewalScope
 ) -> OrganizationCertificates:
     org = read_organization(network, organization, running)
     if not org.known.all:
@@ -101,7 +101,7 @@ def _decide_organization(
     return org
 
 
-def _find_barred_users(org: OrganizationCertificates, running: Running) -> dict[str, str]:
+def _find_barred_users(org: OrganizationCertificates, running: ObservedState) -> dict[str, str]:
     """Return the users whose keys must not get a new certificate, mapped to the reason."""
     deploy = f"bevel-tui deploy {org.network.name}"
     reasons = {
@@ -137,12 +137,12 @@ def _decide_due_certificates(
     if _is_ca_due(org, wanted, now, has_due_identities=bool(expiring)):
         ca = parse_certificate(org.known.ca_before or org.known.ca)
         org.ca_due = is_self_signed(ca)
-        org.ca_left = "" if org.ca_due else describe_issuer(ca)
+        org.ca_skip_reason = "" if org.ca_due else describe_issuer(ca)
     due = []
     for identity in renewable if org.ca_due else expiring:
         if _is_locked_out(org, identity, now):
             left.append((identity, _EXPIRED))
-        elif org.ca_left and _is_limited_by_ca(org, identity, now):
+        elif org.ca_skip_reason and _is_limited_by_ca(org, identity, now):
             left.append((identity, _LIMITED_BY_CA))
         else:
             due.append(identity)

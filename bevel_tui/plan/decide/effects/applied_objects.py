@@ -24,12 +24,12 @@ from bevel_tui.plan.decide.steps.manual_changes import (
     read_manifest,
 )
 from bevel_tui.plan.decide.steps.secret_variables import add_stamp, has_old_secrets
+from bevel_tui.plan.observed.cluster_view import ObservedClusterView
+from bevel_tui.plan.observed.node_roles import list_consensus_sets
+from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer, ObservedState, apply_to_each, collect_each
+from bevel_tui.plan.observed.release_records import list_chart_files, unpacked
+from bevel_tui.plan.observed.step_questions import PresetSecrets, RenderedUpgrade
 from bevel_tui.plan.removal_order import cluster_of, step_object
-from bevel_tui.plan.running.node_roles import list_consensus_sets
-from bevel_tui.plan.running.release_records import list_chart_files, unpacked
-from bevel_tui.plan.running.running import Forbidden, NoAnswer, Running, apply_to_each, collect_each
-from bevel_tui.plan.running.running_cluster import RunningCluster
-from bevel_tui.plan.running.step_questions import GivenSecrets, RenderedUpgrade
 from bevel_tui.plan.step_queries import find_gateway, find_producer, list_rendered, select_releases
 from bevel_tui.platforms.common.volumes import get_size
 from bevel_tui.records.errors import BevelError
@@ -79,13 +79,13 @@ def _list_upgrade_changes(proposal: Proposal, step: ReleaseStep, decision: Decis
     ]
 
 
-def _read_installed_files(running: Running, step: ReleaseStep, decision: Decision) -> dict[str, bytes]:
+def _read_installed_files(running: ObservedState, step: ReleaseStep, decision: Decision) -> dict[str, bytes]:
     """Return the installed release's handoff files. Frozen files, such as a genesis, keep this content."""
     stored = decision.records[-1].stored
     if not step.files or stored is None:
         return {}
     try:
-        files = list_chart_files(JsonView(RunningCluster(running, step.cluster).unpack_object(stored, unpacked)))
+        files = list_chart_files(JsonView(ObservedClusterView(running, step.cluster).unpack_object(stored, unpacked)))
     except ValueError:
         return {}
     return {path: files[path] for path in step.files if path in files}
@@ -107,7 +107,7 @@ def _list_pending_files(proposal: Proposal, step: ReleaseStep) -> list[str]:
 def _compare_with_rendered(
     proposal: Proposal, step: ReleaseStep, decision: Decision, files: Mapping[str, bytes]
 ) -> list[ObjectChange]:
-    installed = read_manifest(RunningCluster(proposal.running, step.cluster), decision.records[-1])
+    installed = read_manifest(ObservedClusterView(proposal.running, step.cluster), decision.records[-1])
     rendered = _render_upgrade(proposal, step, decision, files)
     wanted = installed if rendered is None else [obj for obj in rendered if is_compared(obj)]
     # charts pick some API versions based on the cluster, so the installed version takes precedence
@@ -141,7 +141,7 @@ def _render_upgrade(
 
 
 def _compare_object(
-    running: Running,
+    running: ObservedState,
     step: ReleaseStep,
     decision: Decision,
     ref: ObjectRef,
@@ -166,7 +166,9 @@ def _compare_object(
     )
 
 
-def read_release_object(running: Running, step: ReleaseStep, ref: ObjectRef, installed: Object | None) -> ObjectChange:
+def read_release_object(
+    running: ObservedState, step: ReleaseStep, ref: ObjectRef, installed: Object | None
+) -> ObjectChange:
     """Return a change that deletes one of a release's objects, including its live state and any manual changes."""
     change = ObjectChange(step_id=step.id, cluster=step.cluster, ref=ref, installed=installed)
     try:
@@ -223,7 +225,7 @@ def _list_secret_changes(proposal: Proposal, step: Step, ref: ObjectRef) -> Iter
     if isinstance(step, HandoffStep) and live is not None:
         yield replace(change, after={}, is_certain=False)
     elif isinstance(step, SecretStep) and live is not None:
-        yield replace(change, after={"data": running.answer(GivenSecrets()).data(step)})
+        yield replace(change, after={"data": running.answer(PresetSecrets()).data(step)})
         reader = step.applied_by
     elif isinstance(step, PasswordsStep) and live is None:
         reader = step.applied_by
@@ -244,6 +246,6 @@ def _list_leader_resets(proposal: Proposal) -> list[ObjectChange]:
     )
 
 
-def _describe_pod_deletion(running: Running, step: ReleaseStep, workload: ObjectRef) -> ObjectChange:
+def _describe_pod_deletion(running: ObservedState, step: ReleaseStep, workload: ObjectRef) -> ObjectChange:
     change = read_release_object(running, step, workload, None)
     return replace(change, after=change.before, deletes_pods=True)

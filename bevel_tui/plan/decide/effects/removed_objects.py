@@ -12,12 +12,12 @@ from bevel_tui.plan.decide.effects.applied_objects import is_uninstalled, read_r
 from bevel_tui.plan.decide.effects.object_change import ObjectChange
 from bevel_tui.plan.decide.effects.object_effects import list_object_effects
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.removals import find_applying_program
+from bevel_tui.plan.decide.removals import find_managing_tool
 from bevel_tui.plan.decide.steps.manual_changes import locate_object, read_manifest
+from bevel_tui.plan.observed.cluster_view import ObservedClusterView
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, apply_to_each, collect_each, select_each
+from bevel_tui.plan.observed.release_records import unpacked
 from bevel_tui.plan.removal_order import cluster_of, is_kept_with_data, removal_order, step_object
-from bevel_tui.plan.running.release_records import unpacked
-from bevel_tui.plan.running.running import Forbidden, Running, apply_to_each, collect_each, select_each
-from bevel_tui.plan.running.running_cluster import RunningCluster
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.records.labels import FOR_CONTRACTS, is_ours
 from bevel_tui.records.objects import JsonView, KubeObject, Object
@@ -67,7 +67,7 @@ def _is_managed_externally(proposal: Proposal, step: ReleaseStep) -> bool:
     """Return whether another tool installed or manages the release, so that it is not removed."""
     records = proposal.running.revisions(step)
     is_foreign = bool(records) and step not in proposal.removed
-    return is_foreign or find_applying_program(proposal.running, step, records) is not None
+    return is_foreign or find_managing_tool(proposal.running, step, records) is not None
 
 
 def _describe_deletion(step: Step, ref: ObjectRef, *, is_data: bool) -> ObjectChange:
@@ -77,7 +77,7 @@ def _describe_deletion(step: Step, ref: ObjectRef, *, is_data: bool) -> ObjectCh
 def _list_release_changes(proposal: Proposal, step: ReleaseStep, *, purge: bool) -> list[ObjectChange]:
     running = proposal.running
     records = running.revisions(step)
-    manifest = read_manifest(RunningCluster(running, step.cluster), records[-1]) if records else ()
+    manifest = read_manifest(ObservedClusterView(running, step.cluster), records[-1]) if records else ()
 
     def read(installed: Object) -> ObjectChange:
         return read_release_object(running, step, locate_object(installed, str(step.namespace)), installed)
@@ -95,13 +95,13 @@ def _list_release_changes(proposal: Proposal, step: ReleaseStep, *, purge: bool)
     return changes
 
 
-def _list_hook_arguments(running: Running, step: ReleaseStep) -> set[str]:
+def _list_hook_arguments(running: ObservedState, step: ReleaseStep) -> set[str]:
     """Return the arguments of all commands in the release's delete hooks that delete Secrets."""
     records = running.revisions(step)
     if not records or records[-1].stored is None:
         return set()
     try:
-        release = JsonView(RunningCluster(running, step.cluster).unpack_object(records[-1].stored, unpacked))
+        release = JsonView(ObservedClusterView(running, step.cluster).unpack_object(records[-1].stored, unpacked))
     except ValueError:
         return set()
     hooks = [hook for hook in release.parts("hooks") if {"pre-delete", "post-delete"} & set(hook.texts("events"))]

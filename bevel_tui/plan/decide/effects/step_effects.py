@@ -16,11 +16,11 @@ from bevel_tui.plan.decide.effects.removed_objects import list_removed_changes
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.manual_changes import list_changes
-from bevel_tui.plan.running.node_roles import plan_stop_lanes
-from bevel_tui.plan.running.node_volumes import NodeVolume, list_volumes, plan_images, presume_mark
-from bevel_tui.plan.running.running import collect_each, pair_each
-from bevel_tui.plan.running.running_cluster import RunningCluster
-from bevel_tui.plan.running.volume_marks import Images
+from bevel_tui.plan.observed.cluster_view import ObservedClusterView
+from bevel_tui.plan.observed.node_roles import plan_stop_lanes
+from bevel_tui.plan.observed.node_volumes import NodeVolume, infer_volume_mark, list_volumes, plan_images
+from bevel_tui.plan.observed.observed_state import collect_each, pair_each
+from bevel_tui.plan.observed.volume_marks import Images
 from bevel_tui.plan.step_queries import find_gateway, list_rendered, select_releases
 from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import platform
@@ -31,13 +31,13 @@ from bevel_tui.records.snapshot import ChangedObject
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 
-def judge_step_effects(proposal: Proposal) -> Proposal:
+def add_step_effects(proposal: Proposal) -> Proposal:
     """Add the effects of the decided steps, any refusals, and a notice for each manual change that is kept."""
     manual_changes = _find_manual_changes(proposal)
     changes = collect_each(lambda rule: rule(proposal), (list_applied_changes, list_removed_changes))
     effects = list_step_effects(proposal, changes)
     notices = _describe_retained_changes(manual_changes, changes)
-    return replace(proposal, effects=(*proposal.effects, *effects)).add_notices(notices).judge(effects)
+    return replace(proposal, effects=(*proposal.effects, *effects)).add_notices(notices).evaluate(effects)
 
 
 def _find_manual_changes(proposal: Proposal) -> list[tuple[ReleaseStep, list[ChangedObject]]]:
@@ -49,7 +49,7 @@ def _find_manual_changes(proposal: Proposal) -> list[tuple[ReleaseStep, list[Cha
 
     def compare(step: ReleaseStep) -> list[ChangedObject]:
         newest = proposal.decisions[step.id].records[-1]
-        changes = list_changes(RunningCluster(proposal.running, step.cluster), str(step.namespace), newest)
+        changes = list_changes(ObservedClusterView(proposal.running, step.cluster), str(step.namespace), newest)
         return [change for change in changes if newest.status == "deployed" or change.by]
 
     steps = [step for step, decision in pair_releases(proposal.plan.steps, proposal.decisions) if decision.records]
@@ -76,14 +76,14 @@ def _describe_retained_changes(
 
 def list_step_effects(proposal: Proposal, changes: Sequence[ObjectChange]) -> list[Effect]:
     """Return the effects of the changes on nodes and other objects, including any ledger pauses that they cause."""
-    past = proposal.former_state
+    recorded_state = proposal.former_state
     nodes = _list_changed_nodes(proposal, changes)
     restarting = {node.step for node in nodes if node.action in ("restart", "may-restart")}
     node_workloads = {workload for node in nodes for workload in node.workloads}
     gateway_ids = {step.id for step in select_releases(proposal.plan.steps) if _is_gateway(proposal, step)}
     return [
         *list_node_effects(nodes, _list_lanes(proposal) if restarting else ()),
-        *list_pauses(past.deployed if past else proposal.network, restarting),
+        *list_pauses(recorded_state.deployed if recorded_state else proposal.network, restarting),
         *_list_timer_resets(proposal, nodes),
         *list_restart_effects((change for change in changes if change.place not in node_workloads), gateway_ids),
         *list_object_effects(changes),
@@ -93,8 +93,8 @@ def list_step_effects(proposal: Proposal, changes: Sequence[ObjectChange]) -> li
 
 def _list_changed_nodes(proposal: Proposal, changes: Sequence[ObjectChange]) -> list[NodeChange]:
     """Return the nodes whose releases are installed, changed or removed, plus any whose pods start or restart."""
-    past = proposal.former_state
-    roles = {**(find_roles(past.applied) if past else {}), **find_roles(proposal.network)}
+    recorded_state = proposal.former_state
+    roles = {**(find_roles(recorded_state.applied) if recorded_state else {}), **find_roles(proposal.network)}
     rebuilt_ids = {step.id.removeprefix(PREFIX) for step in proposal.removals.early}
     releases = (*list_changed_releases(proposal, proposal.decisions), *select_releases(proposal.removed))
     steps = [step for step in releases if _is_node(step, roles)]
@@ -191,7 +191,7 @@ def _collect_images(
 ) -> tuple[Images, Images, Images]:
     """Return three sets of images for a node's volumes: planned, known to have opened them, and possibly so."""
     images: Mapping[str, Images] = plan_images(step) if volumes and decision is not None else {}
-    marks = [volume.mark or presume_mark(volume, former_step) for volume in volumes]
+    marks = [volume.mark or infer_volume_mark(volume, former_step) for volume in volumes]
     planned = Images().union(*(images.get(volume.workload, ()) for volume in volumes))
     if decision is not None and decision.form is not None:
         # an adopted release keeps any image that the preset does not change

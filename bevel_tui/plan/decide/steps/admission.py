@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 
 from bevel_tui.plan.decide.obstacle import format_obstacle
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running.running import Question
+from bevel_tui.plan.observed.observed_state import Question
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
 from bevel_tui.records.problem import Problem
@@ -24,7 +24,7 @@ class AdmissionTrial(Question[Sequence[Problem]]):
     proposal: Proposal = field(compare=False, repr=False)
 
 
-def judge_obstacles(proposal: Proposal) -> Proposal:
+def check_admission(proposal: Proposal) -> Proposal:
     """Add the obstacles to the proposal. Definite obstacles reject it, and the others become warnings."""
     try:
         obstacles = proposal.running.answer(AdmissionTrial(proposal))

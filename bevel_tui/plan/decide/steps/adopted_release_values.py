@@ -16,10 +16,10 @@ from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.repair_table import TABLE, Repair, find_situation, hooks_of
 from bevel_tui.plan.decide.steps.gitops_releases import applied_by, running_tags
 from bevel_tui.plan.masked_json import is_secret_key
-from bevel_tui.plan.running.argocd_applications import application_release
-from bevel_tui.plan.running.release_records import KEPT
-from bevel_tui.plan.running.running_cluster import RunningCluster
-from bevel_tui.plan.running.running_values import FLUX, RevisionValues, merge_values, nest_value, running
+from bevel_tui.plan.observed.argocd_applications import application_release
+from bevel_tui.plan.observed.cluster_view import ObservedClusterView
+from bevel_tui.plan.observed.installed_values import FLUX, RevisionValues, merge_values, nest_value, running
+from bevel_tui.plan.observed.release_records import KEPT
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.chart_values import text, value
 from bevel_tui.platforms.common.release_steps import POD_PLACEMENT, expected_objects
@@ -37,7 +37,7 @@ _PLACEMENT = "global.placement"
 
 
 @dataclass(frozen=True, slots=True)
-class KeptReleaseDecision:
+class AdoptedReleaseDecision:
     """The decision for one adopted release. `step` contains the values that the release keeps.
 
     If `repair` is None, the release must not be changed, and `cause` explains why.
@@ -58,9 +58,13 @@ def keeps_values(step: ReleaseStep, records: tuple[Record, ...]) -> bool:
     return step.decided is not None and (not records or records[-1].digest in (None, KEPT))
 
 
-def decide_kept_release(
-    proposal: Proposal, observed: RunningCluster, step: ReleaseStep, records: tuple[Record, ...], chart_version: str
-) -> KeptReleaseDecision:
+def decide_adopted_release(
+    proposal: Proposal,
+    observed: ObservedClusterView,
+    step: ReleaseStep,
+    records: tuple[Record, ...],
+    chart_version: str,
+) -> AdoptedReleaseDecision:
     """Compare an adopted release with the values that the preset controls, and choose an action.
 
     Raise BevelError if the release's values cannot be read.
@@ -71,7 +75,7 @@ def decide_kept_release(
         if applied is not None:
             return _decide_without_records(observed, step, applied.program)
         repair = TABLE["absent", hooks_of(step.expects)]
-        return KeptReleaseDecision(_with_common_values(proposal, observed, step), repair, repair.cause)
+        return AdoptedReleaseDecision(_with_common_values(proposal, observed, step), repair, repair.cause)
     newest = records[-1]
     installed_here = newest.network == owner
     # if another tool's upgrade failed, the previous revision is still running
@@ -81,12 +85,12 @@ def decide_kept_release(
     state = find_situation(records, digest=KEPT, network=owner, now=proposal.running.time)
     if not installed_here and newest.status not in ("deployed", "failed"):
         cause = f"another tool has an unfinished operation on it ({newest.status})"
-        return KeptReleaseDecision(wanted_step, TABLE["unknown", "none"], cause)
+        return AdoptedReleaseDecision(wanted_step, TABLE["unknown", "none"], cause)
     if installed_here and newest.status != "deployed":
         repair = TABLE[state, hooks_of(wanted_step.expects)]
-        return KeptReleaseDecision(wanted_step, repair, repair.cause, installed_here)
+        return AdoptedReleaseDecision(wanted_step, repair, repair.cause, installed_here)
     action, cause = _compare_values(step, running_values, chart_version)
-    return KeptReleaseDecision(wanted_step, action, cause, installed_here and action is not None)
+    return AdoptedReleaseDecision(wanted_step, action, cause, installed_here and action is not None)
 
 
 def _compare_values(step: ReleaseStep, installed: RevisionValues, chart_version: str) -> tuple[Repair | None, str]:
@@ -128,16 +132,16 @@ def _refer_to_git(manager: str, changes: str) -> str:
     return f"{manager} manages it: change {changes} in the Git repository that {manager} syncs from"
 
 
-def _decide_without_records(observed: RunningCluster, step: ReleaseStep, manager: str) -> KeptReleaseDecision:
+def _decide_without_records(observed: ObservedClusterView, step: ReleaseStep, manager: str) -> AdoptedReleaseDecision:
     """Decide on a release that another tool applies without Helm, by comparing the image tags of its objects."""
     tags = running_tags(step, determined_paths(step), observed.get)
     changed_tags = {path: tag for path, tag in tags.items() if tag != text(step.values, path)}
     if not changed_tags:
-        return KeptReleaseDecision(step, TABLE["same", "none"], f"{manager} manages it")
+        return AdoptedReleaseDecision(step, TABLE["same", "none"], f"{manager} manages it")
     changes_text = ", ".join(f"{path} from {tag} to {text(step.values, path)}" for path, tag in changed_tags.items())
     if manager not in (FLUX, MANAGER):
-        return KeptReleaseDecision(step, None, f"{manager} installed it: change {changes_text} with that tool")
-    return KeptReleaseDecision(step, None, _refer_to_git(manager, changes_text))
+        return AdoptedReleaseDecision(step, None, f"{manager} installed it: change {changes_text} with that tool")
+    return AdoptedReleaseDecision(step, None, _refer_to_git(manager, changes_text))
 
 
 def determined_paths(step: ReleaseStep) -> tuple[str, ...]:
@@ -160,7 +164,7 @@ def with_values(step: ReleaseStep, installed: RevisionValues) -> ReleaseStep:
     return replace(form, expects=expected_objects(manifests(form)))
 
 
-def _with_common_values(proposal: Proposal, observed: RunningCluster, step: ReleaseStep) -> ReleaseStep:
+def _with_common_values(proposal: Proposal, observed: ObservedClusterView, step: ReleaseStep) -> ReleaseStep:
     """Return the step for a new release, with the shared values copied from other releases in its namespace."""
     installed_values = _read_sibling_values(proposal, observed, step)
     adoption = platform(proposal.network.platform.type).adoption()
@@ -172,7 +176,7 @@ def _with_common_values(proposal: Proposal, observed: RunningCluster, step: Rele
     return replace(step, values=values)
 
 
-def _read_sibling_values(proposal: Proposal, observed: RunningCluster, step: ReleaseStep) -> Mapping[str, object]:
+def _read_sibling_values(proposal: Proposal, observed: ObservedClusterView, step: ReleaseStep) -> Mapping[str, object]:
     """Return the values of a running release in the same namespace, preferably one with the same chart."""
     namespace = str(step.namespace)
     others = [s for s in select_releases(proposal.plan.steps) if (s.cluster, s.namespace) == (step.cluster, namespace)]
@@ -188,7 +192,9 @@ def _read_sibling_values(proposal: Proposal, observed: RunningCluster, step: Rel
     return _read_argocd_values(observed, step, {other.release for other in others})
 
 
-def _read_argocd_values(observed: RunningCluster, step: ReleaseStep, names: Collection[str]) -> Mapping[str, object]:
+def _read_argocd_values(
+    observed: ObservedClusterView, step: ReleaseStep, names: Collection[str]
+) -> Mapping[str, object]:
     applied = map(application_release, observed.applications())
     siblings = [
         release for release in applied if release and release.namespace == step.namespace and release.name in names
@@ -196,7 +202,7 @@ def _read_argocd_values(observed: RunningCluster, step: ReleaseStep, names: Coll
     return min(siblings, key=lambda release: release.chart != step.chart).given if siblings else {}
 
 
-def _read_running_values(observed: RunningCluster, step: ReleaseStep, record: Record) -> RevisionValues:
+def _read_running_values(observed: ObservedClusterView, step: ReleaseStep, record: Record) -> RevisionValues:
     try:
         return observed.unpack(step, record, running)
     except ValueError as error:

@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from bevel_tui.gateways import external_dns
 from bevel_tui.plan.decide.decision import pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running.running import Running
+from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.platforms.common.step_ids import external_dns_id
 from bevel_tui.reachability.dns.external_dns import find_controllers
 from bevel_tui.records.errors import BevelError, Code
@@ -46,7 +46,7 @@ def find(proposal: Proposal) -> list[MissingCredentials]:
     return missing
 
 
-def _check_secret(running: Running, step: ReleaseStep, name: str, key: str) -> list[MissingCredentials]:
+def _check_secret(running: ObservedState, step: ReleaseStep, name: str, key: str) -> list[MissingCredentials]:
     access = running.clusters[step.cluster]
     namespace = str(step.namespace)
     secret = running.view(step.cluster, ObjectRef("v1", "Secret", name, namespace))
@@ -66,7 +66,7 @@ def advise(missing: list[MissingCredentials]) -> str:
     return f"Write the credentials to a file named {missing[0].key}. Run this command, then deploy again: {commands}"
 
 
-def judge_credentials(proposal: Proposal) -> Proposal:
+def check_dns_credentials(proposal: Proposal) -> Proposal:
     """Reject the proposal if an external-dns instance cannot start because its credentials are missing."""
     missing = find(proposal)
     if not missing:

@@ -11,15 +11,15 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import partial
 
-from bevel_tui.gateways.running import RunningGateway, running_gateways
+from bevel_tui.gateways.detect_running import RunningGateway, running_gateways
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.decision import pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, Repair, find_situation, hooks_of
 from bevel_tui.plan.decide.steps.gitops_releases import WORKLOADS, program_of
-from bevel_tui.plan.running.release_records import release_of
-from bevel_tui.plan.running.running import Running, apply_to_each, find_named
-from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.observed.cluster_view import ObservedClusterView
+from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each, find_named
+from bevel_tui.plan.observed.release_records import release_of
 from bevel_tui.plan.step_queries import list_rendered, locate_release, select_releases
 from bevel_tui.platforms.common.step_ids import external_dns_id, gateway_ready_id
 from bevel_tui.records.effects import Effect
@@ -54,7 +54,7 @@ def choose_action(proposal: Proposal, step: ReleaseStep) -> Repair | None:
     if not records or records[-1].status == "uninstalled":
         return _choose_for_unrecorded(proposal, step)
     newest = records[-1]
-    inventory = RunningCluster(running, step.cluster).inventory(network)
+    inventory = ObservedClusterView(running, step.cluster).inventory(network)
     if newest.network is not None and (proposal.shared.used_by(step) or _has_gateway(inventory, step)):
         state = find_situation(records, digest=None, network=newest.network, now=running.time)
         inherited = TABLE[state, hooks_of(step.expects)]
@@ -105,7 +105,7 @@ def _are_all_definitions(objects: Sequence[KubeObject], step: ReleaseStep) -> bo
 def _describe_unrecorded_workload(proposal: Proposal, step: ReleaseStep, existing: Sequence[KubeObject]) -> str:
     if not any(obj.kind in WORKLOADS for obj in existing):
         return ""
-    observed = RunningCluster(proposal.running, step.cluster)
+    observed = ObservedClusterView(proposal.running, step.cluster)
     stored = observed.stored_elsewhere(str(step.namespace), step.release)
     program = _find_gitops_tool(existing)
     if stored is not None:
@@ -126,7 +126,7 @@ def _describe_conflicting_gateway(proposal: Proposal, step: ReleaseStep) -> str:
     return ""
 
 
-def defer_to_gitops(running: Running, step: ReleaseStep, repair: Repair) -> Repair:
+def defer_to_gitops(running: ObservedState, step: ReleaseStep, repair: Repair) -> Repair:
     """Adjust the action for one of bevel-tui's own releases if a GitOps tool has taken it over.
 
     In that case, only the GitOps tool may change the release. Raise BevelError if the cluster does not respond.
@@ -139,7 +139,7 @@ def defer_to_gitops(running: Running, step: ReleaseStep, repair: Repair) -> Repa
     return Repair("refuse", f"{program} manages it: make this change in the Git repository that {program} syncs from")
 
 
-def judge_replacements(proposal: Proposal) -> Proposal:
+def check_foreign_releases(proposal: Proposal) -> Proposal:
     """Add a refusal for each release that the plan would change but that belongs to another tool."""
     effects = []
     for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
@@ -148,15 +148,15 @@ def judge_replacements(proposal: Proposal) -> Proposal:
             permission = full_name(step) if decision.repair is not None and decision.repair.replaceable else ""
             subject = f"{full_name(step)}: {decision.cause}"
             effects.append(Effect(action="replace-release", subject=subject, steps=(step.id,), name=permission))
-    return proposal.judge(effects)
+    return proposal.evaluate(effects)
 
 
 # ---------------------------------------------------------------- existing objects
 
 
-def _find_existing_objects(running: Running, step: ReleaseStep) -> list[KubeObject]:
+def _find_existing_objects(running: ObservedState, step: ReleaseStep) -> list[KubeObject]:
     """Return the release's objects that already exist but were not created by bevel-tui, excluding hooks."""
-    observed = RunningCluster(running, step.cluster)
+    observed = ObservedClusterView(running, step.cluster)
     refs = list_rendered(step, with_hooks=False)
     if _get_if_allowed(observed, ObjectRef("v1", "Namespace", str(step.namespace))) is None:
         refs = [ref for ref in refs if ref.namespace != step.namespace]
@@ -164,14 +164,14 @@ def _find_existing_objects(running: Running, step: ReleaseStep) -> list[KubeObje
     return [obj for obj in objects if obj and not obj.is_being_deleted and not is_ours(obj)]
 
 
-def _get_if_allowed(observed: RunningCluster, ref: ObjectRef) -> Object | None:
+def _get_if_allowed(observed: ObservedClusterView, ref: ObjectRef) -> Object | None:
     is_listed = ref.namespace is None and ref.kind not in _READ_INDIVIDUALLY  # one list request covers all releases
     if is_listed and (all_objects := observed.everywhere(ref.api_version, ref.kind)):
         return find_named(all_objects, ref.name)
     try:
         return observed.get(ref)
     except BevelError as error:
-        if error.code is Code.ACCESS_DENIED:  # `judge_permissions` lists all missing permissions later
+        if error.code is Code.ACCESS_DENIED:  # `check_deploy_permissions` lists all missing permissions later
             return None
         raise
 
@@ -192,7 +192,7 @@ def _describe_creation(objects: Sequence[KubeObject]) -> str:
 
 def _find_running_gateways(proposal: Proposal, cluster: str) -> Sequence[RunningGateway]:
     """Return the running gateways of the network's type in a cluster, regardless of who installed them."""
-    observed = RunningCluster(proposal.running, cluster)
+    observed = ObservedClusterView(proposal.running, cluster)
     workloads = [*observed.everywhere("apps/v1", "Deployment"), *observed.everywhere("apps/v1", "DaemonSet")]
     return running_gateways(proposal.network.gateway.type, workloads, observed.everywhere("v1", "Service"))
 

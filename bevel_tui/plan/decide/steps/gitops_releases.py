@@ -7,11 +7,11 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.running.release_records import release_of
-from bevel_tui.plan.running.running import apply_to_each
-from bevel_tui.plan.running.running_values import FLUX, FLUX_NAME, merge_values, nest_value
+from bevel_tui.plan.observed.installed_values import FLUX, FLUX_NAME, merge_values, nest_value
+from bevel_tui.plan.observed.observed_state import apply_to_each
+from bevel_tui.plan.observed.release_records import release_of
 from bevel_tui.plan.step_queries import list_rendered
-from bevel_tui.records.argocd import MANAGER, TRACKING, application_of
+from bevel_tui.records.argocd import MANAGER, TRACKING, get_argocd_application
 from bevel_tui.records.objects import KubeObject, Object, Workload
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 from bevel_tui.records.text.shell import quoted
@@ -27,7 +27,7 @@ _MARKER_TAG = "bevel-tui-tag"
 
 
 @dataclass(frozen=True, slots=True)
-class ApplyingProgram:
+class ManagingTool:
     """The tool that manages a release.
 
     `source` is the Application or HelmRelease that defines the release, and is empty if unknown.
@@ -37,21 +37,21 @@ class ApplyingProgram:
     source: str = ""
 
 
-def program_of(obj: Object) -> ApplyingProgram | None:
+def program_of(obj: Object) -> ManagingTool | None:
     """Return the GitOps tool that manages an object, based on its labels and annotations.
 
     Return None for objects created with Helm, kubectl or other tools.
     """
     obj = KubeObject(obj)
     if TRACKING in obj.annotations:
-        return ApplyingProgram(MANAGER, application_of(obj))
+        return ManagingTool(MANAGER, get_argocd_application(obj))
     for label in (FLUX_NAME, _KUSTOMIZATION):
         if label in obj.labels:
-            return ApplyingProgram(FLUX, obj.labels[label])
+            return ManagingTool(FLUX, obj.labels[label])
     return None
 
 
-def applied_by(step: ReleaseStep, get: Get, *, recorded: bool) -> ApplyingProgram | None:
+def applied_by(step: ReleaseStep, get: Get, *, recorded: bool) -> ManagingTool | None:
     """Return the tool that manages a release, or None if it is a plain Helm release or none of its objects exist.
 
     `recorded` means that the Helm record is a Secret in the release's namespace. Without such a record, a workload that
@@ -65,17 +65,17 @@ def applied_by(step: ReleaseStep, get: Get, *, recorded: bool) -> ApplyingProgra
         if program is not None:
             return program
         if not recorded and (release_of(obj) is None or obj["kind"] in WORKLOADS):
-            unknown = unknown or ApplyingProgram("another tool")
+            unknown = unknown or ManagingTool("another tool")
     return unknown
 
 
-def staying_releases(found: Iterable[tuple[ReleaseStep, ApplyingProgram]], *, purge: bool) -> tuple[str, ...]:
+def describe_gitops_releases(found: Iterable[tuple[ReleaseStep, ManagingTool]], *, purge: bool) -> tuple[str, ...]:
     """Return a message for each tool whose releases bevel-tui does not remove, with instructions to remove them.
 
     The hooks in Bevel's charts delete the keys and genesis along with a release. Unless `purge` is set, the
     instructions therefore start with the settings that prevent this.
     """
-    by_program: dict[str, list[tuple[ReleaseStep, ApplyingProgram]]] = {}
+    by_program: dict[str, list[tuple[ReleaseStep, ManagingTool]]] = {}
     for step, applied in found:
         by_program.setdefault(applied.program, []).append((step, applied))
     sentences = []
@@ -89,7 +89,7 @@ def staying_releases(found: Iterable[tuple[ReleaseStep, ApplyingProgram]], *, pu
     return tuple(sentences)
 
 
-def _describe_removal_steps(program: str, releases: Sequence[tuple[ReleaseStep, ApplyingProgram]], purge: bool) -> str:
+def _describe_removal_steps(program: str, releases: Sequence[tuple[ReleaseStep, ManagingTool]], purge: bool) -> str:
     sources = sorted({applied.source for _, applied in releases} - {""})
     if program == FLUX:
         removal = f"their HelmReleases from the Git repository: {', '.join(sources)}"
@@ -108,18 +108,18 @@ def _describe_removal_steps(program: str, releases: Sequence[tuple[ReleaseStep, 
 def _describe_hook_switch(program: str, steps: Iterable[ReleaseStep]) -> str:
     if program == FLUX:
         return "set spec.uninstall.disableHooks to true in their HelmReleases"
-    paths = sorted({path for step in steps for path in deleting_values(step.values)})
+    paths = sorted({path for step in steps for path in list_delete_on_uninstall_paths(step.values)})
     return f"set {', '.join(paths)} to false in their values" if paths else "disable their pre-delete hooks"
 
 
-def deleting_values(values: Mapping[str, object], path: str = "") -> Iterator[str]:
+def list_delete_on_uninstall_paths(values: Mapping[str, object], path: str = "") -> Iterator[str]:
     """Yield the dotted paths of the values that make a chart delete keys, certificates or the genesis on uninstall."""
     for key, value in values.items():
         place = f"{path}{key}"
         if re.fullmatch(r"remove\w+OnDelete", str(key)):
             yield f"{place}.enabled" if isinstance(value, Mapping) else place
         elif isinstance(value, Mapping):
-            yield from deleting_values(value, f"{place}.")
+            yield from list_delete_on_uninstall_paths(value, f"{place}.")
 
 
 def running_tags(step: ReleaseStep, paths: Iterable[str], get: Get) -> dict[str, str]:

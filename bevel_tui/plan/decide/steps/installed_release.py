@@ -19,20 +19,25 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Literal
 
-from bevel_tui.plan.corrections import has_only_jobs, list_missing_corrections, take_back_corrections, takes_corrections
+from bevel_tui.plan.corrections import (
+    has_only_jobs,
+    list_missing_corrections,
+    revert_missing_corrections,
+    takes_corrections,
+)
 from bevel_tui.plan.decide.lost_keys import has_unfinished_jobs
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.release_digests import expected_digest, release_digest
-from bevel_tui.plan.object_values import put_object_values
-from bevel_tui.plan.running.release_records import list_chart_files, unpacked
-from bevel_tui.plan.running.running import Running
-from bevel_tui.plan.running.running_cluster import RunningCluster
-from bevel_tui.plan.running.step_questions import (
+from bevel_tui.plan.object_values import resolve_object_values
+from bevel_tui.plan.observed.cluster_view import ObservedClusterView
+from bevel_tui.plan.observed.observed_state import ObservedState
+from bevel_tui.plan.observed.release_records import list_chart_files, unpacked
+from bevel_tui.plan.observed.step_questions import (
     ChartFiles,
     ChartPin,
-    GivenSecrets,
     PatchedDigest,
     PinnedChart,
+    PresetSecrets,
     UncorrectedChart,
 )
 from bevel_tui.records.errors import BevelError
@@ -78,7 +83,7 @@ def compare_release(
     corrections = list_missing_corrections(step, record.revisions)
     if record is not records[-1]:
         return Comparison(step, located, corrections=corrections)
-    uncorrected = take_back_corrections(step, record.revisions)
+    uncorrected = revert_missing_corrections(step, record.revisions)
     if uncorrected is not step:
         located = running.answer(UncorrectedChart(step.id, uncorrected))
     # such a release is never upgraded after its Job has run, regardless of the plan
@@ -96,7 +101,7 @@ def compare_release(
 class _DeployedRelease:
     """A release's latest Helm record, together with its planned step, chart and ``follow`` handoff files."""
 
-    running: Running
+    running: ObservedState
     record: Record
     step: ReleaseStep
     located: LocatedChart
@@ -143,7 +148,7 @@ class _DeployedRelease:
         if release is None or release.text("chart", "metadata", "version") != pin.version:
             return None
         for form in (EarlierForm(step.values, step.patches), *step.earlier):
-            if _has_values(release.value("config"), running.answer(GivenSecrets()).fill(form.values)):
+            if _has_values(release.value("config"), running.answer(PresetSecrets()).fill(form.values)):
                 planned = running.answer(ChartFiles(step.id, tuple(form.patches), step))
                 if _select_templates(planned, pin) == _select_templates(list_chart_files(release), pin):
                     return form
@@ -157,8 +162,8 @@ class _DeployedRelease:
         if release is None:
             return "other"
         try:
-            secrets = running.answer(GivenSecrets())
-            planned = secrets.fill(put_object_values(step.values, partial(running.get, step.cluster)))
+            secrets = running.answer(PresetSecrets())
+            planned = secrets.fill(resolve_object_values(step.values, partial(running.get, step.cluster)))
         except BevelError:  # the step that creates the object has not run yet
             return "other"
         recorded = release.mapping("config")
@@ -173,7 +178,9 @@ class _DeployedRelease:
         The record includes the release's values, which must never be shown.
         """
         try:
-            release = JsonView(RunningCluster(self.running, self.step.cluster).unpack(self.step, self.record, unpacked))
+            release = JsonView(
+                ObservedClusterView(self.running, self.step.cluster).unpack(self.step, self.record, unpacked)
+            )
         except ValueError:
             return None
         return release if self.followed.items() <= list_chart_files(release).items() else None

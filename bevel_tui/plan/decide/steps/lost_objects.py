@@ -8,9 +8,9 @@ from dataclasses import dataclass
 
 from bevel_tui.plan.decide.decision import Decision, LostResults, pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running.mounted_objects import MountedObject, find_mounted, list_necessary_keys, read_secret_data
-from bevel_tui.plan.running.running import Running, pair_each, select_each
-from bevel_tui.plan.running.volume_marks import is_claim_of
+from bevel_tui.plan.observed.mounted_objects import MountedObject, find_mounted, list_necessary_keys, read_secret_data
+from bevel_tui.plan.observed.observed_state import ObservedState, pair_each, select_each
+from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.objects import KubeObject, Object, Workload
@@ -26,7 +26,7 @@ class DerivedObject:
     source: str
 
 
-def find_derived_objects(running: Running, platform_name: str, step: ReleaseStep) -> list[DerivedObject]:
+def find_derived_objects(running: ObservedState, platform_name: str, step: ReleaseStep) -> list[DerivedObject]:
     """Return a release's missing objects that the platform can derive from existing Secrets."""
     record = platform(platform_name)
     derive_secret = record.derived_secrets
@@ -50,7 +50,7 @@ def find_derived_objects(running: Running, platform_name: str, step: ReleaseStep
     return [derived for product in step.produces if (derived := derive(product.ref))]
 
 
-def find_deleted(running: Running, step: ReleaseStep) -> tuple[MountedObject, ...]:
+def find_deleted(running: ObservedState, step: ReleaseStep) -> tuple[MountedObject, ...]:
     """Return the deleted objects that a release's Jobs created and that are still mounted in running pods."""
     produced = [product for product in step.produces if list_necessary_keys(product)]
     deleted = select_each(lambda product: running.get(step.cluster, product.ref) is None, produced)
@@ -79,7 +79,7 @@ def _list_unchanged(proposal: Proposal, decisions: Mapping[str, Decision]) -> li
     return [step for step, decision in pair_releases(proposal.plan.steps, decisions) if decision.action == "none"]
 
 
-def _read_completion_times(running: Running, step: ReleaseStep) -> dict[str, str]:
+def _read_completion_times(running: ObservedState, step: ReleaseStep) -> dict[str, str]:
     """Return the completion time of each of a release's Jobs, by name."""
     names = {ref.name for ref in (*list_rendered(step, "Job"), *step.earlier_hooks)}
     jobs = map(Workload, running.list(step.cluster, "batch/v1", "Job", step.namespace))

@@ -15,9 +15,9 @@ from dataclasses import replace
 from functools import partial
 from operator import call
 
-from bevel_tui.plan.running.release_records import KEPT, decode, objects, release_of, unpacked
-from bevel_tui.plan.running.running import Forbidden, apply_to_each, collect_each
-from bevel_tui.plan.running.running_cluster import RunningCluster
+from bevel_tui.plan.observed.cluster_view import ObservedClusterView
+from bevel_tui.plan.observed.observed_state import Forbidden, apply_to_each, collect_each
+from bevel_tui.plan.observed.release_records import KEPT, decode, objects, release_of, unpacked
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.effects import Effect, locate_in_cluster, make_effect
@@ -48,7 +48,7 @@ _UNCOMPARED_KINDS = ("Job", "CustomResourceDefinition")
 _UNCOMPARED_DOCUMENT = re.compile(rf"^kind: ({'|'.join(_UNCOMPARED_KINDS)})$", re.MULTILINE)
 
 
-def list_changes(observed: RunningCluster, namespace: str, record: Record) -> tuple[ChangedObject, ...]:
+def list_changes(observed: ObservedClusterView, namespace: str, record: Record) -> tuple[ChangedObject, ...]:
     """Return the objects that differ from the given revision of their release.
 
     Objects that the user may not read are skipped. Raise NoAnswer if the cluster does not respond.
@@ -57,7 +57,7 @@ def list_changes(observed: RunningCluster, namespace: str, record: Record) -> tu
     return tuple(change for change in changes if change is not None)
 
 
-def read_manifest(observed: RunningCluster, record: Record) -> tuple[Object, ...]:
+def read_manifest(observed: ObservedClusterView, record: Record) -> tuple[Object, ...]:
     """Return the objects in a revision's manifest that are checked for changes, or none if its record is corrupt."""
     try:
         return observed.unpack_object(record.stored, _read_compared_objects) if record.stored else ()
@@ -65,7 +65,7 @@ def read_manifest(observed: RunningCluster, record: Record) -> tuple[Object, ...
         return ()
 
 
-def list_namespace_changes(observed: RunningCluster, namespace: str) -> tuple[ChangedObject, ...]:
+def list_namespace_changes(observed: ObservedClusterView, namespace: str) -> tuple[ChangedObject, ...]:
     """Return the manual changes to all deployed releases in a namespace, and any NetworkPolicies added later.
 
     Raise NoAnswer if the cluster does not respond.
@@ -85,7 +85,7 @@ def list_namespace_changes(observed: RunningCluster, namespace: str) -> tuple[Ch
 
 
 def _list_added_policies(
-    observed: RunningCluster, namespace: str, records: Sequence[Record]
+    observed: ObservedClusterView, namespace: str, records: Sequence[Record]
 ) -> tuple[ChangedObject, ...]:
     """Return the NetworkPolicies that were added manually after the releases were installed.
 
@@ -118,7 +118,7 @@ def is_compared(deployed: Object) -> bool:
 
 
 def _compare_with_live(
-    observed: RunningCluster, namespace: str, record: Record, deployed: Object
+    observed: ObservedClusterView, namespace: str, record: Record, deployed: Object
 ) -> ChangedObject | None:
     ref = locate_object(deployed, namespace)
     try:
@@ -149,7 +149,7 @@ def locate_object(deployed: Object, namespace: str) -> ObjectRef:
 
 
 def changed_workload(
-    observed: RunningCluster, step: ReleaseStep, records: Sequence[Record], *, adopted: bool = False
+    observed: ObservedClusterView, step: ReleaseStep, records: Sequence[Record], *, adopted: bool = False
 ) -> str:
     """Describe the first manual change that a deployment would repair, or return "" if there is none.
 
@@ -192,7 +192,7 @@ def describe_lost(cluster: str, change: ChangedObject, *, is_certain: bool = Tru
     ]
 
 
-def is_in_manifest(observed: RunningCluster, step: ReleaseStep, records: Sequence[Record], ref: ObjectRef) -> bool:
+def is_in_manifest(observed: ObservedClusterView, step: ReleaseStep, records: Sequence[Record], ref: ObjectRef) -> bool:
     """Return whether the installed revision contains an object. Assume that it does if the manifest is unreadable."""
     installed: Sequence[Object] = ()
     with contextlib.suppress(ValueError):

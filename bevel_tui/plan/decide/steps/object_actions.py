@@ -8,10 +8,10 @@ from dataclasses import replace
 
 from bevel_tui.plan.decide.decision import NOTHING, Decision, will_change
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.observed.gateway_service import find_gateway_service, find_missing_names
+from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
+from bevel_tui.plan.observed.step_questions import ImportedSource, PresetSecrets, ZoneChange
 from bevel_tui.plan.private_material_filter import extract, recode_data
-from bevel_tui.plan.running.gateway_service import find_gateway_service, find_missing_names
-from bevel_tui.plan.running.running import Running, pair_each
-from bevel_tui.plan.running.step_questions import GivenSecrets, ImportedSource, ZoneChange
 from bevel_tui.plan.step_queries import find_producer, get_gateway_of, list_private_keys, select_releases
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
@@ -37,7 +37,7 @@ _FAILURES = ("NamespaceDeletionDiscoveryFailure", "NamespaceDeletionGroupVersion
 _BUILTIN_FINALIZER = re.compile(r"^(?:kubernetes\.io/|[a-z]+\.kubernetes\.io/|foregroundDeletion|orphan)")
 
 
-def decide_object(running: Running, step: Step) -> Decision | None:
+def decide_object(running: ObservedState, step: Step) -> Decision | None:
     """Return the decision for a namespace or Secret step, or None for any other step."""
     if isinstance(step, NamespaceStep):
         namespace = running.view(step.cluster, ObjectRef("v1", "Namespace", str(step.namespace)))
@@ -101,11 +101,11 @@ def _list_handoffs_into(proposal: Proposal, release: ReleaseStep) -> list[Handof
     return [step for step in proposal.plan.steps if isinstance(step, HandoffStep) and step.target_step == release.id]
 
 
-def _compare_secret(running: Running, step: SecretStep | KeysStep, secret: KubeObject) -> Decision:
+def _compare_secret(running: ObservedState, step: SecretStep | KeysStep, secret: KubeObject) -> Decision:
     if isinstance(step, PasswordsStep):
         missing = [password.key for password in step.passwords if password.key not in secret.data]
         return Decision("update", f"it is missing {', '.join(missing)}", ready=False) if missing else NOTHING
-    if isinstance(step, KeysStep) or secret.data == running.answer(GivenSecrets()).data(step):
+    if isinstance(step, KeysStep) or secret.data == running.answer(PresetSecrets()).data(step):
         return NOTHING
     if not is_ours(secret):
         return Decision("none", "it exists with different content, and bevel-tui did not create it")
@@ -144,7 +144,7 @@ def defer_for_sources(
     return decision
 
 
-def _read_source(running: Running, step: HandoffStep) -> Object | None:
+def _read_source(running: ObservedState, step: HandoffStep) -> Object | None:
     """Return a handoff's current source object, either from its cluster or from an imported bundle."""
     if step.crossing == "import":
         return running.answer(ImportedSource(step.id, step))

@@ -1,6 +1,6 @@
 """Determine the permissions that a run needs for its own writes, Helm's writes and its watches.
 
-This module performs no I/O. The denied permissions come from the observed state, through the `MissingRights` query.
+This module performs no I/O. The denied permissions come from the observed state, through the `MissingPermissions` query.
 """
 
 from __future__ import annotations
@@ -13,15 +13,15 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.decision import Decision, will_change
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.removal_order import cluster_of, step_object
-from bevel_tui.plan.running.rights import (
-    MissingRights,
+from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each
+from bevel_tui.plan.observed.rbac import (
+    MissingPermissions,
     Permission,
     describe_needs,
     find_probe_namespace,
-    list_job_rights,
+    list_job_permissions,
 )
-from bevel_tui.plan.running.running import Running, apply_to_each
+from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import Notice
@@ -111,7 +111,7 @@ def _permissions_on(ref: ObjectRef, verbs: Iterable[str]) -> Iterator[Permission
     yield from (Permission(namespace, group, plural, verb) for verb in verbs)
 
 
-def judge_permissions(proposal: Proposal) -> Proposal:
+def check_deploy_permissions(proposal: Proposal) -> Proposal:
     """Reject the proposal if the user is missing permissions for its changes, and list all of them.
 
     Otherwise, add a notice for each cluster where the final checks cannot start a pod. The network works without those
@@ -141,8 +141,10 @@ def judge_permissions(proposal: Proposal) -> Proposal:
     return proposal.add_notices(_describe_skipped_checks(proposal, checked))
 
 
-def _find_denied(running: Running, needs: Mapping[str, Iterable[Permission]]) -> dict[str, tuple[Permission, ...]]:
-    questions = [MissingRights(cluster, frozenset(own_needs)) for cluster, own_needs in needs.items()]
+def _find_denied(
+    running: ObservedState, needs: Mapping[str, Iterable[Permission]]
+) -> dict[str, tuple[Permission, ...]]:
+    questions = [MissingPermissions(cluster, frozenset(own_needs)) for cluster, own_needs in needs.items()]
     return dict(zip(needs, apply_to_each(running.answer, questions), strict=True))
 
 
@@ -166,7 +168,7 @@ def _list_alternatives(network: Network, name: str, denied: Iterable[Permission]
 def _describe_skipped_checks(proposal: Proposal, clusters: Iterable[str]) -> list[Notice]:
     network = proposal.network
     places = {name: find_probe_namespace(network, name) for name in clusters if network.probe.pods}
-    needs = {name: list_job_rights(namespace) for name, namespace in places.items() if namespace is not None}
+    needs = {name: list_job_permissions(namespace) for name, namespace in places.items() if namespace is not None}
     return [
         Notice(
             cluster=cluster,

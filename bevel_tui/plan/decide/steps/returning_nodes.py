@@ -20,17 +20,17 @@ from typing import Literal
 
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide import lost_volumes
-from bevel_tui.plan.decide.decision import Decision, ForgetfulNodes, ReturningNodes, pair_releases
+from bevel_tui.plan.decide.decision import Decision, OrderersWithLostBlocks, ReturningNodes, pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.lost_objects import find_lost_results
-from bevel_tui.plan.running.node_roles import find_consensus_container, list_consensus_sets
-from bevel_tui.plan.running.running import Running, pair_each
-from bevel_tui.plan.running.step_questions import LastLogLines
+from bevel_tui.plan.observed.node_roles import find_consensus_container, list_consensus_sets
+from bevel_tui.plan.observed.observed_state import ObservedState, pair_each
+from bevel_tui.plan.observed.step_questions import LastLogLines
 from bevel_tui.plan.step_queries import list_founder_ids
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect
 from bevel_tui.records.events import Notice
-from bevel_tui.records.kubernetes.readiness import judge_readiness
+from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
 
 #: the state of an ordering node's blocks
@@ -49,8 +49,8 @@ def plan_returns(proposal: Proposal) -> Proposal:
     lost = find_lost_results(proposal, decisions)
     for step_id in lost.jobs:  # these steps must run
         decisions[step_id] = replace(decisions[step_id], ready=False)
-    forgetful, new_ledgers = find_forgetful_nodes(proposal, lost.emptied)
-    proposal = replace(proposal, decisions=decisions).judge(new_ledgers)
+    forgetful, new_ledgers = find_orderers_with_lost_blocks(proposal, lost.emptied)
+    proposal = replace(proposal, decisions=decisions).evaluate(new_ledgers)
     if forgetful is not None or lost.jobs:
         return replace(proposal, returning=ReturningNodes(forgetful=forgetful, lost=lost))
     return _order_validators(proposal)
@@ -112,9 +112,9 @@ def _will_install(decision: Decision) -> bool:
     return decision.repair is not None and decision.repair.verb == "install"
 
 
-def find_forgetful_nodes(
+def find_orderers_with_lost_blocks(
     proposal: Proposal, emptied: Container[tuple[str, ObjectRef]]
-) -> tuple[ForgetfulNodes | None, list[Effect]]:
+) -> tuple[OrderersWithLostBlocks | None, list[Effect]]:
     """Return the ordering nodes that have lost blocks and can safely rejoin, and a list of effects.
 
     If they would instead start a new ledger while other nodes have the old one, return None and the effect that
@@ -134,12 +134,14 @@ def find_forgetful_nodes(
         returning = (*returning, *nodes["uninstalled"])
     others = tuple(step for step in orderers if step not in returning)
     if returning and len(others) * 2 > len(orderers):
-        return ForgetfulNodes(returning, others, tuple(nodes["crashed"])), []
+        return OrderersWithLostBlocks(returning, others, tuple(nodes["crashed"])), []
     # the absent nodes and the nodes that are running without their blocks together form a majority
     return None, lost_volumes.list_lost_majority(proposal, absent, len(orderers)) if absent else []
 
 
-def _classify_blocks(running: Running, step: ReleaseStep, emptied: Container[tuple[str, ObjectRef]]) -> _BlockState:
+def _classify_blocks(
+    running: ObservedState, step: ReleaseStep, emptied: Container[tuple[str, ObjectRef]]
+) -> _BlockState:
     if not running.revisions(step) and not running.claims_of(step):
         return "absent"
     if any((step.cluster, ref) in emptied for ref in list_consensus_sets(step)):
@@ -149,7 +151,7 @@ def _classify_blocks(running: Running, step: ReleaseStep, emptied: Container[tup
     return "intact" if running.revisions(step) else "uninstalled"
 
 
-def _has_lost_blocks(running: Running, step: ReleaseStep) -> bool:
+def _has_lost_blocks(running: ObservedState, step: ReleaseStep) -> bool:
     """Return whether a node exited with the error that indicates lost blocks."""
     node = find_consensus_container(step.chart)
     pattern = lost_volumes.find_loss_pattern(step)
@@ -157,7 +159,7 @@ def _has_lost_blocks(running: Running, step: ReleaseStep) -> bool:
         return False
     for ref in list_consensus_sets(step):
         stateful_set = running.get(step.cluster, ref)
-        if stateful_set is None or judge_readiness("StatefulSet", stateful_set).state == "ready":
+        if stateful_set is None or evaluate_readiness("StatefulSet", stateful_set).state == "ready":
             continue
         lines = running.answer(LastLogLines(step.cluster, str(step.namespace), f"{ref.name}-0", node.container))
         if any(re.search(pattern, line) for line in lines):

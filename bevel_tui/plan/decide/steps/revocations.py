@@ -11,10 +11,10 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.running import user_states
-from bevel_tui.plan.running.organization_certificates import OrganizationCertificates, list_own_organizations
-from bevel_tui.plan.running.running import pair_each
-from bevel_tui.plan.running.user_states import RevocationRecord, is_published
+from bevel_tui.plan.observed import user_states
+from bevel_tui.plan.observed.observed_state import pair_each
+from bevel_tui.plan.observed.organization_certificates import OrganizationCertificates, list_own_organizations
+from bevel_tui.plan.observed.user_states import RevocationRecord, is_published
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.effects import CERTIFICATE, IDENTITY, USER, USER_STAYS, Effect, make_effect
 from bevel_tui.records.errors import BevelError, Code
@@ -76,7 +76,7 @@ def _list_effects(proposal: Proposal, org: OrganizationCertificates, record: Rev
         elif user not in unfinished:
             sentence += f". To revoke it, run: bevel-tui deploy {proposal.network.name} --allow-destructive {consent}"
             yield make_effect(USER_STAYS, f"{name}/{user}", sentence, "warning", consent)
-    identities, serials = list_strangers(proposal, org, record)
+    identities, serials = list_requested_revocations(proposal, org, record)
     user_states.refuse_own(org, identities, serials)
     if identities or serials:
         sentence = f"{name} revokes {', '.join([*map(ascii, identities), *(f'{serial:x}' for serial in serials)])}"
@@ -103,7 +103,7 @@ def select_subjects(consents: Iterable[str], kind: str, org: OrganizationCertifi
     return {consent.removeprefix(prefix) for consent in consents if consent.startswith(prefix)}
 
 
-def list_strangers(
+def list_requested_revocations(
     proposal: Proposal, org: OrganizationCertificates, record: RevocationRecord
 ) -> tuple[list[str], list[int]]:
     """Return the identities and serial numbers that the user asked to revoke and that are not revoked yet."""

@@ -15,7 +15,7 @@ from typing import Any
 
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.release_digests import LENGTH
-from bevel_tui.plan.running.step_questions import GivenSecrets
+from bevel_tui.plan.observed.step_questions import PresetSecrets
 from bevel_tui.platforms.common.pod_policy import extend_policy, read_policy
 from bevel_tui.records.labels import is_ours
 from bevel_tui.records.objects import JsonView, KubeObject, Object
@@ -41,7 +41,7 @@ def has_old_secrets(proposal: Proposal, step: ReleaseStep, installed: Record) ->
         return True
     for source in (other for other in proposal.plan.steps if isinstance(other, SecretStep) and other.id in step.needs):
         if source.name == step.env_secret.name and is_ours(secret):
-            secret = {**secret, "data": proposal.running.answer(GivenSecrets()).data(source)}
+            secret = {**secret, "data": proposal.running.answer(PresetSecrets()).data(source)}
     return stamp_secret(secret) != installed.env_stamp
 
 

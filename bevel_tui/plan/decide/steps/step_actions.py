@@ -8,11 +8,11 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from bevel_tui.plan.decide.decision import NOTHING, Decision
-from bevel_tui.plan.decide.lost_keys import has_failed_to_found
+from bevel_tui.plan.decide.lost_keys import is_failed_genesis
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.decide.repair_table import FOUND_AGAIN, TABLE, Situation, find_situation, hooks_of
+from bevel_tui.plan.decide.repair_table import RERUN_GENESIS, TABLE, Situation, find_situation, hooks_of
 from bevel_tui.plan.decide.steps import foreign_releases
-from bevel_tui.plan.decide.steps.adopted_release_values import decide_kept_release, keeps_values
+from bevel_tui.plan.decide.steps.adopted_release_values import decide_adopted_release, keeps_values
 from bevel_tui.plan.decide.steps.installed_release import Comparison, compare_release
 from bevel_tui.plan.decide.steps.manual_changes import changed_workload, is_in_manifest
 from bevel_tui.plan.decide.steps.object_actions import (
@@ -22,14 +22,14 @@ from bevel_tui.plan.decide.steps.object_actions import (
     read_followed_files,
 )
 from bevel_tui.plan.decide.steps.secret_variables import has_old_secrets
+from bevel_tui.plan.observed.cluster_view import ObservedClusterView
+from bevel_tui.plan.observed.observed_state import Question, pair_each
+from bevel_tui.plan.observed.release_records import KEPT
+from bevel_tui.plan.observed.step_questions import PresetSecrets
 from bevel_tui.plan.ownership import select_reachable
-from bevel_tui.plan.running.release_records import KEPT
-from bevel_tui.plan.running.running import Question, pair_each
-from bevel_tui.plan.running.running_cluster import RunningCluster
-from bevel_tui.plan.running.step_questions import GivenSecrets
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.kubernetes.readiness import has_readiness_rule, is_being_deleted, is_complete, judge_readiness
+from bevel_tui.records.kubernetes.readiness import evaluate_readiness, has_readiness_rule, is_being_deleted, is_complete
 from bevel_tui.records.located_chart import LocatedChart
 from bevel_tui.records.objects import Object
 from bevel_tui.records.release_revision import Record
@@ -69,7 +69,7 @@ def _decide_steps(proposal: Proposal, steps: Sequence[Step], earlier: Mapping[st
     running = proposal.running
     decisions = dict(earlier)
     charts = running.answer(PlannedCharts(proposal, tuple(select_releases(steps))))
-    running.answer(GivenSecrets())  # requested early to save the rules below an extra observation round
+    running.answer(PresetSecrets())  # requested early to save the rules below an extra observation round
 
     def decide_alone(step: Step) -> Decision | None:
         if isinstance(step, ReleaseStep):
@@ -87,7 +87,7 @@ def _decide_steps(proposal: Proposal, steps: Sequence[Step], earlier: Mapping[st
 
 
 def _decide_release(proposal: Proposal, step: ReleaseStep, located: LocatedChart) -> Decision:
-    cluster = RunningCluster(proposal.running, step.cluster)
+    cluster = ObservedClusterView(proposal.running, step.cluster)
     records = proposal.running.revisions(step)
     if keeps_values(step, records):
         return _decide_adopted_release(proposal, cluster, step, records, located)
@@ -95,8 +95,8 @@ def _decide_release(proposal: Proposal, step: ReleaseStep, located: LocatedChart
     if foreign_repair is not None:
         return Decision(foreign_repair.action, foreign_repair.cause, True, foreign_repair, records, located)
     if records and records[-1].status == "deployed":
-        if has_failed_to_found(proposal, step):
-            return Decision(FOUND_AGAIN.action, FOUND_AGAIN.cause, False, FOUND_AGAIN, records, located)
+        if is_failed_genesis(proposal, step):
+            return Decision(RERUN_GENESIS.action, RERUN_GENESIS.cause, False, RERUN_GENESIS, records, located)
         with contextlib.suppress(
             BevelError
         ):  # requested early so that the digests are not recomputed in every observation round
@@ -105,7 +105,11 @@ def _decide_release(proposal: Proposal, step: ReleaseStep, located: LocatedChart
 
 
 def _decide_own_release(
-    proposal: Proposal, cluster: RunningCluster, step: ReleaseStep, records: tuple[Record, ...], located: LocatedChart
+    proposal: Proposal,
+    cluster: ObservedClusterView,
+    step: ReleaseStep,
+    records: tuple[Record, ...],
+    located: LocatedChart,
 ) -> Decision:
     """Return the decision for a release that bevel-tui has installed or is about to install."""
     files = read_followed_files(proposal, step) if records else None
@@ -130,7 +134,7 @@ def _decide_own_release(
 
 
 def _examine_unchanged(
-    proposal: Proposal, cluster: RunningCluster, step: ReleaseStep, records: Sequence[Record], compared: Comparison
+    proposal: Proposal, cluster: ObservedClusterView, step: ReleaseStep, records: Sequence[Record], compared: Comparison
 ) -> tuple[Situation, str, bool]:
     """Check a release that has the planned digest.
 
@@ -156,10 +160,14 @@ def _announce_corrections(decision: Decision) -> Decision:
 
 
 def _decide_adopted_release(
-    proposal: Proposal, observed: RunningCluster, step: ReleaseStep, records: tuple[Record, ...], located: LocatedChart
+    proposal: Proposal,
+    observed: ObservedClusterView,
+    step: ReleaseStep,
+    records: tuple[Record, ...],
+    located: LocatedChart,
 ) -> Decision:
     """Return the decision for a release of an adopted organization, which another tool deployed."""
-    adopted_release = decide_kept_release(proposal, observed, step, records, located.version)
+    adopted_release = decide_adopted_release(proposal, observed, step, records, located.version)
     repair = adopted_release.repair
     cause = adopted_release.cause
     ready = not adopted_release.installed_here
@@ -175,7 +183,9 @@ def _decide_adopted_release(
     return Decision(repair.action, cause, ready, repair, records, located, KEPT, adopted_release.step)
 
 
-def inspect_objects(observed: RunningCluster, step: ReleaseStep, records: Sequence[Record] = ()) -> tuple[str, bool]:
+def inspect_objects(
+    observed: ObservedClusterView, step: ReleaseStep, records: Sequence[Record] = ()
+) -> tuple[str, bool]:
     """Check a release that Helm reports as deployed. Return a description of any damage, and whether it is ready.
 
     If `records` is given, a missing object does not count as damage unless the installed chart contains it, because an
@@ -196,7 +206,7 @@ def inspect_objects(observed: RunningCluster, step: ReleaseStep, records: Sequen
             return damage, False
         if has_readiness_rule(ref.kind) and ref not in step.later:
             awaited.append(ref)
-    return "", all_produced and all(judge_readiness(ref.kind, live[ref]).state == "ready" for ref in awaited)
+    return "", all_produced and all(evaluate_readiness(ref.kind, live[ref]).state == "ready" for ref in awaited)
 
 
 def _is_gone(obj: Object | None) -> bool:
@@ -206,4 +216,6 @@ def _is_gone(obj: Object | None) -> bool:
 def _describe_damage(ref: ObjectRef, obj: Object | None) -> str:
     if _is_gone(obj):
         return f"{ref.kind} {ref.name} is {'missing' if obj is None else 'being deleted'}"
-    return f"Job {ref.name} has failed" if ref.kind == "Job" and judge_readiness("Job", obj).state == "failed" else ""
+    return (
+        f"Job {ref.name} has failed" if ref.kind == "Job" and evaluate_readiness("Job", obj).state == "failed" else ""
+    )

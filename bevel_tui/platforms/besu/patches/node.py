@@ -22,10 +22,10 @@ from bevel_tui.platforms.ethereum.patch_names import (
     JAVA_BASE64,
     KEYS_ONCE,
     NO_BALANCE_CHECK,
-    PATIENT_LIVENESS,
     PEER_NAMES,
     PEER_RETRY,
     PEERS_VARIABLE,
+    RELAXED_LIVENESS,
     SAVED_POOL,
     SETTINGS_CHECKSUM,
     SHORT_ENODE,
@@ -213,8 +213,8 @@ def dial_own_nodes_directly(tree: Tree) -> Tree:
     return _replace_if_found(tree, _NODE, _START, indent(script, r"\g<1>") + r"\g<0>")
 
 
-@define_patch(PATIENT_LIVENESS, "besu-node")
-def tolerate_slow_answers(tree: Tree) -> Tree:
+@define_patch(RELAXED_LIVENESS, "besu-node")
+def relax_liveness_probe(tree: Tree) -> Tree:
     """Replace the chart's liveness probe, which times out after only one second.
     [besu-node/templates/node-statefulset.yaml]
     """
@@ -223,7 +223,7 @@ def tolerate_slow_answers(tree: Tree) -> Tree:
     )
 
 
-@define_patch(STARTUP_PROBE, "besu-node", after=(PATIENT_LIVENESS,))
+@define_patch(STARTUP_PROBE, "besu-node", after=(RELAXED_LIVENESS,))
 def add_startup_probe(tree: Tree) -> Tree:
     """Add a startup probe, so that the liveness probe does not kill a node that is still starting.
     [besu-node/templates/node-statefulset.yaml]

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from bevel_tui.platforms.besu import allowlist, containers, genesis, versions
 from bevel_tui.platforms.ethereum import patch_names
-from bevel_tui.platforms.ethereum.expected.expected_objects import PEERS_AT_ONCE
+from bevel_tui.platforms.ethereum.expected.expected_objects import CONCURRENT_PEER_UPDATES
 from bevel_tui.platforms.ethereum.patches.table import FOUNDER, HOLDS_TLS, INTERNAL, PLACEMENT, SHARED_ROWS
 from bevel_tui.records.patches import Row
 
@@ -27,7 +27,7 @@ GENESIS_ROWS: tuple[Row, ...] = (
 NODE_ROWS: tuple[Row, ...] = (
     (patch_names.DROP_WS_MAPPING, INTERNAL),
     (patch_names.STOP_SIGNAL,),
-    (PEERS_AT_ONCE,),
+    (CONCURRENT_PEER_UPDATES,),
     (patch_names.CERTIFICATE_NAMES, HOLDS_TLS),
     (patch_names.KEYS_ONCE,),
     (patch_names.PEER_RETRY,),

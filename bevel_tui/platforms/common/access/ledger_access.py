@@ -27,7 +27,7 @@ from typing import TYPE_CHECKING, Protocol
 from bevel_tui.records.problem import Problem, ProblemError
 
 if TYPE_CHECKING:
-    from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand
+    from bevel_tui.platforms.common.pod_commands import PodCommand, PodOutput
     from bevel_tui.reachability.protocols.streams import Target
     from bevel_tui.reachability.protocols.tls import Trust
     from bevel_tui.records.objects import Object
@@ -94,7 +94,7 @@ class LedgerAccess(Protocol):
         """Sleep between polls for new blocks, for nodes that cannot push them."""
         ...
 
-    async def run(self, command: PodCommand) -> PodAnswer:
+    async def run(self, command: PodCommand) -> PodOutput:
         """Run a command to completion and delete its pod. A rejection by the cluster does not raise an error."""
         ...
 

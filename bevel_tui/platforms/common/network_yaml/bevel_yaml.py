@@ -231,7 +231,7 @@ class ImportedPlatform:
 
 
 @dataclass(slots=True)
-class YamlReading:
+class YamlImport:
     """A network.yaml that is being converted to a Network."""
 
     source: YamlDocument
@@ -339,7 +339,7 @@ class YamlWriting:
 class BevelYaml:
     """The functions that read and write a platform's part of a network.yaml. All of them are pure."""
 
-    read: Callable[[YamlReading], ImportedPlatform]
+    read: Callable[[YamlImport], ImportedPlatform]
     """Reads the network's settings."""
     network: Callable[[YamlWriting], dict[str, object]]
     """Writes the version and the keys under `network`."""
@@ -351,9 +351,9 @@ class BevelYaml:
     """The registry for the charts' images if Bevel builds them, or None if they are upstream images."""
     canonical: Callable[[Network], PlatformSettings] = lambda network: network.platform
     """Returns the canonical form of the platform's settings."""
-    urls: Callable[[YamlReading], list[YamlValue]] = lambda reading: []
+    urls: Callable[[YamlImport], list[YamlValue]] = lambda reading: []
     """Returns the values that contain URLs of an organization's components."""
-    contradictions: Sequence[Callable[[YamlReading], Iterator[Note]]] = ()
+    contradictions: Sequence[Callable[[YamlImport], Iterator[Note]]] = ()
     """Cross-field checks that Bevel's schema does not cover."""
     ignored: Mapping[tuple[str, ...], str] = field(default_factory=dict)
     """Maps a path suffix (with * for list indexes) to the reason for ignoring the key."""
@@ -361,7 +361,7 @@ class BevelYaml:
     """Additional keys that appear only in this platform's files."""
 
 
-def doubt_note(node: YamlValue, message: str) -> Note:
+def inconsistency_note(node: YamlValue, message: str) -> Note:
     """Return a note about a value that contradicts another value."""
     return Note("doubt", format_path(node.path), message, (node.line,))
 

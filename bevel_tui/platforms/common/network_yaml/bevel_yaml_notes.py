@@ -48,12 +48,12 @@ class Note:
 
 _POSITION = re.compile(r"\[[0-9]+\]")
 #: maximum number of line numbers to show for one note
-MOST_LINES = 8
+MAX_LINE_NUMBERS = 8
 
 
 def _format_lines(lines: tuple[int, ...]) -> str:
-    line_numbers = ", ".join(map(str, lines[:MOST_LINES]))
-    more = f" and {len(lines) - MOST_LINES} more" if len(lines) > MOST_LINES else ""
+    line_numbers = ", ".join(map(str, lines[:MAX_LINE_NUMBERS]))
+    more = f" and {len(lines) - MAX_LINE_NUMBERS} more" if len(lines) > MAX_LINE_NUMBERS else ""
     return f"line{'s' if len(lines) > 1 else ''} {line_numbers}{more}"
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from bevel_tui.platforms.common.release_steps import POD_PLACEMENT
-from bevel_tui.records.chart_files import Tree, UnexpectedError, templates
+from bevel_tui.records.chart_files import PatchMismatchError, Tree, templates
 from bevel_tui.records.patches import define_patch
 
 _ACCOUNT = re.compile(r"^(?P<indent>[ ]+)serviceAccountName:.*$", re.MULTILINE)
@@ -40,8 +40,8 @@ def pod_placement(tree: Tree) -> Tree:
         if anchor is None:
             continue
         if re.search(r"^\s*(?:nodeSelector|tolerations):", text, re.MULTILINE):
-            raise UnexpectedError(f"{path} already has node selectors or tolerations")
+            raise PatchMismatchError(f"{path} already has node selectors or tolerations")
         patched[path] = anchor.sub(_add_placement, text).encode()
     if patched == tree:
-        raise UnexpectedError("its templates do not contain a pod spec")
+        raise PatchMismatchError("its templates do not contain a pod spec")
     return patched

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 
-from bevel_tui.records.chart_files import Tree, UnexpectedError, templates
+from bevel_tui.records.chart_files import PatchMismatchError, Tree, templates
 from bevel_tui.records.gateways.facts import AMBASSADOR_API
 from bevel_tui.records.patches import define_patch
 
@@ -40,5 +40,5 @@ def drop_chart_routes(tree: Tree) -> Tree:
         if re.search(r"^kind: Ingress|getambassador\.io/", text, re.MULTILINE):
             patched[path] = _FILTER.replace("NAME", f"bevel-tui.routes.{path}").replace("TEXT", text).encode()
     if patched == tree:
-        raise UnexpectedError("its templates do not contain a route")
+        raise PatchMismatchError("its templates do not contain a route")
     return patched

@@ -7,7 +7,7 @@ import re
 from bevel_tui.platforms.common.shared_charts import ACCOUNT_PULL_SECRET, EXISTING_STORAGE_CLASS
 from bevel_tui.platforms.common.vault_binding import EXISTING_BINDING
 from bevel_tui.platforms.common.volumes import CLUSTER_CLASS
-from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_in_templates, templates
+from bevel_tui.records.chart_files import PatchMismatchError, Tree, replace_in_templates, templates
 from bevel_tui.records.patches import define_patch
 
 _CLASS_NAME = re.compile(r"^( *)storageClassName:.*$", re.MULTILINE)
@@ -49,7 +49,7 @@ def existing_storage_class(tree: Tree) -> Tree:
     """
     class_paths = {path for path, text in templates(tree).items() if _CLASS.search(text)}
     if not class_paths:
-        raise UnexpectedError("its templates do not contain a StorageClass")
+        raise PatchMismatchError("its templates do not contain a StorageClass")
     return {path: content for path, content in tree.items() if path not in class_paths}
 
 
@@ -59,7 +59,7 @@ def use_cluster_class(tree: Tree) -> Tree:
     unset.
     """
     if not any(_CLASS_NAME.search(text) for text in templates(tree).values()):
-        raise UnexpectedError("its templates do not contain a volume claim")
+        raise PatchMismatchError("its templates do not contain a volume claim")
     patched = dict(tree)
     for path, text in templates(tree).items():
         if _CLASS.search(text):

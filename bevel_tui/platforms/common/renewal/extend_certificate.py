@@ -26,7 +26,7 @@ def lifetime(pem: bytes) -> timedelta:
     return old.not_valid_after_utc - old.not_valid_before_utc
 
 
-class LongerCertificate:
+class ExtendedCertificate:
     """A copy of the certificate `old` (PEM) that expires at `ends`, with the same key, names and extensions.
 
     It is self-signed unless `issuer` (PEM) is given. It is valid from `begins` or else from the same time as `old`,
@@ -97,7 +97,7 @@ class LongerCertificate:
         if self._names:
             added = [dns_name for dns_name in map(x509.DNSName, self._names) if dns_name not in alternative_names]
             builder = builder.add_extension(x509.SubjectAlternativeName([*alternative_names, *added]), critical=False)
-        return builder.sign(imitate_signing_key(self._issuer, signature), cast("hashes.SHA256", self._hash))
+        return builder.sign(make_stub_signing_key(self._issuer, signature), cast("hashes.SHA256", self._hash))
 
 
 def _with_common_name(name: x509.Name, common_name: str) -> x509.Name:
@@ -105,7 +105,7 @@ def _with_common_name(name: x509.Name, common_name: str) -> x509.Name:
     return x509.Name([*other_attributes, x509.NameAttribute(x509.NameOID.COMMON_NAME, common_name)])
 
 
-def imitate_signing_key(issuer: x509.Certificate, signature: bytes) -> CertificateIssuerPrivateKeyTypes:
+def make_stub_signing_key(issuer: x509.Certificate, signature: bytes) -> CertificateIssuerPrivateKeyTypes:
     """Return a stub private key that always produces the given signature."""
     public = issuer.public_key()
     if isinstance(public, ec.EllipticCurvePublicKey):

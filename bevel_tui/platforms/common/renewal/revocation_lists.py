@@ -16,7 +16,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.serialization import Encoding
 
-from bevel_tui.platforms.common.renewal.extend_certificate import imitate_signing_key
+from bevel_tui.platforms.common.renewal.extend_certificate import make_stub_signing_key
 
 
 class RevocationList:
@@ -45,7 +45,7 @@ class RevocationList:
         return revocations.public_bytes(Encoding.PEM)
 
     def _build(self, signature: bytes) -> x509.CertificateRevocationList:
-        return self._builder.sign(imitate_signing_key(self._issuer, signature), hashes.SHA256())
+        return self._builder.sign(make_stub_signing_key(self._issuer, signature), hashes.SHA256())
 
 
 def read_serials(lists: Iterable[str]) -> set[int]:

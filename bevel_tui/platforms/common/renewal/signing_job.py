@@ -9,14 +9,14 @@ import base64
 import binascii
 from collections.abc import Iterable, Sequence
 
-from bevel_tui.platforms.common.renewal.extend_certificate import LongerCertificate
+from bevel_tui.platforms.common.renewal.extend_certificate import ExtendedCertificate
 from bevel_tui.platforms.common.renewal.revocation_lists import RevocationList
 from bevel_tui.platforms.common.renewal.script_job import ScriptJob, mount_keys
 from bevel_tui.records.restricted_job import read_reports
 from bevel_tui.records.text.shell import read_script
 
 
-def build_job(secret: str, key: str, wanted: Sequence[LongerCertificate | RevocationList]) -> ScriptJob:
+def build_job(secret: str, key: str, wanted: Sequence[ExtendedCertificate | RevocationList]) -> ScriptJob:
     """Build the Job that signs with the private key stored under `key` in a Secret. No other entry is mounted."""
     arguments = [
         f"{number} {secret} {key} {unsigned.digest} {base64.b64encode(unsigned.to_sign).decode()}"

@@ -12,7 +12,7 @@ from bevel_tui.records.restricted_job import read_reports
 from bevel_tui.records.text.shell import read_script
 
 #: seconds to wait for the server to present the certificate
-PATIENCE = 180
+TIMEOUT_SECONDS = 180
 
 
 def build_job(server: str, fingerprint: str) -> ScriptJob:
@@ -23,8 +23,8 @@ def build_job(server: str, fingerprint: str) -> ScriptJob:
         role="shown-certificate",
         script=read_script(__file__, "wait_for_certificate_job.sh"),
         arguments=[server, fingerprint],
-        seconds=PATIENCE + 120,
-        environment={"PATIENCE": str(PATIENCE)},
+        seconds=TIMEOUT_SECONDS + 120,
+        environment={"PATIENCE": str(TIMEOUT_SECONDS)},
     )
 
 

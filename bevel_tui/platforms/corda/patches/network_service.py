@@ -12,8 +12,8 @@ from bevel_tui.platforms.corda.chart_parts import (
     PUBLIC_PATHS,
 )
 from bevel_tui.records.chart_files import (
+    PatchMismatchError,
     Tree,
-    UnexpectedError,
     replace_in,
     replace_in_templates,
     templates,
@@ -100,5 +100,5 @@ def hook_pull_secret(tree: Tree) -> Tree:
         if path.startswith("templates/hooks-") and not _PULL_SECRETS_LINE.search(text):
             patched[path] = _ACCOUNT.sub(_add_pull_secret, text).encode()
     if patched == tree:
-        raise UnexpectedError("found no hook that is missing a pull secret")
+        raise PatchMismatchError("found no hook that is missing a pull secret")
     return patched

@@ -18,7 +18,7 @@ from bevel_tui.platforms.corda.expected_node_objects import (
     STORE_KEYS_CONTAINER,
     TOKENLESS_LOGS,
 )
-from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_in_templates
+from bevel_tui.records.chart_files import PatchMismatchError, Tree, replace_in_templates
 from bevel_tui.records.patches import define_patch
 from bevel_tui.records.text.shell import read_script
 
@@ -131,14 +131,14 @@ def split_logs_container(tree: Tree) -> Tree:
     text = tree.get(_NODE, b"").decode()
     logs = _LOGS.search(text)
     if logs is None:
-        raise UnexpectedError(f"{_NODE} has no corda-logs container that stores the keys")
+        raise PatchMismatchError(f"{_NODE} has no corda-logs container that stores the keys")
     register = logs["register"]
     for old, new in (
         ("={{ .Values.nodeConf.dataSourcePassword }}", "=${NMS_PASSWORD}"),
         ("={{ .Values.nodeConf.networkMapURL }}", "={{ .Values.nodeConf.notary.adminURL }}"),
     ):
         if old not in register:
-            raise UnexpectedError(f"the notary registration script does not contain {old}")
+            raise PatchMismatchError(f"the notary registration script does not contain {old}")
         register = register.replace(old, new)
     if_registers = "        {{- if .Values.nodeConf.notary.adminURL }}\n"
     end = "        {{- end }}\n"
@@ -153,7 +153,7 @@ def split_logs_container(tree: Tree) -> Tree:
     )
     before, anchor, after = text[: logs.start()].partition("      - name: init-cordapps\n")
     if not anchor:
-        raise UnexpectedError(f"{_NODE} has no init-cordapps container")
+        raise PatchMismatchError(f"{_NODE} has no init-cordapps container")
     return {**tree, _NODE: f"{before}{store_keys}{anchor}{after}{containers}{text[logs.end() :]}".encode()}
 
 
@@ -182,7 +182,7 @@ def advertised_port(tree: Tree) -> Tree:
     text = tree.get("files/node.conf", b"").decode()
     changed_text, count = _ADVERTISED.subn(r"\1{{ .Values.global.proxy.p2p }}\2", text)
     if count != 1:
-        raise UnexpectedError(f"expected one advertised address in files/node.conf, found {count}")
+        raise PatchMismatchError(f"expected one advertised address in files/node.conf, found {count}")
     return {**tree, "files/node.conf": changed_text.encode()}
 
 
@@ -194,5 +194,5 @@ def unquote_passwords(tree: Tree) -> Tree:
     """
     text, count = re.subn(rb'(password: )"(\{\{ \S+\.password \}\})"', rb"\1\2", tree.get("files/node.conf", b""))
     if count != 2:
-        raise UnexpectedError(f"expected two quoted passwords in files/node.conf, found {count}")
+        raise PatchMismatchError(f"expected two quoted passwords in files/node.conf, found {count}")
     return {**tree, "files/node.conf": text}

@@ -20,7 +20,7 @@ from bevel_tui.platforms.ethereum.contracts import accounts
 from bevel_tui.platforms.ethereum.contracts.artifacts import normalize_name, read_artifact
 from bevel_tui.platforms.ethereum.contracts.decide_contract import (
     ContractProposal,
-    RunningContracts,
+    ObservedContracts,
     WantedContract,
     decide_contract,
 )
@@ -78,13 +78,13 @@ async def deploy(network: Network, access: ContractAccess, source: ContractSourc
         return await _execute(session, proposal, organization, source)
 
 
-async def _observe(session: NodeSession, wanted: WantedContract) -> RunningContracts:
+async def _observe(session: NodeSession, wanted: WantedContract) -> ObservedContracts:
     """Read the contract records, and check whether there is code at the requested and the recorded address."""
     records = await _read_current_records(session)
     addresses = {wanted.address, records[wanted.name].address if wanted.name in records else ""} - {""}
     with_code = frozenset([address for address in sorted(addresses) if await _has_code(session, address)])
     (newest,) = await session.request(("eth_blockNumber", []))
-    return RunningContracts(session.genesis, int(newest, 16), records, with_code)
+    return ObservedContracts(session.genesis, int(newest, 16), records, with_code)
 
 
 async def _execute(

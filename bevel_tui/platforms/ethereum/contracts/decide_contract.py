@@ -30,7 +30,7 @@ class WantedContract:
 
 
 @dataclass(frozen=True, slots=True)
-class RunningContracts:
+class ObservedContracts:
     """The observed state of the ledger and its contracts.
 
     `records` are this ledger's contract records, keyed by name. `with_code` contains the requested address and the
@@ -58,7 +58,7 @@ class ContractProposal:
     note: str = ""
 
 
-def decide_contract(wanted: WantedContract, running: RunningContracts) -> ContractProposal:
+def decide_contract(wanted: WantedContract, running: ObservedContracts) -> ContractProposal:
     """Decide whether to keep the recorded contract, name an existing one, or create a new one.
 
     A contract is kept if its code and arguments are unchanged. Raise BevelError if there is no code at the given

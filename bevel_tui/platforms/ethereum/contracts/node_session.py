@@ -12,7 +12,7 @@ from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 from bevel_tui.platforms.ethereum.ledger.abi import Abi
-from bevel_tui.platforms.ethereum.ledger.ledger_requests import Request, allow_long_answers, send_batch
+from bevel_tui.platforms.ethereum.ledger.ledger_requests import Request, send_batch, with_block_timeout
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.reachability.protocols.dialer import Dialer
@@ -64,7 +64,7 @@ async def open_session(
             except (KeyError, TypeError, ValueError):
                 problems.append(f"{listed_node.endpoint.release}: the node did not report its chain")
                 continue
-            yield NodeSession(network, access, allow_long_answers(node), *facts)
+            yield NodeSession(network, access, with_block_timeout(node), *facts)
             return
     raise BevelError(
         Code.LEDGER_UNREACHABLE, f"None of {organization.name}'s nodes responded.", details=tuple(problems)

@@ -27,8 +27,8 @@ from bevel_tui.records.objects import MutableObject, Object
 from bevel_tui.records.pod_behaviour import ChartFile
 
 #: a patch for the node charts, and the shell function that the patched hook calls to add the node to the peer list
-PEERS_AT_ONCE = "ethereum-peers-at-once"
-ENTER_PEERS = "enter_list_of_peers"
+CONCURRENT_PEER_UPDATES = "ethereum-peers-at-once"
+ADD_PEER_FUNCTION = "enter_list_of_peers"
 #: a patch for the node charts, and the Mapping timeout that it sets. Besu aborts a request after the same time, as does
 #: Envoy if the connection is idle
 ROUTE_TIMEOUT = "ethereum-route-timeout"
@@ -117,7 +117,7 @@ def genesis(
     script.
     """
     namespace = chart.namespace
-    objects = shared_charts.first_of_namespace(chart)
+    objects = shared_charts.build_namespace_objects(chart)
     if chart.on("settings.secondaryGenesis"):
         objects += [manifest_builders.config_map(name, namespace, content) for name, content in handed.items()]
     mounts = {volume["name"]: f"/{volume['name']}" for volume in volumes}

@@ -23,7 +23,7 @@ from bevel_tui.platforms.ethereum.ledger.ledger_entries import (
 from bevel_tui.platforms.ethereum.ledger.ledger_methods import KnownContracts
 from bevel_tui.platforms.ethereum.ledger.ledger_pod_reader import follow_in_pods
 from bevel_tui.platforms.ethereum.ledger.ledger_proposers import Proposers
-from bevel_tui.platforms.ethereum.ledger.ledger_requests import allow_long_answers, request_batch
+from bevel_tui.platforms.ethereum.ledger.ledger_requests import request_batch, with_block_timeout
 from bevel_tui.platforms.ethereum.names import name_node
 from bevel_tui.reachability.joined_streams import join_streams
 from bevel_tui.reachability.protocols.http_exchange import ResponseTooLongError
@@ -272,7 +272,7 @@ class ChainReader:
         with _parsing(node):
             hashes = [str(entry["hash"]) for entry in block["transactions"] if isinstance(entry, Mapping)]
             requests = [("eth_getTransactionReceipt", [name]) for name in hashes]
-            results = await request_batch(allow_long_answers(node), requests)
+            results = await request_batch(with_block_timeout(node), requests)
             receipts = {name: receipt for name, receipt in zip(hashes, results, strict=True) if receipt}
             await self._look_up(list_contract_addresses(block["transactions"], receipts.values()))
             return self.proposers.build_block(block, receipts, self._known)
@@ -309,7 +309,7 @@ async def _request_blocks(node: NodeAccess, method: str, keys: Sequence[str]) ->
 
     A block that is too large is fetched with only its transaction hashes.
     """
-    node = allow_long_answers(node)
+    node = with_block_timeout(node)
     try:
         return await request_batch(node, [(method, [key, True]) for key in keys], required=True)
     except ResponseTooLongError:

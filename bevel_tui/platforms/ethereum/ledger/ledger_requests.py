@@ -12,7 +12,7 @@ from dataclasses import replace
 from typing import Any
 
 from bevel_tui.platforms.common.access.ledger_access import NodeAccess
-from bevel_tui.reachability.protocols.http import http, must_be_served, quote_response
+from bevel_tui.reachability.protocols.http import http, quote_response, raise_for_gateway_error
 from bevel_tui.reachability.protocols.http_exchange import ResponseTooLongError
 from bevel_tui.reachability.protocols.streams import ProbeError
 from bevel_tui.records.objects import JsonView
@@ -27,11 +27,11 @@ BLOCK_SECONDS = 30.0
 Request = tuple[str, Sequence[object]]
 
 
-class BatchRefusedError(ProbeError):
+class BatchRejectedError(ProbeError):
     """Raised when a node rejects a whole batch with a single error [Besu: JsonRpcArrayExecutor.java]."""
 
 
-def allow_long_answers(node: NodeAccess) -> NodeAccess:
+def with_block_timeout(node: NodeAccess) -> NodeAccess:
     """Return a copy of `node` whose timeout is long enough to download full blocks."""
     if node.target is None:
         return node
@@ -49,7 +49,7 @@ async def request_batch(node: NodeAccess, requests: Sequence[Request], *, requir
     while batch := requests[len(results) : len(results) + size]:
         try:
             replies = await send_batch(node, batch)
-        except (ResponseTooLongError, BatchRefusedError):
+        except (ResponseTooLongError, BatchRejectedError):
             if len(batch) == 1:
                 raise
             size = len(batch) // 2
@@ -88,13 +88,13 @@ async def send_batch(node: NodeAccess, batch: Sequence[Request]) -> list[JsonVie
         body=json.dumps(calls).encode(),
         limit=LIMIT,
     )
-    must_be_served(response, node.target, phases)
+    raise_for_gateway_error(response, node.target, phases)
     if response.status == 401:
         raise ProbeError("answer", "the node requires a valid token (HTTP 401)")
     try:
         document = json.loads(response.body)
         if isinstance(document, dict) and "jsonrpc" in document and "error" in document:
-            raise BatchRefusedError("answer", f"{batch[0][0]} failed: {_describe_error(document)}")
+            raise BatchRejectedError("answer", f"{batch[0][0]} failed: {_describe_error(document)}")
         replies = {reply["id"]: reply for reply in document}
     except (ValueError, TypeError, KeyError, RecursionError):
         message = f"{node.endpoint.release} did not return a valid Ethereum JSON-RPC response"

@@ -7,8 +7,8 @@ from itertools import pairwise
 from textwrap import indent
 
 from bevel_tui.platforms.ethereum.expected.expected_objects import (
-    ENTER_PEERS,
-    PEERS_AT_ONCE,
+    ADD_PEER_FUNCTION,
+    CONCURRENT_PEER_UPDATES,
     ROUTE_TIMEOUT,
     ROUTE_TIMEOUT_MS,
 )
@@ -17,8 +17,8 @@ from bevel_tui.platforms.ethereum.patch_names import (
     STOP_SIGNAL,
 )
 from bevel_tui.records.chart_files import (
+    PatchMismatchError,
     Tree,
-    UnexpectedError,
     replace_in_templates,
     templates,
 )
@@ -76,7 +76,7 @@ def stop_signal(tree: Tree) -> Tree:
     )
 
 
-@define_patch(PEERS_AT_ONCE, "besu-node", "quorum-node")
+@define_patch(CONCURRENT_PEER_UPDATES, "besu-node", "quorum-node")
 def peers_at_once(tree: Tree) -> Tree:
     """Make it safe for several nodes' hooks to add themselves to the list of static peers concurrently.
 
@@ -92,9 +92,9 @@ def peers_at_once(tree: Tree) -> Tree:
     text = tree.get(path, b"").decode()
     matches = list(_OLD_ENTRY.finditer(text))
     if len(matches) != 1:
-        raise UnexpectedError(f"{path} changes the list of peers {len(matches)} times (expected once)")
+        raise PatchMismatchError(f"{path} changes the list of peers {len(matches)} times (expected once)")
     platform = "quorum" if matches[0][1] is None else "besu"
-    entry = (_NEW_ENTRY + _CALLS[platform]).replace("PLATFORM", platform).replace("ENTER", ENTER_PEERS)
+    entry = (_NEW_ENTRY + _CALLS[platform]).replace("PLATFORM", platform).replace("ENTER", ADD_PEER_FUNCTION)
     indented = indent(entry, matches[0][1] or matches[0][2] or "")
     return {**tree, path: f"{text[: matches[0].start()]}{indented}{text[matches[0].end() :]}".encode()}
 
@@ -126,11 +126,11 @@ def drop_ws_mapping(tree: Tree) -> Tree:
             ):
                 hits.append((path, start, end))
     if len(hits) != 1:
-        raise UnexpectedError(f"expected one WebSocket Mapping in its templates, found {len(hits)}")
+        raise PatchMismatchError(f"expected one WebSocket Mapping in its templates, found {len(hits)}")
     path, start, end = hits[0]
     text = tree[path].decode()
     if _ACTION.search(text[start:end]):
-        raise UnexpectedError(f"the Mapping in {path} is already conditional")
+        raise PatchMismatchError(f"the Mapping in {path} is already conditional")
     condition = '{{- if eq .Values.global.proxy.provider "ambassador" }}\n'
     part = text[start:end].rstrip("\n")
     return {**tree, path: f"{text[:start]}{condition}{part}\n{{{{- end }}}}\n{text[end:]}".encode()}

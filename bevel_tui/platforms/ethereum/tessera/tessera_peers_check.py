@@ -14,7 +14,7 @@ from functools import partial
 
 from bevel_tui.platforms.common.checks import health_address, with_health
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import NO_PROGRAM, HostQuestion
+from bevel_tui.reachability.probe_pod.script import NO_TOOL, HostProbe
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.text.shell import kubectl
@@ -50,9 +50,9 @@ class Manager:
         return [other for other in managers if not other.keys <= self.known | self.keys]
 
 
-def questions(endpoints: Sequence[Endpoint]) -> list[HostQuestion]:
+def questions(endpoints: Sequence[Endpoint]) -> list[HostProbe]:
     """Return the requests that the probe pod should send to the managers in its own cluster."""
-    return [HostQuestion(host, (("managers", port),)) for host, port in map(health_address, with_health(endpoints))]
+    return [HostProbe(host, (("managers", port),)) for host, port in map(health_address, with_health(endpoints))]
 
 
 def managers(report: PodReport, endpoints: Sequence[Endpoint]) -> list[Manager]:
@@ -67,7 +67,7 @@ def managers(report: PodReport, endpoints: Sequence[Endpoint]) -> list[Manager]:
     return responding_managers
 
 
-def judge(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
+def evaluate(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
     """Return a result for each manager that did not respond. The others are evaluated by `compare`."""
     responded = {manager.endpoint.id for manager in managers(report, endpoints)}
     return [
@@ -165,7 +165,7 @@ def _report_unresponsive_manager(report: PodReport, endpoint: Endpoint) -> Check
     make_result = partial(
         CheckResult, id=MANAGERS, cluster=endpoint.cluster, target=endpoint.url, vantage=report.cluster
     )
-    if report.probe_log is None or NO_PROGRAM in _read_responses(report, endpoint):
+    if report.probe_log is None or NO_TOOL in _read_responses(report, endpoint):
         reason = report.skipped if report.probe_log is None else "the probe image does not include curl"
         return make_result(status="skipped", summary=f"not checked: {reason}")
     name, _, namespace = str(endpoint.health).rpartition(":")[0].partition(".")

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import ssl
 
-from bevel_tui.reachability.protocols.http import http, must_be_served, quote_response
+from bevel_tui.reachability.protocols.http import http, quote_response, raise_for_gateway_error
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 
@@ -23,7 +23,7 @@ async def tessera(target: Target, trust: Trust | None, *, over_tls: bool) -> Pro
             evidence = (*target.route, "TLS alert: certificate required")
             return ProbeResult("the transaction manager responds to peers that present a certificate", evidence, phases)
         raise
-    must_be_served(response, target, phases)
+    raise_for_gateway_error(response, target, phases)
     if response.status != 200 or "up" not in response.text.lower():
         message = f"the response at /upcheck is not from Tessera: HTTP {response.status}"
         raise ProbeError("answer", message, evidence=quote_response(response, target), phases=phases)

@@ -27,6 +27,6 @@ def make_script(*, makes: bool, submits: bool, joins: bool, subject: str = "memb
     return "".join(read_script(__file__, f"{part}.sh") for part in parts)
 
 
-def read_keeping_script() -> str:
+def read_store_script() -> str:
     """Return the script that stores the update in a ConfigMap for the next organization."""
     return read_script(__file__, "keep.sh")

@@ -19,7 +19,7 @@ from bevel_tui.platforms.fabric.names import (
     find_msp_id,
     find_msp_owner,
     has_system_channel,
-    list_stated_ids,
+    list_custom_msp_ids,
     split_by_channel,
 )
 from bevel_tui.platforms.fabric.settings import Chaincode, Channel
@@ -100,7 +100,7 @@ async def invoke(network: Network, access: ContractAccess, call: ContractCall) -
             proposal, committed = await _send_test_transaction(network, gateway, channel.name)
     endorsed = committed.endorsed
     event_name, event_payload = endorsed.event
-    endorsers = sorted(find_msp_owner(list_stated_ids(network), msp) for msp in endorsed.endorsers)
+    endorsers = sorted(find_msp_owner(list_custom_msp_ids(network), msp) for msp in endorsed.endorsers)
     return replace(
         _make_result(access, proposal, organization, endorsed.result if call.contract else b""),
         transaction=committed.transaction,
@@ -188,7 +188,7 @@ def _make_proposal(network: Network, call: ContractCall, channel: Channel) -> Ch
         if name not in channel.participants:
             message = f"{printable(name)} cannot endorse, because it does not participate in channel {channel.name}."
             raise BevelError(Code.USAGE, message, remedy=f"Use one of: {', '.join(channel.participants)}.")
-    endorsers = [find_msp_id(list_stated_ids(network), name) for name in dict.fromkeys(call.endorsers)]
+    endorsers = [find_msp_id(list_custom_msp_ids(network), name) for name in dict.fromkeys(call.endorsers)]
     return ChaincodeProposal(channel.name, call.contract, (call.function, *call.arguments), call.transient, endorsers)
 
 

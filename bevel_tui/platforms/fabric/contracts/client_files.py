@@ -16,9 +16,9 @@ from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.fabric.contracts.gateway import (
     ADMINISTRATOR,
     PEER_PORT,
+    get_peer_pod_name,
     list_peers,
-    name_pod,
-    read_authority,
+    read_ca_certificate,
     read_signer,
 )
 from bevel_tui.platforms.fabric.names import chaincodes, channels, fabric_roles, has_system_channel
@@ -92,7 +92,7 @@ async def _read_settings(
         "key": f"{organization.name}-{user}.key",
         "channel": next(iter(own_channels), ""),
         "chaincodes": {name: names[0] for name, names in places.items() if names},
-        "tlsCa": await read_authority(access, peer),
+        "tlsCa": await read_ca_certificate(access, peer),
     }
 
 
@@ -105,7 +105,7 @@ def _describe_route(
         command = kubectl(cluster.context, namespace_of(network, organization), kubeconfig=cluster.kubeconfig)
         settings |= {
             "address": f"127.0.0.1:{PEER_PORT}",
-            "portForward": f"{command} port-forward {name_pod(peer)} {PEER_PORT}",
+            "portForward": f"{command} port-forward {get_peer_pod_name(peer)} {PEER_PORT}",
         }
     elif peer.target.dialer.routes:
         address, port = peer.target.dialer.route(peer.target.via, peer.target.port)

@@ -201,7 +201,7 @@ async def list_peers(network: Network, access: ContractAccess, organization: Org
     ]
 
 
-async def read_authority(access: ContractAccess, peer: NodeAccess) -> str:
+async def read_ca_certificate(access: ContractAccess, peer: NodeAccess) -> str:
     """Return the PEM certificate of the CA that issued a peer's TLS certificate.
 
     Raise BevelError if it cannot be read.
@@ -212,7 +212,7 @@ async def read_authority(access: ContractAccess, peer: NodeAccess) -> str:
     return certificate.decode(errors="replace")
 
 
-def name_pod(peer: NodeAccess) -> str:
+def get_peer_pod_name(peer: NodeAccess) -> str:
     """Return the name of a peer's pod."""
     return f"{whole_name('fabric-peernode', peer.endpoint.release)}-0"
 
@@ -236,12 +236,14 @@ async def open_gateway(
                 target = public_target
                 if target is None:
                     namespace = namespace_of(network, organization)
-                    forwarding = access.forward_port(endpoint.cluster, namespace, name_pod(peer), PEER_PORT)
+                    forwarding = access.forward_port(endpoint.cluster, namespace, get_peer_pod_name(peer), PEER_PORT)
                     port = await stack.enter_async_context(forwarding)
                     target = Target(endpoint.host, port, "127.0.0.1", Dialer(), network.probe.timeout)
-                connection = await stack.enter_async_context(connect_grpc(target, await read_authority(access, peer)))
+                connection = await stack.enter_async_context(
+                    connect_grpc(target, await read_ca_certificate(access, peer))
+                )
             except (ProbeError, LedgerUnreadable) as error:
-                address = endpoint.host if public_target else f"pod {name_pod(peer)}"
+                address = endpoint.host if public_target else f"pod {get_peer_pod_name(peer)}"
                 reasons.append(f"{address}: {error}")
                 continue
             yield PeerGateway(connection, signer, f"{organization.name}/{endpoint.release}", access)

@@ -13,7 +13,7 @@ from bevel_tui.platforms.fabric.definitions.collections import parse_collections
 from bevel_tui.platforms.fabric.definitions.sources import locate_source, read_source
 from bevel_tui.platforms.fabric.names import (
     chaincodes,
-    list_stated_ids,
+    list_custom_msp_ids,
 )
 from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView
@@ -100,7 +100,7 @@ def _read_request(network: Network, source: ContractSource, name: str) -> dict[s
     if source.collections is not None:
         try:
             fields["collections"] = parse_collections(
-                text_files.decode(text_files.read_bytes(source.collections, 1 << 20)), list_stated_ids(network)
+                text_files.decode(text_files.read_bytes(source.collections, 1 << 20)), list_custom_msp_ids(network)
             )
         except (OSError, ValueError, text_files.TooLargeError, text_files.NotTextError) as error:
             message = f"{source.collections} is not a valid collections file for this network: {error}."

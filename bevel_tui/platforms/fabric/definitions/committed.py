@@ -105,7 +105,7 @@ def plan_definitions(recorded: Definitions, network: Network) -> dict[str, Defin
     return definitions
 
 
-def presume_definitions(numbers: Definitions, applied: Network) -> dict[str, Definition]:
+def reconstruct_definitions(numbers: Definitions, applied: Network) -> dict[str, Definition]:
     """Reconstruct the definitions from an older record, which only has the sequence `numbers` and the applied preset."""
     definitions = dict(numbers)
     for place, chaincode in list_places(applied):

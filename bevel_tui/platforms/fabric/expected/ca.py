@@ -34,7 +34,7 @@ def ca(chart: FabricChart) -> list[MutableObject]:
     selector = build_selector(chart, name)
     claims = [chart.build_claim("ca-server-db-pvc")]
     objects = [
-        *shared_charts.first_of_namespace(chart),
+        *shared_charts.build_namespace_objects(chart),
         shared_charts.storage_class(chart),
         chart.build_cleanup("fabric-ca-server-cleanup", cleanup_labels, [remove]),
         chart.build_config_map("openssl-config-file", {"openssl.conf": "[req]\n"}),
@@ -99,7 +99,7 @@ def _build_key_container(chart: FabricChart) -> MutableObject:
 
 def _build_password_container(chart: FabricChart) -> MutableObject:
     return manifest_builders.container(
-        password_names.SETTING_CONTAINER,
+        password_names.SET_PASSWORDS_CONTAINER,
         CA_IMAGE,
         script=[f"sh {password_names.CA_SCRIPTS_PATH}/set_passwords.sh"],
         env={"CA_ADMIN": chart.text("server.adminUsername", "admin")},

@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.fabric import patch_names
-from bevel_tui.platforms.fabric.chart_facts import CRYPTO, INIT_ONCE_LINE, TOOLS_IMAGE, FabricChart, asking_peer
+from bevel_tui.platforms.fabric.chart_facts import CRYPTO, INIT_ONCE_LINE, TOOLS_IMAGE, FabricChart, prepend_peer_wait
 from bevel_tui.platforms.fabric.patched_scripts import SERVER_PROBE, read_approval_check, read_sequence_lines
 from bevel_tui.records.objects import MutableObject
 
@@ -56,7 +56,7 @@ def _make_job(
     tools = manifest_builders.container(
         container,
         chart.text("metadata.images.fabrictools"),
-        script=asking_peer(chart, script),
+        script=prepend_peer_wait(chart, script),
         env=environment,
         mounts={"certificates": CRYPTO, **(mounts or {})},
     )
@@ -154,7 +154,7 @@ def _make_definition_objects(
 
 def approve(chart: FabricChart) -> list[MutableObject]:
     name = f"{_job_name(chart, 'approvecc', chart.text('peer.name', 'peer0'))}-{chart.text('chaincode.sequence', '1')}"
-    approval_check = read_approval_check().splitlines() if patch_names.KEPT_APPROVAL in chart.patches else []
+    approval_check = read_approval_check().splitlines() if patch_names.SKIP_EXISTING_APPROVAL in chart.patches else []
     script = [*approval_check, "peer lifecycle chaincode approveformyorg"]
     return _make_definition_objects(chart, name, "approvechaincode", script, _definition_env(chart))
 

@@ -10,9 +10,9 @@ from bevel_tui.platforms.common.shared_names import full_name, whole_name
 from bevel_tui.platforms.fabric.chart_facts import (
     CRYPTO,
     FabricChart,
-    asking_peer,
     build_block_volume,
     orderer_ca_map,
+    prepend_peer_wait,
 )
 from bevel_tui.platforms.fabric.names import find_msp_id
 from bevel_tui.platforms.fabric.patch_names import EVERY_ORDERER, FOREIGN_ORDERERS, ONE_JOIN_JOB
@@ -66,7 +66,7 @@ def join(chart: FabricChart) -> list[MutableObject]:
     release = chart.release
     channel = chart.text("peer.channelName", "AllChannel").lower()
     grows = chart.on("peer.addPeerValue") or chart.on("peer.addnewOrgValue")
-    scripts = {"joinchannel": asking_peer(chart, JOIN)}
+    scripts = {"joinchannel": prepend_peer_wait(chart, JOIN)}
     if chart.text("peer.type", "anchor") == "anchor" and not grows:
         scripts["anchorpeer"] = ["peer channel fetch config", "peer channel update"]
     if ONE_JOIN_JOB in chart.patches:

@@ -9,7 +9,7 @@ from functools import partial
 
 from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
 from bevel_tui.platforms.common.shared_charts import VAULT_MGMT
-from bevel_tui.platforms.fabric.exposure.password_names import SETTING_CONTAINER
+from bevel_tui.platforms.fabric.exposure.password_names import SET_PASSWORDS_CONTAINER
 from bevel_tui.records.pod_behaviour import (
     ChartBehaviour,
     Consensus,
@@ -40,7 +40,7 @@ CERTS = (
 )
 
 #: an init container that waits for Secrets
-_wait = partial(init_container, patience=300.0)
+_wait = partial(init_container, wait_timeout=300.0)
 #: fabric-cli (alias peer), which provides a shell next to a peer
 CLI = (
     _wait(r"{release}-cli", r"certificates-init", 0.2, kind="Deployment", waits_for=("admin-msp", "admin-tls")),
@@ -55,7 +55,7 @@ BEHAVIOURS: dict[str, ChartBehaviour] = {
         VERSION,
         init_container(r"fabric-ca-server-{release}", COPY_CONTAINER, 0.05),
         init_container(r"fabric-ca-server-{release}", r"ca-certs-init", 0.5, "fabric-ca"),
-        init_container(r"fabric-ca-server-{release}", SETTING_CONTAINER, 0.05, "fabric-ca-passwords"),
+        init_container(r"fabric-ca-server-{release}", SET_PASSWORDS_CONTAINER, 0.05, "fabric-ca-passwords"),
         server_container(
             r"fabric-ca-server-{release}",
             r"ca",

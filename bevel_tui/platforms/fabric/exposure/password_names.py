@@ -21,7 +21,7 @@ COUCHDB_VARIABLE = "COUCHDB_PASSWORD"
 CONSOLE_VARIABLE = "DEFAULT_USER_PASSWORD_INITIAL"
 
 #: the CA's init container that runs ``set_passwords.sh``, and the path where it mounts `GENERATED`
-SETTING_CONTAINER = "set-passwords"
+SET_PASSWORDS_CONTAINER = "set-passwords"
 MOUNT_PATH = "/passwords"
 #: the ConfigMap with the scripts of the CA's pod, and its mount path
 CA_SCRIPTS = "fabric-ca-scripts"

@@ -85,7 +85,7 @@ def _list_variables(step: ReleaseStep, organization: Organization) -> Iterator[P
         return PasswordVariable(password_names.CA_ADMIN_VARIABLE, secret, CA_ADMIN, containers)
 
     if step.chart == "fabric-ca-server":
-        yield ca_admin(password_names.SETTING_CONTAINER, "ca")
+        yield ca_admin(password_names.SET_PASSWORDS_CONTAINER, "ca")
     if step.chart in ("fabric-orderernode", "fabric-peernode"):
         yield ca_admin(*_ENROLMENT)
         yield generated(password_names.ADMIN_VARIABLE, identity_key(f"Admin@{step.namespace}"), *_ENROLMENT)

@@ -16,8 +16,8 @@ from bevel_tui.platforms.fabric.health.relay import describe_relay
 from bevel_tui.platforms.fabric.health.transaction import prove
 from bevel_tui.platforms.fabric.names import chaincodes, channels, split_by_channel
 from bevel_tui.reachability.ledger_comparison import compare_nodes, describe_channels, is_synchronized
-from bevel_tui.reachability.ledger_questions import ProtocolProbe
-from bevel_tui.reachability.probe_pod.services import AnswerVerdict, PodProbe, unhealthy_component
+from bevel_tui.reachability.ledger_probes import ProtocolProbe
+from bevel_tui.reachability.probe_pod.service_checks import PodProbe, ResponseResult, unhealthy_component
 from bevel_tui.reachability.protocols.streams import ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
@@ -54,7 +54,7 @@ def _list_failed_components(response: str) -> list[str]:
     return [str(status)]
 
 
-def _evaluate_health(component: str, response: str) -> AnswerVerdict | None:
+def _evaluate_health(component: str, response: str) -> ResponseResult | None:
     return unhealthy_component(component, response, _list_failed_components(response))
 
 

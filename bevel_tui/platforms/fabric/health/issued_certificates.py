@@ -12,7 +12,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from bevel_tui.platforms.common.pod_commands import PodAnswer, PodCommand, PodRunner
+from bevel_tui.platforms.common.pod_commands import PodCommand, PodOutput, PodRunner
 from bevel_tui.platforms.common.renewal.renewal_records import IDENTITIES_KEY, REVOCATIONS, subject_values
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS
 from bevel_tui.platforms.fabric.exposure.password_names import CA_ADMIN, ca_admin_name, ca_admin_secret
@@ -45,7 +45,7 @@ async def check_certificates(network: Network, pods: PodRunner) -> list[CheckRes
     CA as its administrator.
     """
     return [
-        judge(network, organization, await pods.run(build_command(network, organization)))
+        evaluate(network, organization, await pods.run(build_command(network, organization)))
         for organization in network.organizations
         if organization.managed and organization.state == "new" and organization.cluster in pods.clusters
     ]
@@ -80,7 +80,7 @@ def build_command(network: Network, organization: Organization) -> PodCommand:
     )
 
 
-def judge(network: Network, organization: Organization, answer: PodAnswer) -> CheckResult:
+def evaluate(network: Network, organization: Organization, answer: PodOutput) -> CheckResult:
     """Turn the pod's output into a check result, which is a warning if the list is incomplete or has unknown entries."""
     reports: dict[str, list[str]] = defaultdict(list)
     for kind, details in read_reports(answer.lines):
@@ -100,7 +100,7 @@ def judge(network: Network, organization: Organization, answer: PodAnswer) -> Ch
     return result.model_copy(update=_describe_unknown_entries(network, organization, issued, reports))
 
 
-def _describe_incomplete_list(answer: PodAnswer, refusals: Sequence[str]) -> dict[str, object]:
+def _describe_incomplete_list(answer: PodOutput, refusals: Sequence[str]) -> dict[str, object]:
     reason = answer.refused or next(iter(refusals), "the list is incomplete")
     remedy = "Close the network again, or log in to the CA and run: fabric-ca-client certificate list"
     if answer.problem and answer.problem.remedy:

@@ -16,7 +16,7 @@ from dataclasses import replace
 
 from bevel_tui.platforms.common.node_metrics import Sample, count_outcomes, read_samples
 from bevel_tui.reachability.ledger_facts import UNNAMED, make_figures
-from bevel_tui.records.snapshot import LedgerFigures, RequestCounts, RequestStep
+from bevel_tui.records.snapshot import LedgerMetrics, RequestCounts, RequestStep
 
 _LENGTH = "ledger_blockchain_height"
 _PEERS = "gossip_membership_total_peers_known"
@@ -40,7 +40,7 @@ _EXPIRED = frozenset({"DeadlineExceeded", "Canceled"})
 _TRANSPORT_FAILURES = frozenset({"Unavailable", *_EXPIRED})
 
 
-def read_page(page: str, node: LedgerFigures = UNNAMED) -> list[LedgerFigures]:
+def read_page(page: str, node: LedgerMetrics = UNNAMED) -> list[LedgerMetrics]:
     """Parse a peer's or orderer's metrics page into one record per channel."""
     by_channel: dict[str, dict[str, int]] = {}
     for sample in read_samples(page, _LENGTH, _PEERS, _RELATION, *_RAFT):

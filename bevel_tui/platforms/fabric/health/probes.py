@@ -12,10 +12,10 @@ from dataclasses import replace
 from bevel_tui.platforms.fabric.health.node_figures import read_page
 from bevel_tui.reachability.ledger_facts import UNNAMED, write_channel_facts
 from bevel_tui.reachability.protocols.grpc import health
-from bevel_tui.reachability.protocols.http import as_json, http, must_be_served, quote_response
+from bevel_tui.reachability.protocols.http import as_json, http, quote_response, raise_for_gateway_error
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target, secured
 from bevel_tui.reachability.protocols.tls import Trust, context, wrong_certificate_error
-from bevel_tui.records.snapshot import LedgerFigures
+from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.records.steps import Endpoint
 
 
@@ -27,7 +27,7 @@ async def fabric_operations(target: Target, unused_parts: Collection[str] = (), 
     """
     phases: dict[str, float] = {}
     response = await http(target, None, False, phases, path="/healthz")
-    must_be_served(response, target, phases)
+    raise_for_gateway_error(response, target, phases)
     report = as_json(response)
     status = report.get("status")
     note = "/healthz: OK"
@@ -56,7 +56,7 @@ async def _read_channels(target: Target, pause: float) -> dict[str, str]:
     return {}
 
 
-async def _read_metrics(target: Target) -> list[LedgerFigures]:
+async def _read_metrics(target: Target) -> list[LedgerMetrics]:
     node = replace(UNNAMED, asked=time.time())
     return read_page((await http(target, None, False, {}, path="/metrics")).text, node)
 
@@ -72,7 +72,7 @@ async def probe_ca(endpoint: Endpoint, target: Target, trust: Trust | None) -> P
     """Probe /cainfo on a Fabric CA, verifying its TLS certificate."""
     phases: dict[str, float] = {}
     response = await http(target, trust, True, phases, path="/cainfo")
-    must_be_served(response, target, phases)
+    raise_for_gateway_error(response, target, phases)
     result = as_json(response).get("result")
     name = result.get("CAName") if isinstance(result, dict) else None
     if response.status != 200 or not isinstance(result, dict):

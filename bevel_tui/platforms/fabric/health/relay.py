@@ -17,7 +17,7 @@ from functools import partial
 
 from bevel_tui.platforms.common.node_metrics import ReadOutcome, Relay, RelayedRead
 from bevel_tui.platforms.common.quorums import LedgerNode
-from bevel_tui.platforms.fabric.names import channels, find_msp_id, has_system_channel, list_stated_ids
+from bevel_tui.platforms.fabric.names import channels, find_msp_id, has_system_channel, list_custom_msp_ids
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status, connect_grpc
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.network import Network
@@ -55,7 +55,7 @@ async def _send_reads(
 ) -> dict[RelayedRead, ReadOutcome]:
     from bevel_tui.platforms.fabric import gateway_messages as messages
 
-    ids = list_stated_ids(network)
+    ids = list_custom_msp_ids(network)
     signer = messages.Signer(find_msp_id(ids, node.organization), secret["signcerts"], secret["keystore"])
 
     def make_request(read: RelayedRead) -> bytes:
@@ -79,13 +79,13 @@ async def _send_reads(
     outcomes = {read: ReadOutcome("answers") for read in reads if read not in errors}
     for read, error in errors.items():
         refusal = next(iter(messages.read_refusals(error.details)), "")
-        outcome = _judge_error(read, error, refusal, is_own=read.organization == node.organization)
+        outcome = _classify_relay_error(read, error, refusal, is_own=read.organization == node.organization)
         if outcome:
             outcomes[read] = outcome
     return outcomes
 
 
-def _judge_error(read: RelayedRead, error: GrpcError, refusal: str, *, is_own: bool) -> ReadOutcome | None:
+def _classify_relay_error(read: RelayedRead, error: GrpcError, refusal: str, *, is_own: bool) -> ReadOutcome | None:
     """Convert the error from a relayed query into an outcome [internal/pkg/gateway/apiutils.go].
 
     Return None if the error says nothing about connectivity, for example if a policy forbids queries from peers.

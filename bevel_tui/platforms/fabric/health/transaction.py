@@ -20,12 +20,12 @@ from itertools import chain
 from bevel_tui.platforms.common.pod_commands import PodCommand, PodRunner, nothing_sent, report_pod_problem
 from bevel_tui.platforms.fabric.health.relay import GET_METADATA
 from bevel_tui.platforms.fabric.images import choose_tools_image
-from bevel_tui.platforms.fabric.names import chaincodes, channels, find_msp_id, list_stated_ids, split_by_channel
+from bevel_tui.platforms.fabric.names import chaincodes, channels, find_msp_id, list_custom_msp_ids, split_by_channel
 from bevel_tui.platforms.fabric.settings import Chaincode
 from bevel_tui.platforms.fabric.steps.chaincodes import Chaincodes
 from bevel_tui.platforms.fabric.steps.release_builder import msp_id
 from bevel_tui.protobuf import read_number
-from bevel_tui.reachability.ledger_questions import TRANSACTION
+from bevel_tui.reachability.ledger_probes import TRANSACTION
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.restricted_job import JobVolume, read_reports
@@ -65,7 +65,7 @@ async def prove(network: Network, pods: PodRunner) -> CheckResult:
     if problem:
         result = report_pod_problem(network, call.sender.cluster, problem)
     else:
-        result = judge(answer.lines, network, call)
+        result = evaluate(answer.lines, network, call)
     # Other operators' organizations may not be running or have joined yet, and an adopted channel may have its own
     # policies
     depends_on_others = any(o.name not in ours or o.state == "existing" for o in network.organizations)
@@ -104,7 +104,7 @@ def command(network: Network, call: CheckCall) -> PodCommand:
     if call.chaincode is None:
         # The other members' CA certificates are only copied here for a chaincode commit, so the pod gets them from the
         # channel
-        ids = list_stated_ids(network)
+        ids = list_custom_msp_ids(network)
         msp_ids = " ".join(f"{member.name}={find_msp_id(ids, member.name)}" for member in call.endorsers)
         callee = {"CHAINCODE": _LIFECYCLE, "CALL": lifecycle, "MSP_IDS": msp_ids}
         material = planned.material(sender, "peer0")
@@ -144,7 +144,7 @@ def _format_call_argument(arguments: Sequence[str]) -> str:
     return json.dumps({"Args": list(arguments)}).replace("$", "\\u0024")
 
 
-def judge(lines: Sequence[str], network: Network, call: CheckCall) -> CheckResult:
+def evaluate(lines: Sequence[str], network: Network, call: CheckCall) -> CheckResult:
     """Turn the output of the test transaction's pod into a check result."""
     sender = call.sender
     members = call.endorsers

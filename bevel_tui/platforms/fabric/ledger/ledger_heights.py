@@ -87,7 +87,7 @@ class Heights:
                 state.metrics_problem = "its metrics do not report the height of this channel"
             yield from _report(node, channel, state)
 
-    def read_silence(self, node: FabricNode, problem: str) -> Iterator[NodeHeight]:
+    def record_metrics_problem(self, node: FabricNode, problem: str) -> Iterator[NodeHeight]:
         """Record why a node's metrics cannot be read."""
         for channel in node.channels:
             state = self._find(node, channel)
@@ -103,7 +103,7 @@ class Heights:
         state.blocks_problem = ""
         yield from _report(node, channel, state)
 
-    def refuse_blocks(self, node: FabricNode, channel: str, problem: str) -> Iterator[NodeHeight]:
+    def record_blocks_problem(self, node: FabricNode, channel: str, problem: str) -> Iterator[NodeHeight]:
         """Record why a peer's blocks cannot be read."""
         state = self._find(node, channel)
         state.blocks_problem = problem
@@ -139,7 +139,7 @@ async def follow_node(
     while True:
         seen_blocks = heights.blocks
         metrics, problem = await _read_metrics(reached)
-        changes = heights.read_silence(node, problem) if problem else heights.read_metrics(node, metrics)
+        changes = heights.record_metrics_problem(node, problem) if problem else heights.read_metrics(node, metrics)
         for height in changes:
             yield height
         if not heights.follows:

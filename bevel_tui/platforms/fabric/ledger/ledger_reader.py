@@ -164,7 +164,7 @@ class _GroupReader:
             for peer in self._peers.values():
                 if peer.organization is reader:
                     for channel in self._group.channels:
-                        yield from self._heights.refuse_blocks(peer, channel, problem)
+                        yield from self._heights.record_blocks_problem(peer, channel, problem)
 
     def _make_command(self, reader: Organization) -> PodCommand:
         since = self._query.since
@@ -188,7 +188,7 @@ class _GroupReader:
         peer = self._peers[document["node"]]
         channel = document["channel"]
         if "problem" in document:
-            yield from self._heights.refuse_blocks(peer, channel, document["problem"])
+            yield from self._heights.record_blocks_problem(peer, channel, document["problem"])
         elif "height" in document:
             yield from self._heights.read_block(peer, channel, document["height"] - 1)
         elif (block := self._parts.add(document)) is not None:

@@ -8,8 +8,8 @@ from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     ADDRESSES,
     IMAGES,
     BevelYaml,
-    YamlReading,
-    doubt_note,
+    YamlImport,
+    inconsistency_note,
     walk_values,
 )
 from bevel_tui.platforms.common.network_yaml.bevel_yaml_notes import Note
@@ -49,7 +49,7 @@ def _normalize_settings(network: Network) -> PlatformSettings:
     )
 
 
-def _check_address_ports(reading: YamlReading) -> Iterator[Note]:
+def _check_address_ports(reading: YamlImport) -> Iterator[Note]:
     """Check that each address has a port, which must be 443 behind haproxy (rule 2)."""
     for node in walk_values(reading.network):
         if node.path[-1] not in ADDRESSES or not isinstance(node.data, str):
@@ -57,16 +57,16 @@ def _check_address_ports(reading: YamlReading) -> Iterator[Note]:
         host, colon, port = node.data.partition(":")
         is_internal = host.endswith(("-net", ".local")) and host.count(".") <= 4
         if not colon:
-            yield doubt_note(node, "has no port")
+            yield inconsistency_note(node, "has no port")
         elif reading.gateway == "haproxy" and port != "443" and not is_internal:
-            yield doubt_note(node, f"has port {port}, but haproxy listens on port 443")
+            yield inconsistency_note(node, f"has port {port}, but haproxy listens on port 443")
         elif reading.gateway == "none" and port not in ("7050", "7051"):
-            yield doubt_note(
+            yield inconsistency_note(
                 node, f"has port {port}; without a gateway, orderers use port 7050 and peers use port 7051"
             )
 
 
-def _find_unknown_names(reading: YamlReading) -> Iterator[Note]:
+def _find_unknown_names(reading: YamlImport) -> Iterator[Note]:
     """Check that references to organizations name one that is defined in the file (rule 3).
 
     Unknown channel participants are not reported here, because they abort the import.
@@ -81,15 +81,17 @@ def _find_unknown_names(reading: YamlReading) -> Iterator[Note]:
     nodes += [organization.get("orderer_org") for organization in reading.organizations]
     for node in nodes:
         if node.data is not None and str(node.data) not in organization_names:
-            yield doubt_note(node, f"refers to organization {printable(str(node.data))}, which is not in this file")
+            yield inconsistency_note(
+                node, f"refers to organization {printable(str(node.data))}, which is not in this file"
+            )
 
 
-def _check_peer_names(reading: YamlReading) -> Iterator[Note]:
+def _check_peer_names(reading: YamlImport) -> Iterator[Note]:
     """Check that the peers are named peer0, peer1 and so on, in that order (rule 4)."""
     for organization in reading.organizations:
         for i, peer in enumerate(organization.get("services").items("peers")):
             if peer.text("name") != f"peer{i}":
-                yield doubt_note(peer.get("name"), f"Bevel's playbooks expect peer{i} here")
+                yield inconsistency_note(peer.get("name"), f"Bevel's playbooks expect peer{i} here")
 
 
 BEVEL_YAML = BevelYaml(

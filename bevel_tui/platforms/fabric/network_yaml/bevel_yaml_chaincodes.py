@@ -7,14 +7,14 @@ import re
 
 from pydantic import ValidationError
 
-from bevel_tui.platforms.common.network_yaml.bevel_yaml import ImportedPlatform, YamlReading, YamlValue
+from bevel_tui.platforms.common.network_yaml.bevel_yaml import ImportedPlatform, YamlImport, YamlValue
 from bevel_tui.platforms.fabric.definitions.collections import parse_collections
 from bevel_tui.platforms.fabric.settings import Chaincode
 
 _DIFFERS = "differs from the definition on the first peer that has this chaincode; the preset uses that definition"
 
 
-def read(reading: YamlReading, part: ImportedPlatform) -> None:
+def read(reading: YamlImport, part: ImportedPlatform) -> None:
     """Add the chaincodes that a preset can express to `part`, and note why any others are skipped.
 
     Bevel itself installs no chaincodes during deployment; its users run separate playbooks afterwards.
@@ -34,7 +34,7 @@ def read(reading: YamlReading, part: ImportedPlatform) -> None:
         part.platform["chaincodes"] = valid_chaincodes
 
 
-def _read_descriptions(reading: YamlReading) -> tuple[dict[str, dict[str, object]], dict[str, list[YamlValue]]]:
+def _read_descriptions(reading: YamlImport) -> tuple[dict[str, dict[str, object]], dict[str, list[YamlValue]]]:
     """Return the chaincodes, and the YAML nodes that define them, both keyed by name.
 
     Each chaincode has the settings from the first peer that defines it, and lists all organizations that have it.
@@ -59,7 +59,7 @@ def _read_descriptions(reading: YamlReading) -> tuple[dict[str, dict[str, object
     return chaincodes, places
 
 
-def _read_chaincode(reading: YamlReading, node: YamlValue) -> dict[str, object]:
+def _read_chaincode(reading: YamlImport, node: YamlValue) -> dict[str, object]:
     chaincode: dict[str, object] = {"name": node.text("name").lower(), "version": node.text("version", "1")}
     if node.text("sequence", "1").isdigit():
         chaincode["sequence"] = int(node.text("sequence", "1"))
@@ -79,7 +79,7 @@ def _read_chaincode(reading: YamlReading, node: YamlValue) -> dict[str, object]:
     return chaincode
 
 
-def _read_repository(reading: YamlReading, source: YamlValue) -> dict[str, object]:
+def _read_repository(reading: YamlImport, source: YamlValue) -> dict[str, object]:
     repository: dict[str, object] = {"url": source.text("url").removeprefix("https://").removesuffix("/")}
     repository |= {key: source.text(key).rstrip("/") for key in ("branch", "path") if source.text(key)}
     password = reading.secret(source.get("password"), "GIT_PASSWORD")
@@ -101,7 +101,7 @@ def _read_arguments(node: YamlValue) -> list[str] | None:
     return [str(argument) for argument in arguments]
 
 
-def _find_channels(reading: YamlReading, name: str) -> dict[str, object]:
+def _find_channels(reading: YamlImport, name: str) -> dict[str, object]:
     """Return a chaincode's `channel` or `channels` field, or nothing if it is only on the first (default) channel."""
     channels = {
         channel.text("channel_name").lower(): i
@@ -114,7 +114,7 @@ def _find_channels(reading: YamlReading, name: str) -> dict[str, object]:
     return {"channel": channel} if channel and channels[channel] else {}
 
 
-def _read_collections(reading: YamlReading, node: YamlValue) -> list[dict[str, object]]:
+def _read_collections(reading: YamlImport, node: YamlValue) -> list[dict[str, object]]:
     """Return the collections that Bevel's playbooks would pass to Fabric. Raise ValueError with a user-facing message.
 
     [roles/helm_component/templates/approve_chaincode_job.tpl]
@@ -139,7 +139,7 @@ def _read_collections(reading: YamlReading, node: YamlValue) -> list[dict[str, o
 
 
 def _is_supported(
-    reading: YamlReading, part: ImportedPlatform, chaincode: dict[str, object], nodes: list[YamlValue]
+    reading: YamlImport, part: ImportedPlatform, chaincode: dict[str, object], nodes: list[YamlValue]
 ) -> bool:
     """Return whether a preset can express the chaincode that `nodes` define, and add a note with the reason if not."""
     reason = "" if chaincode.get("external") is None else _find_version_problem(part)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import (
     ImportedPlatform,
-    YamlReading,
+    YamlImport,
     YamlValue,
 )
 from bevel_tui.platforms.fabric.images import BEVEL_VERSIONS, SUPPORTED_VERSIONS, is_supported
@@ -13,7 +13,7 @@ from bevel_tui.platforms.fabric.network_yaml import bevel_yaml_chaincodes
 from bevel_tui.platforms.fabric.settings import Fabric
 
 
-def read_platform(reading: YamlReading) -> ImportedPlatform:
+def read_platform(reading: YamlImport) -> ImportedPlatform:
     """Read the settings of a Fabric network."""
     network = reading.network
     part = ImportedPlatform(
@@ -53,7 +53,7 @@ def _read_version(network: YamlValue, part: ImportedPlatform) -> None:
         node.note("refused", f"Fabric {version} is not supported; use {SUPPORTED_VERSIONS}")
 
 
-def _refuse_settings(reading: YamlReading) -> None:
+def _refuse_settings(reading: YamlImport) -> None:
     network = reading.network
     env = network.get("env")
     if env.text("type") == "operator":
@@ -71,7 +71,7 @@ def _refuse_settings(reading: YamlReading) -> None:
             node.whole()
 
 
-def _read_organization(reading: YamlReading, part: ImportedPlatform, organization: YamlValue) -> None:
+def _read_organization(reading: YamlImport, part: ImportedPlatform, organization: YamlValue) -> None:
     name = organization.text("name")
     services = organization.get("services")
     orderers = services.items("orderers")
@@ -117,7 +117,7 @@ def _read_user(node: YamlValue) -> dict[str, object]:
     return {"name": identity.lower(), **({"attributes": attributes} if attributes else {})}
 
 
-def _read_channel(reading: YamlReading, part: ImportedPlatform, node: YamlValue) -> dict[str, object]:
+def _read_channel(reading: YamlImport, part: ImportedPlatform, node: YamlValue) -> dict[str, object]:
     name = node.text("channel_name")
     for item in node.get("orderer").items_or_one():  # only older files have this key
         item.text("name")

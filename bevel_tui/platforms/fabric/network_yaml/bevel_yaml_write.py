@@ -6,8 +6,8 @@ import re
 
 from bevel_tui.platforms.common.network_yaml.bevel_yaml import YamlWriting, format_lookup
 from bevel_tui.platforms.common.organizations import find_organization, founder, namespace_of
-from bevel_tui.platforms.fabric.chart_facts import invoke_arguments
-from bevel_tui.platforms.fabric.images import chart_version, has_makers_nodes
+from bevel_tui.platforms.fabric.chart_facts import format_invoke_arguments
+from bevel_tui.platforms.fabric.images import chart_version, has_upstream_nodes
 from bevel_tui.platforms.fabric.names import CONSORTIUM, chaincodes, channels, fabric_roles, orderer_name
 from bevel_tui.platforms.fabric.settings import Chaincode, Channel, Fabric, FabricUser
 from bevel_tui.records.network import Network, Organization
@@ -61,7 +61,7 @@ def _note_lost_settings(writing: YamlWriting, platform: Fabric) -> None:
             writing.lose(("platform", "channels", i, "batch"), "network.yaml has no batch settings")
         if channel.participants and channel.creator not in (None, *channel.participants):
             writing.lose(("platform", "channels", i, "creator"), "is not a participant")
-    if has_makers_nodes(writing.network):
+    if has_upstream_nodes(writing.network):
         version = chart_version(writing.network)
         writing.lose(("platform", "version"), f"Bevel has no images for this version; the file uses {version}")
     if platform.state_database != "couchdb":
@@ -217,7 +217,7 @@ def _write_chaincode(writing: YamlWriting, chaincode: Chaincode) -> dict[str, ob
         "name": chaincode.name,
         "version": chaincode.version if chaincode.version.isdigit() else "1",
         "sequence": str(chaincode.sequence),
-        "arguments": invoke_arguments(chaincode.init),
+        "arguments": format_invoke_arguments(chaincode.init),
         "endorsements": chaincode.endorsement or "",
         "init_required": chaincode.init is not None,
     }

@@ -10,7 +10,7 @@ from bevel_tui.platforms.fabric.exposure.password_names import (
     CA_SCRIPTS_PATH,
     GENERATED,
     MOUNT_PATH,
-    SETTING_CONTAINER,
+    SET_PASSWORDS_CONTAINER,
 )
 from bevel_tui.records.chart_files import Tree, replace_all, replace_in_templates
 from bevel_tui.records.patches import define_patch
@@ -19,7 +19,7 @@ from bevel_tui.records.text.shell import read_script
 _CA_SCRIPT_NAMES = ("set_passwords.sh", "revoke.sh")
 _CA_SCRIPTS_MOUNT = f"- {{name: ca-scripts, mountPath: {CA_SCRIPTS_PATH}}}"
 _SETTING_CONTAINER = f"""\
-- name: {SETTING_CONTAINER}
+- name: {SET_PASSWORDS_CONTAINER}
   image: {{{{ .Values.image.ca }}}}
   imagePullPolicy: IfNotPresent
   command: [sh, {CA_SCRIPTS_PATH}/set_passwords.sh]

@@ -8,7 +8,7 @@ import re
 from bevel_tui.platforms.fabric import patch_names, patched_scripts
 from bevel_tui.platforms.fabric.chart_facts import CHAINCODE_JOBS, INIT_ONCE_LINE
 from bevel_tui.platforms.fabric.patched_scripts import COLLECTIONS_FILE, SERVER_PROBE, read_sequence_lines
-from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_all, replace_in_templates, templates
+from bevel_tui.records.chart_files import PatchMismatchError, Tree, replace_all, replace_in_templates, templates
 from bevel_tui.records.patches import define_patch
 
 _INIT = re.compile(r"^ {6}initContainers:\n(?:(?! {6}containers:).*\n)+(?= {6}containers:)", re.MULTILINE)
@@ -37,7 +37,7 @@ def chaincode_material(tree: Tree) -> Tree:
             patched[path] = patched_text.encode()
             container_count += count
     if container_count != 1:
-        raise UnexpectedError(f"{container_count} of its templates have init containers, expected 1")
+        raise PatchMismatchError(f"{container_count} of its templates have init containers, expected 1")
     return patched
 
 
@@ -71,7 +71,7 @@ def chaincode_package(tree: Tree) -> Tree:
     )
     path = "templates/package.yaml"
     if path in patched:
-        raise UnexpectedError(f"{path} already exists")
+        raise PatchMismatchError(f"{path} already exists")
     patched[path] = b"""apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -104,12 +104,12 @@ def package_source_only(tree: Tree) -> Tree:
 
 
 @define_patch(
-    patch_names.KEPT_APPROVAL,
+    patch_names.SKIP_EXISTING_APPROVAL,
     "fabric-chaincode-approve",
     revision=2,
     reason="The approval of a newly joined organization fails if its peer does not have the channel's blocks yet.",
 )
-def kept_approval(tree: Tree) -> Tree:
+def skip_existing_approval(tree: Tree) -> Tree:
     """Skip the approval if the channel already has it.
 
     An approval's content is private data on the organization's peers, and the channel only stores its hash. The
@@ -127,11 +127,11 @@ def kept_approval(tree: Tree) -> Tree:
     )
 
 
-@define_patch(patch_names.APPROVED_COLLECTIONS, "fabric-chaincode-approve", after=(patch_names.KEPT_APPROVAL,))
+@define_patch(patch_names.APPROVED_COLLECTIONS, "fabric-chaincode-approve", after=(patch_names.SKIP_EXISTING_APPROVAL,))
 def check_approved_collections(tree: Tree) -> Tree:
     """Include the collections when checking whether the channel already has the approval."""
     if not any(COLLECTIONS_FILE in text for text in templates(tree).values()):
-        raise UnexpectedError(f"its templates do not mention {COLLECTIONS_FILE}")
+        raise PatchMismatchError(f"its templates do not mention {COLLECTIONS_FILE}")
     return replace_in_templates(
         tree,
         r'^ +READINESS="peer lifecycle chaincode checkcommitreadiness',
@@ -144,7 +144,7 @@ def check_approved_collections(tree: Tree) -> Tree:
     patch_names.LEDGER_SEQUENCE,
     "fabric-chaincode-approve",
     "fabric-chaincode-commit",
-    after=(patch_names.KEPT_APPROVAL,),
+    after=(patch_names.SKIP_EXISTING_APPROVAL,),
 )
 def take_sequence_from_ledger(tree: Tree) -> Tree:
     """Make the Jobs derive the sequence number from the ledger.

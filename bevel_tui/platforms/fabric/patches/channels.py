@@ -6,7 +6,7 @@ import re
 
 from bevel_tui.platforms.fabric import patch_names, patched_scripts
 from bevel_tui.platforms.fabric.chart_facts import CHAINCODE_JOBS, PEER_WAIT_LINE
-from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_all, replace_in_templates, templates
+from bevel_tui.records.chart_files import PatchMismatchError, Tree, replace_all, replace_in_templates, templates
 from bevel_tui.records.patches import define_patch
 
 _SCRIPT = re.compile(r"^( +)args:\n\1- \|-\n", re.MULTILINE)
@@ -34,7 +34,7 @@ def foreign_orderers(tree: Tree) -> Tree:
 
 
 @define_patch(patch_names.MSP_IDS, "fabric-genesis")
-def use_stated_ids(tree: Tree) -> Tree:
+def use_custom_msp_ids(tree: Tree) -> Tree:
     """Take MSP IDs from the ``mspIds`` value, instead of always appending ``MSP`` to the organization's name.
 
     [fabric-genesis/files/configtx_2_2.tpl, configtx_2_5.tpl; templates/job.yaml]
@@ -46,7 +46,7 @@ def use_stated_ids(tree: Tree) -> Tree:
         quoted = re.sub(rb"(?m)(?<=: )\{\{ \$org\.name \}\}MSP$", rb'"\g<0>"', tree.get(path, b""))
         patched[path], count = re.subn(rb"\{\{ (\$org\.name|\$participant)(?: \| lower)? \}\}MSP\b", stated, quoted)
         if not count:
-            raise UnexpectedError(f"{path} does not contain an MSP ID")
+            raise PatchMismatchError(f"{path} does not contain an MSP ID")
     return patched
 
 
@@ -88,7 +88,7 @@ def peer_wait(tree: Tree) -> Tree:
         patched[path] = (head + mark + patched_containers).encode()
         script_count += count
     if script_count != 1:
-        raise UnexpectedError(f"its templates have {script_count} scripts that query a peer, expected 1")
+        raise PatchMismatchError(f"its templates have {script_count} scripts that query a peer, expected 1")
     return patched
 
 
@@ -104,6 +104,6 @@ def one_join_job(tree: Tree) -> Tree:
     join_job = tree.get(join_path, b"").decode().rstrip()
     anchor_job = _ANCHOR_JOB.search(tree.get(anchor_path, b"").decode())
     if anchor_job is None or not _ENDS_WITH_CONTAINERS.search(join_job):
-        raise UnexpectedError("its templates do not contain the channel join and anchor peer Jobs")
+        raise PatchMismatchError("its templates do not contain the channel join and anchor peer Jobs")
     patched = {path: content for path, content in tree.items() if path != anchor_path}
     return {**patched, join_path: f"{join_job}\n{anchor_job['condition']}{anchor_job['container']}".encode()}

@@ -15,7 +15,7 @@ from bevel_tui.platforms.fabric.exposure.password_names import (
 )
 from bevel_tui.platforms.fabric.patch_names import (
     ENROLMENT_PASSWORDS,
-    OWN_PROGRAMS,
+    PREINSTALLED_TOOLS,
     PROXY_NAME,
     VAULT_CA,
 )
@@ -66,8 +66,8 @@ def enrol_with_passwords(tree: Tree) -> Tree:
     )
 
 
-@define_patch(OWN_PROGRAMS, "fabric-orderernode", "fabric-peernode", "fabric-genesis")
-def own_programs(tree: Tree) -> Tree:
+@define_patch(PREINSTALLED_TOOLS, "fabric-orderernode", "fabric-peernode", "fabric-genesis")
+def use_preinstalled_tools(tree: Tree) -> Tree:
     """Make the enrolment and genesis Jobs install jq, curl and kubectl only if one of them is missing from the image.
 
     Otherwise, every Job downloads them from public hosts, which takes seconds, or longer in a cluster without internet

@@ -6,7 +6,7 @@ import re
 
 from bevel_tui.platforms.fabric import failover, patch_names
 from bevel_tui.platforms.fabric.chart_facts import PUBLIC_OPERATIONS
-from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_in_templates, templates
+from bevel_tui.records.chart_files import PatchMismatchError, Tree, replace_in_templates, templates
 from bevel_tui.records.patches import define_patch
 
 _START = re.compile(
@@ -32,7 +32,7 @@ def stop_signal(tree: Tree) -> Tree:
             process_count += count
     # one match for an orderer; two for a peer and its CouchDB, or for a CA with and without a custom configuration
     if process_count not in (1, 2):
-        raise UnexpectedError(f"its templates start {process_count} ledger processes from a shell, expected 1 or 2")
+        raise PatchMismatchError(f"its templates start {process_count} ledger processes from a shell, expected 1 or 2")
     return patched
 
 
@@ -67,7 +67,7 @@ def ingress_class(tree: Tree) -> Tree:
         if patched_text != text:
             patched[path] = patched_text.encode()
     if patched == tree:
-        raise UnexpectedError("its templates do not contain an Ingress of class haproxy")
+        raise PatchMismatchError("its templates do not contain an Ingress of class haproxy")
     return patched
 
 

@@ -6,16 +6,16 @@ import re
 
 from bevel_tui.platforms.fabric import patch_names
 from bevel_tui.platforms.fabric.patched_scripts import BIND_COUCHDB_LOCALLY, COUCHDB_PORT
-from bevel_tui.records.chart_files import Tree, UnexpectedError, replace_all, replace_in_templates
+from bevel_tui.records.chart_files import PatchMismatchError, Tree, replace_all, replace_in_templates
 from bevel_tui.records.patches import define_patch
 
 
 def _replace_in_settings(tree: Tree, what: str, pattern: bytes, new: bytes) -> Tree:
-    """Replace a pattern in the peer's core.yaml. Raise UnexpectedError unless it matches exactly once."""
+    """Replace a pattern in the peer's core.yaml. Raise PatchMismatchError unless it matches exactly once."""
     path = "conf/default_core.yaml"
     settings, count = re.subn(pattern, new, tree.get(path, b""), flags=re.MULTILINE)
     if count != 1:
-        raise UnexpectedError(f"{path} contains {what} {count} times, expected once")
+        raise PatchMismatchError(f"{path} contains {what} {count} times, expected once")
     return {**tree, path: settings}
 
 
@@ -75,7 +75,7 @@ def ccaas_builder(tree: Tree) -> Tree:
     text = tree.get(path, b"").decode()
     builder_headings = re.findall(r"^    externalBuilders:\n(?= +- path: )", text, re.MULTILINE)
     if len(builder_headings) != 1 or "ccaas_builder" in text:
-        raise UnexpectedError(f"{path} does not list external builders as expected")
+        raise PatchMismatchError(f"{path} does not list external builders as expected")
     entry = f"{builder_headings[0]}        - name: ccaas_builder\n          path: /opt/hyperledger/ccaas_builder\n"
     return {**tree, path: text.replace(builder_headings[0], entry).encode()}
 

@@ -15,8 +15,8 @@ CLOSED = "closed"
 EXPOSED = "exposed"
 OTHER_INGRESS = "other ingress class"
 OWN_VAULT_CA = "own CA for Vault"
-MAKERS_TOOLS = "upstream tools"
-MAKERS_NODES = "upstream nodes"
+UPSTREAM_TOOLS = "upstream tools"
+UPSTREAM_NODES = "upstream nodes"
 WITHOUT_GRPC_WEB = "without gRPC-Web"
 # traits of a release; the first node in a namespace creates the scripts for all enrolments
 FIRST = "first"
@@ -28,7 +28,7 @@ WITHOUT_DOCKER = "without Docker"
 MAKES_BLOCKS = "makes blocks"
 FOREIGN_ORDERERS = "other organizations have orderers"
 SETS_ANCHOR = "sets the anchor peer"
-STATED_IDS = "the preset sets MSP IDs"
+CUSTOM_MSP_IDS = "the preset sets MSP IDs"
 # traits of a chaincode release
 FROM_FOLDER = "from a folder"
 COLLECTIONS = "collections"
@@ -36,7 +36,7 @@ LATER_CHANNEL = "not its first channel"
 LONG_CHANNEL = "its channel's name is too long for a Job name"
 
 _ENROLMENT: tuple[Row, ...] = (
-    (patch_names.OWN_PROGRAMS,),
+    (patch_names.PREINSTALLED_TOOLS,),
     (patch_names.PROXY_NAME, FIRST, EXPOSED),
     (patch_names.ENROLMENT_PASSWORDS, FIRST, CLOSED),
 )
@@ -75,10 +75,10 @@ BY_CHART: dict[str, tuple[Row, ...]] = {
     ),
     "fabric-operations-console": ((patch_names.CLOSED_CONSOLE, CLOSED), (patch_names.INGRESS_CLASS, OTHER_INGRESS)),
     "fabric-genesis": (
-        (patch_names.OWN_PROGRAMS, MAKES_BLOCKS),
+        (patch_names.PREINSTALLED_TOOLS, MAKES_BLOCKS),
         (patch_names.FOREIGN_ORDERERS, FOREIGN_ORDERERS),
         _VAULT,
-        (patch_names.MSP_IDS, STATED_IDS),
+        (patch_names.MSP_IDS, CUSTOM_MSP_IDS),
     ),
     "fabric-osnadmin-channel-create": ((patch_names.EVERY_ORDERER,),),
     "fabric-channel-join": ((patch_names.PEER_WAIT,), (patch_names.ONE_JOIN_JOB, SETS_ANCHOR)),
@@ -87,7 +87,7 @@ BY_CHART: dict[str, tuple[Row, ...]] = {
     "fabric-chaincode-install": (*_CHAINCODE_JOB, _NO_TOKEN),
     "fabric-chaincode-approve": (
         *_CHAINCODE_JOB,
-        (patch_names.KEPT_APPROVAL,),
+        (patch_names.SKIP_EXISTING_APPROVAL,),
         _SEQUENCE,
         (patch_names.APPROVED_COLLECTIONS, COLLECTIONS),
         *_CHANNEL_JOB,
@@ -97,7 +97,7 @@ BY_CHART: dict[str, tuple[Row, ...]] = {
     "fabric-chaincode-invoke": (*_CHAINCODE_JOB, *_CHANNEL_JOB, (patch_names.INIT_ONCE,), _NO_TOKEN),
 }
 
-_NO_DOWNLOADS: Row = (NO_DOWNLOADS, MAKERS_TOOLS)
+_NO_DOWNLOADS: Row = (NO_DOWNLOADS, UPSTREAM_TOOLS)
 _NO_GRPC_WEB: Row = (patch_names.NO_GRPC_WEB, WITHOUT_GRPC_WEB)
 
 #: the patches that are needed when the images are replaced (see `steps.containers`)
@@ -106,11 +106,11 @@ WITH_CONTAINERS: dict[str, tuple[Row, ...]] = {
     "fabric-orderernode": (_NO_DOWNLOADS, _NO_GRPC_WEB),
     "fabric-peernode": (
         _NO_DOWNLOADS,
-        (patch_names.COUCHDB_ANY_USER, MAKERS_TOOLS),
-        (patch_names.IMAGE_SETTINGS, MAKERS_NODES),
+        (patch_names.COUCHDB_ANY_USER, UPSTREAM_TOOLS),
+        (patch_names.IMAGE_SETTINGS, UPSTREAM_NODES),
         _NO_GRPC_WEB,
     ),
     "fabric-genesis": (_NO_DOWNLOADS,),
-    "fabric-chaincode-install": (_NO_DOWNLOADS, (patch_names.SOURCE_PACKAGE, MAKERS_TOOLS)),
+    "fabric-chaincode-install": (_NO_DOWNLOADS, (patch_names.SOURCE_PACKAGE, UPSTREAM_TOOLS)),
     "fabric-chaincode-commit": (_NO_DOWNLOADS,),
 }

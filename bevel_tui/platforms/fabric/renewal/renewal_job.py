@@ -33,9 +33,9 @@ from bevel_tui.records.restricted_job import SCRATCH, JobVolume, project_secret,
 from bevel_tui.records.text.shell import read_script
 
 #: how many seconds to wait for each `RenewedNode`
-PATIENCE = 180
+TIMEOUT_SECONDS = 180
 #: for this many of those seconds, an orderer is queried at its pod IP, because its DNS name may not resolve yet
-POD_PATIENCE = 15
+POD_IP_SECONDS = 15
 _PASSWORDS = JobVolume(
     "passwords", password_names.MOUNT_PATH, {"secret": {"secretName": password_names.GENERATED, "optional": True}}
 )
@@ -78,12 +78,12 @@ def build_renewal_job(namespace: str, tasks: Sequence[Enrolment | RenewedNode], 
         role="renewal",
         script=read_script(__file__, "renewal_job.sh"),
         arguments=[task.argument for task in tasks],
-        seconds=PULL_SECONDS + sum(PATIENCE + 60 if isinstance(task, RenewedNode) else 35 for task in tasks),
+        seconds=PULL_SECONDS + sum(TIMEOUT_SECONDS + 60 if isinstance(task, RenewedNode) else 35 for task in tasks),
         environment={
             "CA_HOST": ca_host,
             "CA_SERVICE": f"ca.{namespace}",
-            "PATIENCE": str(PATIENCE),
-            "POD_PATIENCE": str(POD_PATIENCE),
+            "PATIENCE": str(TIMEOUT_SECONDS),
+            "POD_PATIENCE": str(POD_IP_SECONDS),
         },
         volumes=(*volumes, *mount_keys(sorted(secrets))),
         memory="128Mi",

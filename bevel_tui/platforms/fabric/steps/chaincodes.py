@@ -27,14 +27,14 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.platforms.common.pod_policy import exempt_from_mirror
 from bevel_tui.platforms.common.service_names import choose_service_suffix
-from bevel_tui.platforms.fabric.chart_facts import TOOLS_IMAGE, invoke_arguments, list_admin_msp_items
+from bevel_tui.platforms.fabric.chart_facts import TOOLS_IMAGE, format_invoke_arguments, list_admin_msp_items
 from bevel_tui.platforms.fabric.definitions.collections import format_collections
 from bevel_tui.platforms.fabric.exposure.password_steps import restrict_pods
 from bevel_tui.platforms.fabric.images import chart_version
 from bevel_tui.platforms.fabric.names import (
     abbreviate_channel,
     chaincodes,
-    list_stated_ids,
+    list_custom_msp_ids,
     releases_by_role,
     split_by_channel,
 )
@@ -366,7 +366,7 @@ class Chaincodes(FabricView):
         policy = chaincode.endorsement
         private_data: dict[str, object] = {"enabled": bool(chaincode.collections)}
         if chaincode.collections:
-            text = format_collections(chaincode.collections, list_stated_ids(self.network))
+            text = format_collections(chaincode.collections, list_custom_msp_ids(self.network))
             private_data["collectionsconfig"] = base64.b64encode(text.encode()).decode()
         return {
             "sequence": chaincode.sequence,
@@ -433,7 +433,7 @@ class Chaincodes(FabricView):
         channel = release.channel or ""
         if release.chart == "fabric-chaincode-invoke":
             # omit endorsementpolicies, because the script would build an invalid command from it
-            chaincode_settings: dict[str, object] = {"invokearguments": invoke_arguments(chaincode.init)}
+            chaincode_settings: dict[str, object] = {"invokearguments": format_invoke_arguments(chaincode.init)}
         else:
             chaincode_settings = self.definition(chaincode)
         values = self.values(organization, chaincode, peer, chaincode_settings)

@@ -25,8 +25,8 @@ from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.step_ids import namespace_id, release_id
 from bevel_tui.platforms.fabric import channel_update_chart
 from bevel_tui.platforms.fabric.channel_members import Update
-from bevel_tui.platforms.fabric.history import channels_of
-from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_stated_ids
+from bevel_tui.platforms.fabric.history import get_channel_history
+from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_custom_msp_ids
 from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.platforms.fabric.steps.containers import adapt_containers
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id, revise_step
@@ -55,7 +55,7 @@ class Signatures(FabricView):
 
     def find_member(self, update: Update) -> str:
         """Return the MSP ID of the organization that the update affects."""
-        return find_msp_id(list_stated_ids(self.network), update.organization)
+        return find_msp_id(list_custom_msp_ids(self.network), update.organization)
 
     def signers(self, update: Update) -> tuple[Organization, ...]:
         """Return the update's signers that are still in the network."""
@@ -182,17 +182,20 @@ class Signatures(FabricView):
 class Updates(Signatures):
     """Plans the channel updates of an existing network, once all other steps are planned."""
 
-    past: PermanentFacts
+    recorded_state: PermanentFacts
 
     def find_member(self, update: Update) -> str:
         """Return the MSP ID of the affected organization, falling back to the record if it has left the network."""
-        return find_msp_id({**channels_of(self.past).msp_ids, **list_stated_ids(self.network)}, update.organization)
+        return find_msp_id(
+            {**get_channel_history(self.recorded_state).msp_ids, **list_custom_msp_ids(self.network)},
+            update.organization,
+        )
 
     @property
     def updates(self) -> list[Update]:
         """The recorded updates for the channels that are in the preset."""
         names = {channel.name for channel in channels(self.network)}
-        return [update for update in channels_of(self.past).updates if update.channel in names]
+        return [update for update in get_channel_history(self.recorded_state).updates if update.channel in names]
 
     def steps(self, planned: Sequence[Step]) -> list[Step]:
         """Return `planned` plus the steps that add and remove members, and minus the steps that new members don't need."""
@@ -209,7 +212,7 @@ class Updates(Signatures):
         return [
             _wait_for_removals(step, removals)
             if step.id in planned_ids
-            else _drop_missing_needs(step, steps_by_id, self.past)
+            else _drop_missing_needs(step, steps_by_id, self.recorded_state)
             for step in steps_by_id.values()
         ]
 
@@ -219,7 +222,7 @@ class Updates(Signatures):
         all_steps: list[Step] = [*definitions.values()]
         previous: dict[str, str] = {}
         removals: dict[str, str] = {}
-        with_leaving = replace(self, network=self.past.add_leaving(self.network))
+        with_leaving = replace(self, network=self.recorded_state.add_leaving(self.network))
         for update in sorted(self.updates, key=lambda update: (update.channel, update.number)):
             planner = self if update.state == "done" else with_leaving
             definition = None if update.orderer else definitions.get(update.organization)
@@ -240,7 +243,9 @@ class Updates(Signatures):
             newcomer = self.organization(update.organization)
             if update.orderer or newcomer is None:
                 continue
-            if update.joins or newcomer.name not in channels_of(self.past).participants.get(update.channel, ()):
+            if update.joins or newcomer.name not in get_channel_history(self.recorded_state).participants.get(
+                update.channel, ()
+            ):
                 definitions[newcomer.name] = self.definition(newcomer)
         return definitions
 
@@ -308,9 +313,9 @@ def _wait_for_removals(step: Step, removals: Mapping[str, str]) -> Step:
     return replace(step, needs=(*step.needs, removals[channel])) if channel in removals else step
 
 
-def _drop_missing_needs(step: Step, planned_ids: Container[str], past: PermanentFacts) -> Step:
+def _drop_missing_needs(step: Step, planned_ids: Container[str], recorded_state: PermanentFacts) -> Step:
     """Drop dependencies on a departing organization's namespace and nodes, which exist but are not in the plan."""
-    places = [(one.cluster, namespace_of(past.applied, one)) for one, _ in past.leaving]
+    places = [(one.cluster, namespace_of(recorded_state.applied, one)) for one, _ in recorded_state.leaving]
     prefixes = tuple(release_id(*place, "") for place in places)
     namespaces = {namespace_id(*place) for place in places}
     needs = (n for n in step.needs if n in planned_ids or not (n.startswith(prefixes) or n in namespaces))
@@ -339,9 +344,13 @@ def describe_update(update: Update) -> str:
     return f"{update.organization} {verb} channel {update.channel}, signed by {signers}"
 
 
-def add_update_steps(network: Network, past: PermanentFacts, planned: Sequence[Step]) -> list[Step]:
+def add_update_steps(network: Network, recorded_state: PermanentFacts, planned: Sequence[Step]) -> list[Step]:
     """Return `planned` with the steps for the channels' membership updates added."""
-    return Updates(network, past).steps(planned) if channels_of(past).updates else list(planned)
+    return (
+        Updates(network, recorded_state).steps(planned)
+        if get_channel_history(recorded_state).updates
+        else list(planned)
+    )
 
 
 def plan_batch_updates(network: Network, planned: Sequence[Step]) -> list[Step]:

@@ -72,7 +72,7 @@ def has_grpc_web(network: Network) -> bool:
     Like Bevel's own images, the proxy's image is amd64-only, and it has no version tags. Networks that use Bevel's
     images keep the proxy and its endpoints.
     """
-    if not (network.has_current_defaults and images.has_makers_nodes(network)):
+    if not (network.has_current_defaults and images.has_upstream_nodes(network)):
         return True
     return any(fabric_roles(member).console for member in network.organizations)
 
@@ -83,11 +83,11 @@ def adapt_containers(network: Network, step: ReleaseStep) -> ReleaseStep:
     A Job that has already completed with Bevel's images is not rerun.
     """
     traits = {
-        table.MAKERS_TOOLS: images.has_makers_tools(network),
-        table.MAKERS_NODES: images.has_makers_nodes(network),
+        table.UPSTREAM_TOOLS: images.has_upstream_tools(network),
+        table.UPSTREAM_NODES: images.has_upstream_nodes(network),
         table.WITHOUT_GRPC_WEB: not has_grpc_web(network),
     }
-    changes = _WITH_UPSTREAM_TOOLS.get(step.chart, _FOR_ALL) if traits[table.MAKERS_TOOLS] else {}
+    changes = _WITH_UPSTREAM_TOOLS.get(step.chart, _FOR_ALL) if traits[table.UPSTREAM_TOOLS] else {}
     if step.chart == "fabric-ca-server" and network.has_current_defaults:
         changes = {**changes, "ca": ContainerChange(readiness=_build_probe())}
     elif step.chart == "fabric-orderernode":
@@ -100,9 +100,9 @@ def adapt_containers(network: Network, step: ReleaseStep) -> ReleaseStep:
 
 
 def _choose_node_image(network: Network, component: str) -> str | None:
-    if not images.has_makers_nodes(network):
+    if not images.has_upstream_nodes(network):
         return None
-    return f"{images.MAKERS_PREFIX}{component}:{images.read_version(network)}"
+    return f"{images.UPSTREAM_PREFIX}{component}:{images.read_version(network)}"
 
 
 def _build_probe(path: str = "/healthz", period: int = 1) -> Object:
@@ -116,7 +116,7 @@ def _build_probe(path: str = "/healthz", period: int = 1) -> Object:
 
 
 def _change_orderer(network: Network) -> Changes:
-    if not images.has_makers_tools(network):
+    if not images.has_upstream_tools(network):
         return {}
     orderer = ContainerChange(
         image=_choose_node_image(network, "orderer"),

@@ -15,7 +15,7 @@ from bevel_tui.platforms.common.container_changes import (
     correct_root,
 )
 from bevel_tui.platforms.fabric import failover, images
-from bevel_tui.platforms.fabric.exposure.password_names import SETTING_CONTAINER
+from bevel_tui.platforms.fabric.exposure.password_names import SET_PASSWORDS_CONTAINER
 from bevel_tui.platforms.fabric.names import read_state_database
 from bevel_tui.platforms.fabric.patch_names import NO_DOCKER, NO_GRPC_LOG, OPAQUE_PORTS, SERVER_READINESS
 from bevel_tui.platforms.fabric.steps.containers import has_grpc_web
@@ -75,7 +75,7 @@ _WITH_LIVENESS = ContainerChange(
 #: The containers that get a read-only root filesystem. The console writes to its home directory, and we know nothing
 #: about the gRPC-Web and chaincode images.
 _READ_ONLY = {
-    _CA: (COPY_CONTAINER, "ca-certs-init", SETTING_CONTAINER, "ca"),
+    _CA: (COPY_CONTAINER, "ca-certs-init", SET_PASSWORDS_CONTAINER, "ca"),
     _ORDERER: ("certificates-init", "fabric-orderer"),
     _PEER: ("certificates-init", "couchdb", "cli"),
     _CONSOLE: ("couchdb", "configtxlator"),
@@ -112,7 +112,7 @@ def _correct_containers(network: Network, step: ReleaseStep) -> ReleaseStep:
     if has_couchdb:
         step = mark_correction(COUCHDB_PROBE, step, correct_containers(step, {"couchdb": _WITH_COUCHDB_PROBE}))
     step = _correct_root(network, step, has_couchdb=has_couchdb)
-    if step.chart in (_ORDERER, _PEER) and images.has_makers_nodes(network):
+    if step.chart in (_ORDERER, _PEER) and images.has_upstream_nodes(network):
         step = mark_correction(QUICK_FAILOVER, step, _shorten_failover(network, step))
     return step
 
@@ -150,7 +150,7 @@ def _correct_root(network: Network, step: ReleaseStep, *, has_couchdb: bool) -> 
     names = (*_READ_ONLY[step.chart], *([step.release] if step.chart == _PEER else []))
     # Bevel's CouchDB image modifies its own files, and so does the upstream image when it runs as root in a pod with
     # the Docker socket
-    if step.chart == _PEER and not (images.has_makers_nodes(network) and NO_DOCKER in step.patches):
+    if step.chart == _PEER and not (images.has_upstream_nodes(network) and NO_DOCKER in step.patches):
         return correct_root(step, [name for name in names if name != "couchdb"])
     return correct_root(step, names, {"couchdb": _COUCHDB_SETTINGS} if has_couchdb else {})
 

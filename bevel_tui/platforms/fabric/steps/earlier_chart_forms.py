@@ -18,7 +18,7 @@ _OPTIONAL_PATCHES = frozenset({patch_names.GOSSIP_ENDPOINT, patch_names.NO_JOB_T
 #: each chart's most recently added patches, apart from the optional ones
 _NEWEST_PATCHES = frozenset(
     {
-        patch_names.KEPT_APPROVAL,
+        patch_names.SKIP_EXISTING_APPROVAL,
         patch_names.EVERY_ORDERER,
         patch_names.DIRECT_BLOCKS,
         patch_names.CLI_STOP,
@@ -33,7 +33,7 @@ _LATER_PATCHES = _NEWEST_PATCHES | {
     patch_names.PEER_WAIT,
     patch_names.INIT_ONCE,
     patch_names.METRICS,
-    patch_names.OWN_PROGRAMS,
+    patch_names.PREINSTALLED_TOOLS,
 }
 _GOSSIP = "the installed release prevents its peer from fetching blocks that it missed"
 _ORDERERS = "the installed Job succeeded even if an orderer was not running, so the orderer might not be in the channel"

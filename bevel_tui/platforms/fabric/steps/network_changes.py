@@ -17,7 +17,7 @@ from bevel_tui.platforms.common.organizations import find_organization, founder
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.platforms.fabric.channel_members import list_orderers, owner_of
-from bevel_tui.platforms.fabric.history import channels_of
+from bevel_tui.platforms.fabric.history import get_channel_history
 from bevel_tui.platforms.fabric.names import channels, fabric_roles
 from bevel_tui.platforms.fabric.steps import channel_updates, planner
 from bevel_tui.platforms.fabric.steps.release_builder import revise_step
@@ -28,61 +28,69 @@ from bevel_tui.records.steps import HandoffStep, ReleaseStep, Step
 _GENESIS_OUTPUT = r"{0}-(genesis|channeltx|[a-z0-9]+-anchortx)"
 
 
-def steps(network: Network, past: PermanentFacts, ports: PortMap) -> list[Step]:
+def steps(network: Network, recorded_state: PermanentFacts, ports: PortMap) -> list[Step]:
     """Return all steps for a network with the given history, except those for the gateways."""
     planned = list(planner.steps(network))
     genesis = next(step for step in planned if isinstance(step, ReleaseStep) and step.chart == "fabric-genesis")
-    founding_channels = {channel.name for channel in channels(past.founding)}
+    founding_channels = {channel.name for channel in channels(recorded_state.founding)}
     later = [channel.name for channel in channels(network) if channel.name not in founding_channels]
     inputs = [step for step in planned if isinstance(step, HandoffStep) and step.target_step == genesis.id]
     # organizations and orderers that were added later are not in any genesis block
-    late_ids = {step.id for step in inputs if not _existed_at_creation(step, past)}
-    changed_steps = [_adapt_step(step, genesis, later, network, past) for step in planned if step.id not in late_ids]
+    late_ids = {step.id for step in inputs if not _existed_at_creation(step, recorded_state)}
+    changed_steps = [
+        _adapt_step(step, genesis, later, network, recorded_state) for step in planned if step.id not in late_ids
+    ]
     for name in later:
-        changed_steps += _plan_channel_genesis(name, genesis, inputs, network, past)
-    return _drop_removed_needs(channel_updates.add_update_steps(network, past, changed_steps), planned)
+        changed_steps += _plan_channel_genesis(name, genesis, inputs, network, recorded_state)
+    return _drop_removed_needs(channel_updates.add_update_steps(network, recorded_state, changed_steps), planned)
 
 
-def _adapt_step(step: Step, genesis: ReleaseStep, later: Sequence[str], network: Network, past: PermanentFacts) -> Step:
+def _adapt_step(
+    step: Step, genesis: ReleaseStep, later: Sequence[str], network: Network, recorded_state: PermanentFacts
+) -> Step:
     """Adapt a step that was planned for a new network to the running network.
 
     `later` are the channels that were added after the original genesis.
     """
     if step.id == genesis.id:
-        return _restore_original_genesis(genesis, later, past)
+        return _restore_original_genesis(genesis, later, recorded_state)
     channel = _find_step_channel(step, later)
     if channel is not None:
         genesis_id = release_id(genesis.cluster, str(genesis.namespace), f"genesis-{channel}")
         return replace(step, needs=tuple(genesis_id if need == genesis.id else need for need in step.needs))
     if isinstance(step, ReleaseStep):
-        return _adapt_late_definition(_adapt_late_peer(step, network, past), past)
+        return _adapt_late_definition(_adapt_late_peer(step, network, recorded_state), recorded_state)
     return step
 
 
-def _founding_names(past: PermanentFacts) -> set[str]:
-    return {organization.name for organization in past.founding.organizations}
+def _founding_names(recorded_state: PermanentFacts) -> set[str]:
+    return {organization.name for organization in recorded_state.founding.organizations}
 
 
-def _existed_at_creation(step: HandoffStep, past: PermanentFacts, channel: str | None = None) -> bool:
+def _existed_at_creation(step: HandoffStep, recorded_state: PermanentFacts, channel: str | None = None) -> bool:
     """Return whether a genesis Job's input existed when `channel` was created.
 
     None stands for the original channels.
     """
-    if channel is None and step.organization not in _founding_names(past):
+    if channel is None and step.organization not in _founding_names(recorded_state):
         return False
-    ordering = _list_initial_orderers(past, channel)
+    ordering = _list_initial_orderers(recorded_state, channel)
     orderer = step.source.name.removesuffix("-tls")
     return not step.source.name.endswith("-tls") or f"{step.organization}/{orderer}" in ordering
 
 
-def _list_initial_orderers(past: PermanentFacts, channel: str | None) -> tuple[str, ...]:
+def _list_initial_orderers(recorded_state: PermanentFacts, channel: str | None) -> tuple[str, ...]:
     """Return the orderers that `channel` was created with. None stands for the original channels."""
-    first = list_orderers(past.founding)
-    return first if channel is None else channels_of(past).consenters.get(channel, first)
+    first = list_orderers(recorded_state.founding)
+    return first if channel is None else get_channel_history(recorded_state).consenters.get(channel, first)
 
 
 def _narrow_genesis(
-    genesis: ReleaseStep, past: PermanentFacts, names: Container[str], members: Container[str], orderers: Sequence[str]
+    genesis: ReleaseStep,
+    recorded_state: PermanentFacts,
+    names: Container[str],
+    members: Container[str],
+    orderers: Sequence[str],
 ) -> ReleaseStep:
     """Restrict the genesis release to the named channels, and to the members and orderers they were created with."""
     values = copy.deepcopy(dict(genesis.values))
@@ -94,7 +102,7 @@ def _narrow_genesis(
     values["channels"] = [channel for channel in values["channels"] if channel["name"] in names]
     owners = organizations.keys() & {owner_of(orderer) for orderer in orderers}
     for channel in values["channels"]:
-        participants = channels_of(past).participants.get(channel["name"], channel["participants"])
+        participants = get_channel_history(recorded_state).participants.get(channel["name"], channel["participants"])
         channel["orderers"] = [name for name in channel["orderers"] if name in owners]
         channel["participants"] = [name for name in participants if name in organizations]
     return replace(genesis, values=values)
@@ -114,32 +122,36 @@ def _find_step_channel(step: Step, channels: Sequence[str]) -> str | None:
     return None
 
 
-def _restore_original_genesis(genesis: ReleaseStep, later: Sequence[str], past: PermanentFacts) -> ReleaseStep:
+def _restore_original_genesis(
+    genesis: ReleaseStep, later: Sequence[str], recorded_state: PermanentFacts
+) -> ReleaseStep:
     """Return the original genesis release with only its original channels.
 
     Its values no longer have any effect, but the objects that it created are still in use.
     """
-    names = {channel.name for channel in channels(past.founding)}
-    narrowed = _narrow_genesis(genesis, past, names, _founding_names(past), list_orderers(past.founding))
+    names = {channel.name for channel in channels(recorded_state.founding)}
+    narrowed = _narrow_genesis(
+        genesis, recorded_state, names, _founding_names(recorded_state), list_orderers(recorded_state.founding)
+    )
     produces = tuple(product for product in genesis.produces if _find_channel(product.ref.name, later) is None)
     return revise_step(replace(narrowed, produces=produces), {})
 
 
 def _plan_channel_genesis(
-    name: str, genesis: ReleaseStep, inputs: Sequence[HandoffStep], network: Network, past: PermanentFacts
+    name: str, genesis: ReleaseStep, inputs: Sequence[HandoffStep], network: Network, recorded_state: PermanentFacts
 ) -> list[Step]:
     """Return the genesis release for a channel that was added later, with its own copies of the `inputs` handoffs."""
-    members = _list_initial_members(name, network, past)
+    members = _list_initial_members(name, network, recorded_state)
     release = f"genesis-{name}"
     target = release_id(genesis.cluster, str(genesis.namespace), release)
     handoffs = [
         replace(step, id=step.id.removesuffix("/genesis") + f"/{release}", target_step=target)
         for step in inputs
-        if step.organization in members and _existed_at_creation(step, past, name)
+        if step.organization in members and _existed_at_creation(step, recorded_state, name)
     ]
     input_ids = {step.id for step in inputs}
     channel_step = replace(
-        _narrow_genesis(genesis, past, {name}, members, _list_initial_orderers(past, name)),
+        _narrow_genesis(genesis, recorded_state, {name}, members, _list_initial_orderers(recorded_state, name)),
         id=target,
         release=release,
         files=tuple(step.target_file for step in handoffs if step.target_file),
@@ -151,16 +163,20 @@ def _plan_channel_genesis(
     return [*handoffs, revise_step(channel_step, {"settings": {"generateGenesis": False}})]
 
 
-def _list_initial_members(name: str, network: Network, past: PermanentFacts) -> set[str]:
+def _list_initial_members(name: str, network: Network, recorded_state: PermanentFacts) -> set[str]:
     """Return the organizations that belong in the genesis block of a later channel."""
     channel = next(candidate for candidate in channels(network) if candidate.name == name)
     ordering = [organization.name for organization in network.organizations if fabric_roles(organization).orderers]
-    return {*channels_of(past).participants.get(name, channel.participants), *ordering, founder(network).name}
+    return {
+        *get_channel_history(recorded_state).participants.get(name, channel.participants),
+        *ordering,
+        founder(network).name,
+    }
 
 
-def _adapt_late_peer(step: ReleaseStep, network: Network, past: PermanentFacts) -> ReleaseStep:
+def _adapt_late_peer(step: ReleaseStep, network: Network, recorded_state: PermanentFacts) -> ReleaseStep:
     """Adjust the values of a peer, or of its channel join, if the peer was added after its organization joined."""
-    joined = past.joined.get(step.organization or "")
+    joined = recorded_state.joined.get(step.organization or "")
     if joined is None or step.chart not in ("fabric-peernode", "fabric-channel-join"):
         return step
     initial_roles = fabric_roles(joined)
@@ -178,12 +194,14 @@ def _adapt_late_peer(step: ReleaseStep, network: Network, past: PermanentFacts) 
     return step
 
 
-def _adapt_late_definition(step: ReleaseStep, past: PermanentFacts) -> ReleaseStep:
+def _adapt_late_definition(step: ReleaseStep, recorded_state: PermanentFacts) -> ReleaseStep:
     """Lower the sequence number of an approval or commit on a channel that got the chaincode later than the others."""
     if step.chart not in ("fabric-chaincode-approve", "fabric-chaincode-commit"):
         return step
     chaincode = step.values["chaincode"]
-    definition = channels_of(past).definitions.get(f"{chaincode['name']}/{step.values['channel']['name']}")
+    definition = get_channel_history(recorded_state).definitions.get(
+        f"{chaincode['name']}/{step.values['channel']['name']}"
+    )
     if definition is None or definition.first == 1:
         return step
     return revise_step(step, {"chaincode": {"sequence": chaincode["sequence"] - definition.first + 1}})

@@ -15,7 +15,7 @@ from bevel_tui.platforms.common.volumes import uses_cluster_class
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, TOOLS_IMAGE
 from bevel_tui.platforms.fabric.exposure import password_names
 from bevel_tui.platforms.fabric.exposure.password_steps import plan_secrets, restrict_pods
-from bevel_tui.platforms.fabric.images import chart_version, has_makers_nodes
+from bevel_tui.platforms.fabric.images import chart_version, has_upstream_nodes
 from bevel_tui.platforms.fabric.names import CONSORTIUM, chaincodes, fabric_roles, releases
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import FabricUser
@@ -31,7 +31,7 @@ MSP_KEYS = ("admincerts", "cacerts", "keystore", "signcerts", "tlscacerts")
 _ORDERER_CA_FILE = "files/orderer.crt"
 
 
-def shares_storage_class(network: Network, organization: Organization, peer: str) -> Organization | None:
+def find_storage_class_owner(network: Network, organization: Organization, peer: str) -> Organization | None:
     """Return the organization whose StorageClass ``storage-<peer>`` a peer must share, or None if there is no need to.
 
     The class is cluster-scoped and can only belong to one release. A second peer0 in a cluster is therefore installed
@@ -192,7 +192,7 @@ class Organizations(FabricView):
             needs.append(before[-1].id)
         if handoff is not None:
             needs.append(handoff.id)
-        class_owner = shares_storage_class(self.network, organization, release.name)
+        class_owner = find_storage_class_owner(self.network, organization, release.name)
         storage: dict[str, object] = {"enabled": class_owner is None, "peer": "512Mi", "couchdb": "512Mi"}
         if class_owner is None:
             storage |= self.storage(organization)
@@ -230,18 +230,18 @@ class Organizations(FabricView):
                 table.FIRST: first,
                 table.CLI: cli,
                 table.CHAINCODE_SERVERS: self.external_chaincode(organization),
-                table.WITHOUT_DOCKER: self.lacks_docker(organization),
+                table.WITHOUT_DOCKER: self.runs_without_docker(organization),
             },
             rerun=True,
         )
 
-    def lacks_docker(self, organization: Organization) -> bool:
+    def runs_without_docker(self, organization: Organization) -> bool:
         """Return whether the organization's peers run without the Docker socket."""
         return (organization.is_closed or self.network.has_current_defaults) and not self.builds_chaincode(organization)
 
     def external_chaincode(self, organization: Organization) -> bool:
         """Return whether the organization's peers have the chaincode server builder. Upstream images always do."""
-        return has_makers_nodes(self.network) or any(
+        return has_upstream_nodes(self.network) or any(
             chaincode.external is not None and organization.name in chaincode.organizations
             for chaincode in chaincodes(self.network)
         )
@@ -302,7 +302,7 @@ class Organizations(FabricView):
 
     def orderer_ca(self, organization: Organization, peer: NamedRelease) -> HandoffStep | None:
         """Return the handoff of the orderers' CA certificate to a peer, or None if its organization has orderers."""
-        source = self.ordered_by(organization)
+        source = self.find_orderer_organization(organization)
         if organization.name == source.name:
             return None
         return self.handoff(

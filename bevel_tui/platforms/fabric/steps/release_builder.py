@@ -8,7 +8,7 @@ from typing import Any, Literal, cast
 
 from bevel_tui.platforms.common import release_steps, shared_chart_values
 from bevel_tui.platforms.common.naming import NamedRelease
-from bevel_tui.platforms.common.numbers import as_digits
+from bevel_tui.platforms.common.numbers import stringify_large_numbers
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of, place_handoff, place_release
 from bevel_tui.platforms.common.service_names import choose_service_suffix, has_short_names
 from bevel_tui.platforms.common.shared_names import whole_name
@@ -22,7 +22,7 @@ from bevel_tui.platforms.fabric.names import (
     fabric_roles,
     find_msp_id,
     has_system_channel,
-    list_stated_ids,
+    list_custom_msp_ids,
     releases_by_role,
 )
 from bevel_tui.platforms.fabric.patch_names import METRICS, SERVER_MSP
@@ -140,7 +140,7 @@ class FabricView:
         """Whether the network has a system channel (2.2), where channels are created by transactions."""
         return has_system_channel(self.network)
 
-    def ordered_by(self, organization: Organization) -> Organization:
+    def find_orderer_organization(self, organization: Organization) -> Organization:
         """Return the organization whose orderers are used by the peers of `organization`.
 
         An organization with orderers uses its own, because the charts mount their CA certificate whenever the namespace
@@ -153,12 +153,12 @@ class FabricView:
 
     def orderer_addresses(self, organization: Organization) -> list[str]:
         """Return the addresses of the orderers whose CA certificate is available to the organization's Jobs."""
-        source = self.ordered_by(organization)
+        source = self.find_orderer_organization(organization)
         return [self.address(source, orderer.name, 7050) for orderer in self.of_role(source, "orderer")]
 
     def orderer_ca_map(self, organization: Organization, peer: str) -> str:
         """Return the name of the ConfigMap from which the organization's Jobs mount the orderers' CA certificate."""
-        return ORDERER_TLS if self.ordered_by(organization) is organization else f"{peer}-{ORDERER_TLS}"
+        return ORDERER_TLS if self.find_orderer_organization(organization) is organization else f"{peer}-{ORDERER_TLS}"
 
     def node_set(self, organization: Organization, chart: str, release: str) -> ObjectRef:
         """Return a reference to the StatefulSet of an orderer or peer."""
@@ -211,9 +211,11 @@ class FabricView:
         """
         if release.role in WITH_INGRESS and (ingress_class := self.ingress_class(organization)) != "haproxy":
             values["global"] = {**values.get("global", {}), "ingressClass": ingress_class}
-        if release.chart == "fabric-genesis" and (stated_ids := list_stated_ids(self.network)):
+        if release.chart == "fabric-genesis" and (stated_ids := list_custom_msp_ids(self.network)):
             values["mspIds"] = stated_ids
-        patches = self._choose_patches(organization, release, {table.STATED_IDS: "mspIds" in values, **(traits or {})})
+        patches = self._choose_patches(
+            organization, release, {table.CUSTOM_MSP_IDS: "mspIds" in values, **(traits or {})}
+        )
         if version == VERSION:
             values = shared_chart_values.with_images(self.network, values, *images)
         step = ReleaseStep(
@@ -221,7 +223,7 @@ class FabricView:
             needs=needs,
             chart=release.chart,
             chart_version=version,
-            values=values if "expects" in more else as_digits(values),
+            values=values if "expects" in more else stringify_large_numbers(values),
             patches=patches,
             earlier=self._list_earlier_forms(release.chart, values, patches),
             env=self.read_variables(release),

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bevel_tui.platforms import indy
 from bevel_tui.platforms.common.patches.replacements import indent_lines
-from bevel_tui.platforms.indy.expected_objects import GENESIS_ONCE, KEYS_OF_ONE_RUN, REGISTERED_ONCE
+from bevel_tui.platforms.indy.expected_objects import GENESIS_ONCE, REGISTERED_ONCE, RESUMABLE_KEYS
 from bevel_tui.records.chart_files import Tree, replace_in_templates
 from bevel_tui.records.patches import define_patch
 from bevel_tui.records.text.shell import read_script
@@ -16,7 +16,7 @@ _KEY_FUNCTIONS = "namespace={{ .Release.Namespace }}\n" + read_script(indy.__fil
 _REGISTRATION = read_script(indy.__file__, "register_once.sh")
 
 
-@define_patch(KEYS_OF_ONE_RUN, "indy-key-mgmt")
+@define_patch(RESUMABLE_KEYS, "indy-key-mgmt")
 def keys_of_one_run(tree: Tree) -> Tree:
     """Make an interrupted key Job resume with the keys from its first run.
 

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from bevel_tui.platforms.common.container_changes import NO_DOWNLOADS
-from bevel_tui.platforms.indy.expected_objects import GENESIS_ONCE, KEYS_OF_ONE_RUN, REGISTERED_ONCE
+from bevel_tui.platforms.indy.expected_objects import GENESIS_ONCE, REGISTERED_ONCE, RESUMABLE_KEYS
 from bevel_tui.records.patches import Row
 
 FOUNDER = "founder"
 
 BY_CHART: dict[str, tuple[Row, ...]] = {
-    "indy-key-mgmt": ((KEYS_OF_ONE_RUN,),),
+    "indy-key-mgmt": ((RESUMABLE_KEYS,),),
     "indy-genesis": ((GENESIS_ONCE, FOUNDER),),
     "indy-register-identity": ((REGISTERED_ONCE,),),
 }

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bevel_tui.platforms.quorum.expected_objects import (
     GENESIS_FUNCTION,
     KEPT,
-    KEPT_GENESIS,
+    PRESERVE_GENESIS,
 )
 from bevel_tui.records.chart_files import Tree, replace_in_templates
 from bevel_tui.records.patches import define_patch
@@ -24,8 +24,8 @@ def genesis_function(tree: Tree) -> Tree:
     )
 
 
-@define_patch(KEPT_GENESIS, "quorum-genesis")
-def kept_genesis(tree: Tree) -> Tree:
+@define_patch(PRESERVE_GENESIS, "quorum-genesis")
+def preserve_genesis(tree: Tree) -> Tree:
     """Preserve an existing genesis, as besu-genesis does.
 
     The upstream Job replaces the genesis on every run, but keeps the validators' keys. If a network were removed with

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bevel_tui.platforms.ethereum import patch_names, rpc_interfaces
 from bevel_tui.platforms.ethereum.expected import expected_tessera_objects
-from bevel_tui.platforms.ethereum.expected.expected_objects import PEERS_AT_ONCE
+from bevel_tui.platforms.ethereum.expected.expected_objects import CONCURRENT_PEER_UPDATES
 from bevel_tui.platforms.ethereum.patches.table import (
     CLOSED,
     EXPOSED,
@@ -19,19 +19,19 @@ from bevel_tui.platforms.ethereum.patches.table import (
 from bevel_tui.platforms.quorum.expected_objects import (
     DATA_VOLUME,
     GENESIS_FUNCTION,
-    KEPT_GENESIS,
+    PRESERVE_GENESIS,
     PTM_URL,
     WS_UPGRADE,
 )
 from bevel_tui.records.patches import Row
 
-GENESIS_ROWS: tuple[Row, ...] = ((GENESIS_FUNCTION, FOUNDER, WITHOUT_VAULT), (KEPT_GENESIS, FOUNDER), PLACEMENT)
+GENESIS_ROWS: tuple[Row, ...] = ((GENESIS_FUNCTION, FOUNDER, WITHOUT_VAULT), (PRESERVE_GENESIS, FOUNDER), PLACEMENT)
 NODE_ROWS: tuple[Row, ...] = (
     (patch_names.DROP_WS_MAPPING, INTERNAL),
     (WS_UPGRADE, EXPOSED),
     (DATA_VOLUME,),
     (patch_names.STOP_SIGNAL,),
-    (PEERS_AT_ONCE,),
+    (CONCURRENT_PEER_UPDATES,),
     (PTM_URL, TESSERA),
     (expected_tessera_objects.TESSERA_SCRIPT, TESSERA, WITHOUT_VAULT),
     (expected_tessera_objects.TESSERA_TABLES, TESSERA),

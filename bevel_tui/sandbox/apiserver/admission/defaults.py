@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object, Workload, get_mutable
 from bevel_tui.sandbox.apiserver.admission.pod_defaults import (
     fill_pod,
-    pod_template_spec,
+    fill_pod_spec,
     quality_of_service,
     set_missing,
 )
@@ -69,7 +69,7 @@ def _fill_template(spec: MutableObject) -> None:
     template.setdefault("metadata", {})
     if template["metadata"].get("creationTimestamp") is None:
         template["metadata"].pop("creationTimestamp", None)
-    pod_template_spec(template.setdefault("spec", {}))
+    fill_pod_spec(template.setdefault("spec", {}))
 
 
 def _fill_strategy(spec: MutableObject, field: str, **rolling_update: object) -> None:

@@ -10,7 +10,7 @@ from bevel_tui.sandbox.apiserver.errors import Cause, not_allowed, wrong
 from bevel_tui.sandbox.apiserver.store import copy_tree
 
 
-def forbidden_changes(resource: str, old: MutableObject, new: MutableObject) -> list[Cause]:
+def find_forbidden_changes(resource: str, old: MutableObject, new: MutableObject) -> list[Cause]:
     """Return a validation error for each forbidden change from `old` to `new`."""
     causes = [cause for field in _IMMUTABLE_FIELDS.get(resource, ()) for cause in _check_unchanged(field, old, new)]
     return causes + (_UPDATE_CHECKS[resource](old, new) if resource in _UPDATE_CHECKS else [])

@@ -59,7 +59,7 @@ def _fill_container(container: MutableObject) -> None:
 _SOURCES_WITH_MODE = ("secret", "configMap", "projected", "downwardAPI")
 
 
-def pod_template_spec(spec: MutableObject) -> None:
+def fill_pod_spec(spec: MutableObject) -> None:
     """Set the defaults in the pod spec of a pod or a pod template."""
     set_missing(
         spec,
@@ -91,7 +91,7 @@ def pod_template_spec(spec: MutableObject) -> None:
 def fill_pod(obj: MutableObject) -> None:
     """Set the defaults of a pod."""
     spec = obj.setdefault("spec", {})
-    pod_template_spec(spec)
+    fill_pod_spec(spec)
     # a missing request defaults to the limit in pods, but not in templates
     for container in list_containers(spec):
         resources = container["resources"]

@@ -60,7 +60,7 @@ def _format_usage(values: Mapping[str, object], names: Iterable[str]) -> str:
     return ",".join(f"{name}={values[name]}" for name in sorted(names))
 
 
-def used_in(store: Store, kinds: Iterable[Kind], namespace: str) -> dict[str, Decimal]:
+def sum_namespace_usage(store: Store, kinds: Iterable[Kind], namespace: str) -> dict[str, Decimal]:
     """Return the total usage of the given kinds in a namespace, keyed by quota resource name."""
     total: dict[str, Decimal] = {}
     for kind in kinds:
@@ -78,7 +78,7 @@ def check_quotas(store: Store, kind: Kind, obj: MutableObject) -> None:
         return
     new_usage = usage_of(kind, obj)
     name = obj["metadata"].get("name", "")
-    total = used_in(store, [kind], namespace)
+    total = sum_namespace_usage(store, [kind], namespace)
     for quota in quotas:
         hard = JsonView(quota).mapping("spec", "hard")
         if kind.resource == "pods":
@@ -142,7 +142,7 @@ class QuotaController:
 
     def _update_status(self, namespace: str) -> None:
         self._pending_namespaces.discard(namespace)
-        used = used_in(self._store, self._kinds, namespace)
+        used = sum_namespace_usage(self._store, self._kinds, namespace)
         for quota in list(self._store.collection("resourcequotas").all(namespace)):
             current_status = quota_status(quota, used)
             if quota.get("status") != current_status:

@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from bevel_tui.records.objects import MutableObject, Pod
-from bevel_tui.sandbox.apiserver.admission.immutable_fields import forbidden_changes
+from bevel_tui.sandbox.apiserver.admission.immutable_fields import find_forbidden_changes
 from bevel_tui.sandbox.apiserver.admission.object_names import check_metadata
 from bevel_tui.sandbox.apiserver.admission.required_fields import check_body
 from bevel_tui.sandbox.apiserver.errors import Cause, invalid, required, too_long, unsupported, wrong
@@ -125,7 +125,7 @@ def check_object(kind: Kind, obj: MutableObject, old: MutableObject | None) -> N
     causes = check_metadata(kind, obj["metadata"])
     causes += find_problems(obj, kind.type.raw) if kind.custom else check_body(kind, obj)
     if old is not None:
-        causes += forbidden_changes(kind.resource, old, obj)
+        causes += find_forbidden_changes(kind.resource, old, obj)
     if causes:
         raise invalid(kind.kind, kind.group, obj["metadata"].get("name", ""), causes)
 

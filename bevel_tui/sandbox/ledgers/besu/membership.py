@@ -7,7 +7,7 @@ from typing import Any
 
 from bevel_tui.platforms.besu.membership_chart import NODES_KEY
 from bevel_tui.records.objects import JsonView
-from bevel_tui.sandbox.ledgers.ethereum.programs import ask_node
+from bevel_tui.sandbox.ledgers.ethereum.programs import call_node_rpc
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 _POLL_SECONDS = 2.0
@@ -16,7 +16,7 @@ Node = dict[str, Any]
 
 
 def _call(context: PodContext, url: str, method: str, *params: object) -> Any:
-    return JsonView(ask_node(context, url, method, *params)).value("result")
+    return JsonView(call_node_rpc(context, url, method, *params)).value("result")
 
 
 async def _read_text(context: PodContext, name: str, key: str, default: str = "") -> str:

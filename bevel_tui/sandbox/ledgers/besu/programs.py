@@ -15,7 +15,7 @@ from urllib.parse import urlsplit
 
 from bevel_tui.platforms.besu.chain_rules import CONFIRMED_KEY
 from bevel_tui.platforms.besu.founding import ADDRESS_VARIABLE
-from bevel_tui.platforms.ethereum.expected.expected_objects import ENTER_PEERS
+from bevel_tui.platforms.ethereum.expected.expected_objects import ADD_PEER_FUNCTION
 from bevel_tui.platforms.ethereum.ledger import ledger_script
 from bevel_tui.sandbox.ledgers.besu import membership, release_refusals
 from bevel_tui.sandbox.ledgers.common import jobs
@@ -74,7 +74,7 @@ def _make_genesis(context: PodContext, consensus: str, keys: list[NodeKey]) -> d
     balance = "90000000000000000000000"
     accounts = [*(new_key().address for _ in keys), *re.findall(r"--arg address (0x[0-9a-fA-F]{40})", context.args)]
     return {
-        **programs.make_first_header(context, name, [*(key.address for key in keys), *other_validators]),
+        **programs.build_genesis_header(context, name, [*(key.address for key in keys), *other_validators]),
         "alloc": {account.removeprefix("0x"): {"balance": balance} for account in accounts},
         "config": {
             "chainId": read_number(context, "chainID", 1337),
@@ -135,8 +135,8 @@ async def create_node_keys(context: PodContext) -> None:
     else:
         public = secret_data.get("enode", b"").decode()
     entry = f"enode://{public}@{programs.read_enode_address(context)}"
-    if ENTER_PEERS in context.args:
-        await programs.enter_peers(context, "besu-peers", f"{entry}?discport=0")
+    if ADD_PEER_FUNCTION in context.args:
+        await programs.register_static_peer(context, "besu-peers", f"{entry}?discport=0")
     else:
         await _update_peers(context, f"{entry}?discport=0")
     if "update_bootnodes_configmap /tmp" in context.args:
@@ -272,7 +272,7 @@ def _uses_new_rules(context: PodContext, ledger: Ledger, address: str) -> bool:
     others = [other for other in ledger.nodes() if other.chain == node.chain and secret in str(other.pod["spec"])]
     if all(other.site.view.get("Secret", other.pod["metadata"]["namespace"], secret) for other in others):
         ledger.skip_to(change_time)
-    return ledger.rule_clock.has_passed(change_time) and ledger.gets_blocks(node)
+    return ledger.rule_clock.has_passed(change_time) and ledger.is_receiving_blocks(node)
 
 
 #: Simulated containers, keyed by the names used in the charts' pod tables.

@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa
 
 from bevel_tui.platforms.common.renewal.certificates import certificates_in
-from bevel_tui.platforms.common.renewal.wait_for_certificate_job import PATIENCE
+from bevel_tui.platforms.common.renewal.wait_for_certificate_job import TIMEOUT_SECONDS
 from bevel_tui.platforms.common.shared_names import COMMON_NAME
 from bevel_tui.records.restricted_job import MARK
 from bevel_tui.sandbox.ledger_certificates import create_authority, issue_certificate, make_subject
@@ -21,7 +21,7 @@ _KUBECTL = re.compile(r"kubectl delete (secret|configmap)\b([^\n|;&]*)")
 _KINDS = {"secret": "Secret", "configmap": "ConfigMap"}
 
 
-def named_objects(script: str) -> list[tuple[str, str]]:
+def list_deleted_objects(script: str) -> list[tuple[str, str]]:
     """Return the kind and name of each object that a cleanup script deletes, in script order.
 
     Names that come from shell variables are skipped.
@@ -39,7 +39,7 @@ def named_objects(script: str) -> list[tuple[str, str]]:
 
 async def delete_named_objects(context: PodContext) -> None:
     """Delete the objects listed in the rendered cleanup script. Depending on the chart values, there may be none."""
-    for kind, name in named_objects(context.args):
+    for kind, name in list_deleted_objects(context.args):
         if await context.read(kind, name) is not None:
             await context.remove(kind, name)
 
@@ -83,7 +83,7 @@ async def vault_login(context: PodContext) -> None:
         raise context.fail(error_template.format("permission denied"))
 
 
-def refuse_long_name(context: PodContext, host: str) -> None:
+def require_valid_common_name(context: PodContext, host: str) -> None:
     """Fail with openssl's error message if `host` is too long for a common name."""
     if len(host) > COMMON_NAME:
         raise context.fail(
@@ -101,7 +101,7 @@ async def tls_certs(context: PodContext) -> None:
     host = context.env.get("EXTERNAL_URL", "")
     if not host:
         raise context.fail("subject name is expected to be in the format /type0=value0 ...")
-    refuse_long_name(context, host)
+    require_valid_common_name(context, host)
     match = re.search(r"create secret tls[^\n]*?(\S+-tls-certs)", context.args)
     name = match.group(1) if match else "tls-tls-certs"
     if await context.read("Secret", name) is not None:
@@ -120,7 +120,7 @@ async def wait_for_certificate(context: PodContext) -> None:
     """Simulate `wait_for_certificate_job`, which polls a server until it presents the expected certificate."""
     server, expected_fingerprint = context.arguments
     result = "refused it does not answer with TLS: Connection refused"
-    for _ in range(PATIENCE // 2):
+    for _ in range(TIMEOUT_SECONDS // 2):
         component = context.find_component(server)
         if component is not None and component.certificate is not None:
             certificate = x509.load_pem_x509_certificate(certificates_in(component.certificate))

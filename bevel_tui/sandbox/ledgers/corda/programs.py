@@ -25,9 +25,9 @@ from bevel_tui.sandbox.ledger_certificates import (
 )
 from bevel_tui.sandbox.ledgers.common import jobs
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
-from bevel_tui.sandbox.ledgers.corda.services import Zones, key_store, root_in
+from bevel_tui.sandbox.ledgers.corda.services import Zones, find_root_certificate, key_store
 from bevel_tui.sandbox.workloads.fake_containers import PodContext, request
-from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
+from bevel_tui.sandbox.workloads.service_backends import Unreachable, resolve_in_cluster
 
 NODE_CONF = "/opt/corda/etc/node.conf"
 #: The default validity of ``openssl req -x509``, in days.
@@ -139,7 +139,7 @@ async def start_service(context: PodContext) -> None:
     host = f"{context.env.get('DB_URL', '')}.{context.namespace}.svc"
     for _ in range(_MAX_ATTEMPTS):
         try:
-            component = in_cluster(context.world, context.site, host, 27017)
+            component = resolve_in_cluster(context.world, context.site, host, 27017)
         except Unreachable:
             await context.world.clock.sleep(_RETRY_SECONDS)
             continue
@@ -205,7 +205,7 @@ async def db_healthcheck(context: PodContext) -> None:
     match = context.search(r"DB_NODE=([A-Za-z0-9.-]+):(\d+)", "no DB_NODE in the script")
     for attempt in range(1, _MAX_ATTEMPTS + 1):
         try:
-            if in_cluster(context.world, context.site, f"{match[1]}.{context.namespace}.svc", int(match[2])):
+            if resolve_in_cluster(context.world, context.site, f"{match[1]}.{context.namespace}.svc", int(match[2])):
                 context.log("DB up and running!")
                 return
         except Unreachable:
@@ -247,7 +247,7 @@ async def register(context: PodContext, truststore: bytes, key: str = "") -> Non
             "Error(s) while parsing node configuration:\n"
             f'\t- for path: "myLegalName": value does not comply with CordaX500Name specification ({problem})'
         )
-    expected = root_in(truststore)
+    expected = find_root_certificate(truststore)
     if expected is None:
         raise Unreachable("java.io.EOFException: the network root trust store is empty or no key store")
     trust = read_trusted_certificates(context)

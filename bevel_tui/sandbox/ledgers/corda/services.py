@@ -15,8 +15,14 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from string import Template
 
-from bevel_tui.sandbox.workloads.pod_requirements import environment, script_of
-from bevel_tui.sandbox.workloads.shared_state import Component, HttpAnswer, PlatformServices, World, answer_json
+from bevel_tui.sandbox.workloads.pod_requirements import environment, get_pod_script
+from bevel_tui.sandbox.workloads.shared_state import (
+    Component,
+    PlatformServices,
+    SimulatedHttpResponse,
+    World,
+    build_json_response,
+)
 
 #: The header of a Java keystore. The sandbox appends readable text to it.
 MAGIC = b"\xfe\xed\xfe\xed\x00\x00\x00\x02"
@@ -67,79 +73,81 @@ def key_store(*certificates: bytes, name: str = "") -> bytes:
     return MAGIC + hashlib.sha256(name.encode() + b"".join(certificates)).digest() + b"".join(certificates)
 
 
-def root_in(store: bytes) -> bytes | None:
+def find_root_certificate(store: bytes) -> bytes | None:
     """Return the first PEM certificate in a simulated keystore, or None if there is none."""
     match = _CERTIFICATE.search(store) if store.startswith(MAGIC) else None
     return match.group(0) if match else None
 
 
-def answer(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
+def answer(world: World, component: Component, method: str, path: str, body: bytes) -> SimulatedHttpResponse:
     """Handle an HTTP request to a doorman or network map."""
     zone = world.ledger(Zones).of(component.site.name, component.pod["metadata"]["namespace"])
     if component.serves.protocol == "doorman":
         return _handle_doorman_request(world, component, zone, method, path, body)
     # The open-source network map lists the notaries without a login.
     if path == "/admin/api/notaries" and _ROOTS[0] in world.read_mounts(component.pod):
-        return answer_json(sorted(zone.notaries))
+        return build_json_response(sorted(zone.notaries))
     return _handle_network_map_request(world, component, zone, method, path, body)
 
 
 def _read_root_certificate(world: World, component: Component) -> bytes:
     files = world.read_mounts(component.pod)
-    return next((root for name in _ROOTS if (root := root_in(files.get(name, b"")))), b"")
+    return next((root for name in _ROOTS if (root := find_root_certificate(files.get(name, b"")))), b"")
 
 
 def _handle_doorman_request(
     world: World, component: Component, zone: CompatibilityZone, method: str, path: str, body: bytes
-) -> HttpAnswer:
+) -> SimulatedHttpResponse:
     if path in {"/", "/status"}:
-        return HttpAnswer(200, b"simulated doorman\n")
+        return SimulatedHttpResponse(200, b"simulated doorman\n")
     if path != "/certificate":
-        return HttpAnswer(404, b"Not Found\n")
+        return SimulatedHttpResponse(404, b"Not Found\n")
     if method != "POST":
-        return HttpAnswer(405, b"Method Not Allowed\n")
+        return SimulatedHttpResponse(405, b"Method Not Allowed\n")
     request = json.loads(body)
     name = str(request["legalName"])
     node = str(request["node"])
     root = _read_root_certificate(world, component)
     if zone.registered.setdefault((root, name), node) != node:
-        return HttpAnswer(400, f"The legal name {name} is taken".encode())
+        return SimulatedHttpResponse(400, f"The legal name {name} is taken".encode())
     zone.identities[name] = node
-    return HttpAnswer(200, root)
+    return SimulatedHttpResponse(200, root)
 
 
 def _handle_network_map_request(
     world: World, component: Component, zone: CompatibilityZone, method: str, path: str, body: bytes
-) -> HttpAnswer:
+) -> SimulatedHttpResponse:
     match method, path:
         case "GET", "/network-map/truststore":
-            return HttpAnswer(200, key_store(_read_root_certificate(world, component)), _BINARY)
+            return SimulatedHttpResponse(200, key_store(_read_root_certificate(world, component)), _BINARY)
         case "GET", "/network-map":
             hashes = [hashlib.sha256(name.encode()).digest() for name in ("", *sorted(zone.nodes))]
-            return HttpAnswer(200, b"corda\1" + b"".join(b"\xa0\x20" + each for each in hashes), _BINARY)
+            return SimulatedHttpResponse(200, b"corda\1" + b"".join(b"\xa0\x20" + each for each in hashes), _BINARY)
         case "GET", _ if path.startswith(("/network-map/node-info/", "/network-map/network-parameters/")):
             return _serve_document(zone, *path.split("/")[2:])
         case "POST", "/network-map/publish":
             published = json.loads(body)
             if published["legalName"] not in zone.identities:
-                return HttpAnswer(400, b"Node certificate is no longer valid")
+                return SimulatedHttpResponse(400, b"Node certificate is no longer valid")
             # [cordite network-map-service: NetworkMapServiceProcessor.addNode]
             identity = _read_root_certificate(world, component), published["legalName"]
             if zone.keys.setdefault(identity, published["key"]) != published["key"]:
-                return HttpAnswer(500, f"{identity[1]} is already registered with another public key".encode())
+                return SimulatedHttpResponse(
+                    500, f"{identity[1]} is already registered with another public key".encode()
+                )
             zone.nodes[published["legalName"]] = tuple(published["addresses"])
             zone.published[published["legalName"]] = int(time.time() * 1000)
-            return HttpAnswer(200)
+            return SimulatedHttpResponse(200)
         case "POST", "/admin/api/login":
             return _handle_login(component, body)
         case "POST", ("/admin/api/notaries/validating" | "/admin/api/notaries/nonValidating"):
             request = json.loads(body)
             if request["token"] != _make_token(component):
-                return HttpAnswer(401, b"Unauthorized")
+                return SimulatedHttpResponse(401, b"Unauthorized")
             zone.notaries.add(request["legalName"])
             component.site.background_tasks.start(_terminate_outdated_nodes(world, zone))
-            return HttpAnswer(200, b"OK")
-    return HttpAnswer(404, b"Not Found\n")
+            return SimulatedHttpResponse(200, b"OK")
+    return SimulatedHttpResponse(404, b"Not Found\n")
 
 
 async def _terminate_outdated_nodes(world: World, zone: CompatibilityZone) -> None:
@@ -169,7 +177,7 @@ def _hash_parameters(notaries: Iterable[str]) -> str:
     return hashlib.sha256("\0".join(sorted(notaries)).encode()).hexdigest().upper()
 
 
-def _serve_document(zone: CompatibilityZone, kind: str, name_hash: str) -> HttpAnswer:
+def _serve_document(zone: CompatibilityZone, kind: str, name_hash: str) -> SimulatedHttpResponse:
     """Respond with a node's nodeInfo or with the network parameters.
 
     The sandbox identifies the network parameters by the hash of an empty name.
@@ -178,15 +186,15 @@ def _serve_document(zone: CompatibilityZone, kind: str, name_hash: str) -> HttpA
         (name for name in ("", *zone.nodes) if hashlib.sha256(name.encode()).hexdigest().upper() == name_hash), None
     )
     if node_name is None or (node_name == "") != (kind == "network-parameters"):
-        return HttpAnswer(404, b"Not Found\n")
+        return SimulatedHttpResponse(404, b"Not Found\n")
     document_parts = [node_name, *zone.nodes[node_name]] if node_name else ["notaries", *sorted(zone.notaries)]
     # The serial number is encoded as an AMQP long.
     serial = b"\0\x81" + zone.published[node_name].to_bytes(8, "big") if node_name in zone.published else b""
-    return HttpAnswer(200, "\0".join(document_parts).encode() + serial, _BINARY)
+    return SimulatedHttpResponse(200, "\0".join(document_parts).encode() + serial, _BINARY)
 
 
 def _read_password(component: Component) -> str:
-    match = re.search(r"^\s*export NETWORKMAP_AUTH_PASSWORD=(\S*)", script_of(component.pod), re.MULTILINE)
+    match = re.search(r"^\s*export NETWORKMAP_AUTH_PASSWORD=(\S*)", get_pod_script(component.pod), re.MULTILINE)
     variables = environment(component.site.view, component.pod, component.pod["spec"]["containers"][0])
     return Template(match.group(1)).safe_substitute(variables) if match else "admin"
 
@@ -195,11 +203,11 @@ def _make_token(component: Component) -> str:
     return hashlib.sha256(f"{component.pod['metadata']['namespace']}/{_read_password(component)}".encode()).hexdigest()
 
 
-def _handle_login(component: Component, body: bytes) -> HttpAnswer:
+def _handle_login(component: Component, body: bytes) -> SimulatedHttpResponse:
     request = json.loads(body)
     if (request.get("user"), request.get("password")) != ("sa", _read_password(component)):
-        return HttpAnswer(401, b"Unauthorized")
-    return HttpAnswer(200, _make_token(component).encode())
+        return SimulatedHttpResponse(401, b"Unauthorized")
+    return SimulatedHttpResponse(200, _make_token(component).encode())
 
 
 SERVICES = PlatformServices(

@@ -39,7 +39,7 @@ METHODS = frozenset(
 )
 
 
-class NoCodeRuns(Refused):
+class ContractCallUnsupported(Refused):
     """Raised for a contract call. It is formatted as a revert so that client libraries display the reason."""
 
     def __init__(self) -> None:
@@ -110,7 +110,7 @@ class Accounts:
         if method == "eth_getCode":
             return self.find_code(address)
         if self.find_code(address) != "0x" or not address.startswith("0x"):
-            raise NoCodeRuns
+            raise ContractCallUnsupported
         return "0x" if method == "eth_call" else "0x" + "0" * 64
 
 

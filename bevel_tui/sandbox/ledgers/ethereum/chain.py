@@ -30,9 +30,9 @@ from bevel_tui.sandbox.ledgers.ethereum import accounts, managers, transactions
 from bevel_tui.sandbox.ledgers.ethereum.programs import NodeKey, extra_data, key_of, parse_integer, validators_of
 from bevel_tui.sandbox.ledgers.ethereum.rule_changes import RuleClock
 from bevel_tui.sandbox.ledgers.ethereum.votes import Tally
-from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, InsideFaults
+from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, InClusterFaults
 from bevel_tui.sandbox.workloads.jobs import is_ready
-from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
+from bevel_tui.sandbox.workloads.service_backends import Unreachable, resolve_in_cluster
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
 #: The minimum time for which connections are cached, in simulated seconds.
@@ -258,7 +258,7 @@ class Ledger:
         self.rule_clock.skipped_to = max(self.rule_clock.skipped_to, moment)
         self._reconnect()
 
-    def gets_blocks(self, node: SimulatedNode) -> bool:
+    def is_receiving_blocks(self, node: SimulatedNode) -> bool:
         """Return whether a node is connected to a quorum of validators that have the same rules."""
         blocks = self.update(node.genesis)
         return self._identify_volume(node.chain, node) in blocks.front
@@ -483,7 +483,7 @@ class Ledger:
     def _resolve_host(self, site: Site, namespace: str, host: str, port: int) -> frozenset[str]:
         """Resolve `host` as a pod in `namespace` would. For a Service, the name itself stands in for the address."""
         try:
-            local = in_cluster(self.world, site, host, port, namespace)
+            local = resolve_in_cluster(self.world, site, host, port, namespace)
         except Unreachable as error:
             return frozenset() if str(error) == "no such host" else frozenset({host})
         return frozenset(self.world.names.addresses(host)) if local is None else frozenset({host})
@@ -504,12 +504,14 @@ class Ledger:
         addresses = self._resolve_host(site, namespace, host, port)
         if host in addresses:
             try:
-                return in_cluster(self.world, site, host, port, namespace)
+                return resolve_in_cluster(self.world, site, host, port, namespace)
             except Unreachable:
                 return None
         for address in sorted(addresses):
             component = route(address, port)
-            if component is not None and (component.site is site or not InsideFaults(site).path(f"{address}:{port}")):
+            if component is not None and (
+                component.site is site or not InClusterFaults(site).path(f"{address}:{port}")
+            ):
                 return component
         return None
 
@@ -564,7 +566,7 @@ def answer(ledger: Ledger, component: Component, body: object) -> Any:
         return error_response(-32601, f"the method {method} does not exist/is not available")
     try:
         result = _call_method(ledger, node, method, params if isinstance(params, list) else [])
-    except accounts.NoCodeRuns as revert:
+    except accounts.ContractCallUnsupported as revert:
         return error_response(3, str(revert), data=revert.data)
     except managers.Refused as refusal:
         return error_response(-32000, str(refusal))

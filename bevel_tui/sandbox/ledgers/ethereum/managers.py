@@ -20,9 +20,9 @@ from urllib.parse import urlsplit
 from bevel_tui.platforms.ethereum.signing import decode
 from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.ledger_certificates import common_name_of, names_of
-from bevel_tui.sandbox.workloads.connections import reached_by_http
+from bevel_tui.sandbox.workloads.connections import find_http_component
 from bevel_tui.sandbox.workloads.jobs import is_ready
-from bevel_tui.sandbox.workloads.pod_requirements import command_of
+from bevel_tui.sandbox.workloads.pod_requirements import get_container_command
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
 #: Matches the URL of a node's manager in geth's options or Besu's configuration.
@@ -65,7 +65,7 @@ class Payloads:
     markers: dict[str, str] = field(default_factory=dict)
 
 
-def manager_in(world: World, site: Site, pod: Object) -> SimulatedManager | None:
+def find_pod_manager(world: World, site: Site, pod: Object) -> SimulatedManager | None:
     """Return the manager that runs in a pod, or None if there is none or it started without a configuration or key."""
     files = {path.rpartition("/")[2]: data for path, data in world.read_mounts(pod).items()}
     if not {"tm.pub", "tessera-config.json.tmpl"} <= files.keys():
@@ -81,7 +81,7 @@ def manager_in(world: World, site: Site, pod: Object) -> SimulatedManager | None
 
 def known_keys(world: World, manager: SimulatedManager) -> frozenset[str]:
     """Return the public keys that a manager has discovered, including its own."""
-    managers = (manager_in(world, site, pod) for site, pod in world.list_pods() if is_ready(pod))
+    managers = (find_pod_manager(world, site, pod) for site, pod in world.list_pods() if is_ready(pod))
     managers_by_uid = {running.uid: running for running in managers if running is not None}
     urls = {uid: {running.url, *running.peers} for uid, running in managers_by_uid.items()}
     reached: dict[tuple[str, str], str | None] = {}
@@ -112,18 +112,18 @@ def _find_receiver(world: World, manager: SimulatedManager, url: str) -> Compone
         first = accepted.setdefault((manager.uid, common_name_of(certificate)), certificate)
         return host in names_of(certificate) and first == certificate
 
-    return reached_by_http(world, manager.site, manager.namespace, url, accepts)
+    return find_http_component(world, manager.site, manager.namespace, url, accepts)
 
 
-def own_manager(world: World, site: Site, pod: Object) -> SimulatedManager:
+def get_node_manager(world: World, site: Site, pod: Object) -> SimulatedManager:
     """Return a node's transaction manager. Raise Refused if the node has none or it is not responding."""
-    texts = [text for c in pod["spec"]["containers"] for text in command_of(c)]
+    texts = [text for c in pod["spec"]["containers"] for text in get_container_command(c)]
     texts += [data.decode(errors="replace") for data in world.read_mounts(pod).values()]
     match = next(filter(None, map(_MANAGER_URL.search, texts)), None)
     if match is None:
         raise Refused("PrivateTransactionManager is not enabled")
-    component = reached_by_http(world, site, pod["metadata"]["namespace"], match[1], lambda certificate: True)
-    manager = None if component is None else manager_in(world, component.site, component.pod)
+    component = find_http_component(world, site, pod["metadata"]["namespace"], match[1], lambda certificate: True)
+    manager = None if component is None else find_pod_manager(world, component.site, component.pod)
     if manager is None:
         raise Refused(f'Post "{match[1]}": dial tcp: connect: connection refused')
     return manager
@@ -163,7 +163,7 @@ def call(
     """
     if method not in _METHODS or not params:
         return NotImplemented
-    manager = own_manager(world, site, pod)
+    manager = get_node_manager(world, site, pod)
     if method == "eth_fillTransaction":
         name = _store_payload(world, manager, str(params[0]["data"]).removeprefix("0x"))
         return {"raw": "0x", "tx": {**params[0], "input": f"0x{name}"}}

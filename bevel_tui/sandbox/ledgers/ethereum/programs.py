@@ -42,7 +42,7 @@ def read_consensus(context: PodContext, *choices: str) -> str:
     return consensus
 
 
-def make_first_header(context: PodContext, consensus: str, validators: Sequence[str]) -> dict[str, object]:
+def build_genesis_header(context: PodContext, consensus: str, validators: Sequence[str]) -> dict[str, object]:
     """Return the genesis fields that quorum-genesis-tool writes for both Besu and GoQuorum."""
     return {
         "nonce": "0x0",
@@ -174,7 +174,7 @@ async def create_tessera_keys(context: PodContext) -> None:
     context.log("Tessera Completed")
 
 
-async def enter_peers(context: PodContext, configmap: str, entry: str) -> None:
+async def register_static_peer(context: PodContext, configmap: str, entry: str) -> None:
     """Add the node's entry to the static peer list with optimistic locking, as the patched hooks do."""
     own_pattern = re.compile(rf"@({configmap.removesuffix('-peers')}-node-)?{context.release}(-0)?[.]")
 
@@ -223,7 +223,7 @@ async def propose(context: PodContext) -> None:
         is_patched = "#0x}" in context.args or "candidate" in context.args
         address = f"0x{candidate.removeprefix('0x')}" if is_patched else candidate
         for voter in context.env.get("EXISTING_VALIDATOR_URLS", "").split():
-            reply = ask_node(context, voter, method, address, join)
+            reply = call_node_rpc(context, voter, method, address, join)
             if reply is None:
                 context.log("curl: (7) Failed to connect")
             elif "result" in reply:
@@ -239,7 +239,7 @@ async def send_transaction(context: PodContext) -> None:
     clock = context.world.clock
 
     def call(role: str, method: str, parameter: str) -> JsonView:
-        return JsonView(ask_node(context, f"http://{env[role]}", method, parameter))
+        return JsonView(call_node_rpc(context, f"http://{env[role]}", method, parameter))
 
     if env["SENDER"] and "result" not in (reply := call("SENDER", "eth_sendRawTransaction", env["RAW"])):
         context.log(f"refused {json.dumps(reply.json) if reply else 'the node did not answer'}")
@@ -265,7 +265,7 @@ def build_request(method: str, *params: object, number: int = 1) -> dict[str, ob
     return {"jsonrpc": "2.0", "id": number, "method": method, "params": list(params)}
 
 
-def ask_node(context: PodContext, url: str, method: str, *params: object) -> dict[str, object] | None:
+def call_node_rpc(context: PodContext, url: str, method: str, *params: object) -> dict[str, object] | None:
     """Call a JSON-RPC method on a node in the cluster and return the response, or None if the node does not respond."""
     parts = urlsplit(url)
     backend = context.find_component(f"{parts.hostname}:{parts.port or 80}")

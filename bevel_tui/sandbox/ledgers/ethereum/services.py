@@ -9,9 +9,15 @@ from dataclasses import dataclass, field
 
 from bevel_tui.records.objects import JsonView, Pod
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger, SimulatedNode, answer, build_error
-from bevel_tui.sandbox.ledgers.ethereum.managers import known_keys, manager_in
+from bevel_tui.sandbox.ledgers.ethereum.managers import find_pod_manager, known_keys
 from bevel_tui.sandbox.ledgers.ethereum.programs import build_request
-from bevel_tui.sandbox.workloads.shared_state import Component, HttpAnswer, PlatformServices, World, answer_json
+from bevel_tui.sandbox.workloads.shared_state import (
+    Component,
+    PlatformServices,
+    SimulatedHttpResponse,
+    World,
+    build_json_response,
+)
 
 #: The response time of `eth_getLogs`, which scans every block in its range.
 _GET_LOGS_SECONDS = 5.0
@@ -35,19 +41,21 @@ class SentRequests:
     counts: Counter[tuple[str, str]] = field(default_factory=Counter)
 
 
-def _handle_rpc_request(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
+def _handle_rpc_request(
+    world: World, component: Component, method: str, path: str, body: bytes
+) -> SimulatedHttpResponse:
     if method != "POST":
         # The chart's liveness probe sends GET /.
-        return HttpAnswer(200 if path in {"/", "/liveness", "/readiness"} else 405)
+        return SimulatedHttpResponse(200 if path in {"/", "/liveness", "/readiness"} else 405)
     try:
         request = json.loads(body)
     except ValueError:
-        return answer_json(build_error(None, -32700, "Parse error"), 400)
+        return build_json_response(build_error(None, -32700, "Parse error"), 400)
     rpc_method = request.get("method") if isinstance(request, dict) else None
     if rpc_method == _SEND:
-        return answer_json(_submit_transaction(world, component, request))
+        return build_json_response(_submit_transaction(world, component, request))
     seconds = _GET_LOGS_SECONDS if rpc_method == "eth_getLogs" else 0.0
-    return answer_json(answer(world.ledger(Ledger), component, request), seconds=seconds)
+    return build_json_response(answer(world.ledger(Ledger), component, request), seconds=seconds)
 
 
 def _submit_transaction(world: World, component: Component, request: Mapping[str, object]) -> Mapping[str, object]:
@@ -86,13 +94,15 @@ def _format_request_metrics(world: World, component: Component) -> list[str]:
     return lines
 
 
-def _handle_tessera_request(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
-    return HttpAnswer(200, b"I'm up!") if path == "/upcheck" else answer_json({"simulated": True})
+def _handle_tessera_request(
+    world: World, component: Component, method: str, path: str, body: bytes
+) -> SimulatedHttpResponse:
+    return SimulatedHttpResponse(200, b"I'm up!") if path == "/upcheck" else build_json_response({"simulated": True})
 
 
 def _report_manager_keys(world: World, component: Component) -> str | None:
     """Return a transaction manager's own and discovered keys, in the format that a probe pod reports."""
-    manager = manager_in(world, component.site, component.pod)
+    manager = find_pod_manager(world, component.site, component.pod)
     if manager is None:
         return None
     return f"own={manager.key},;known={','.join(sorted(known_keys(world, manager)))},"
@@ -124,17 +134,17 @@ _METRICS_BY_PATH = {
 }
 
 
-def answer_metrics(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
+def answer_metrics(world: World, component: Component, method: str, path: str, body: bytes) -> SimulatedHttpResponse:
     """Handle an HTTP request to a node's metrics port, using the real clients' paths and metric names."""
     metric_values = _read_metric_values(world, component)
     is_besu = any("besu" in str(container.get("image")) for container in component.pod["spec"]["containers"])
     names = _METRICS_BY_PATH.get(path)
     if names is None or metric_values is None or is_besu != (path == "/metrics"):
-        return HttpAnswer(404, b"404 page not found\n")
+        return SimulatedHttpResponse(404, b"404 page not found\n")
     lines = [f"# TYPE {name} gauge\n{name} {metric_values[value_key]}\n" for name, value_key in names.items()]
     if is_besu:
         lines += _format_request_metrics(world, component)
-    return HttpAnswer(200, "".join(lines).encode())
+    return SimulatedHttpResponse(200, "".join(lines).encode())
 
 
 def _read_metric_values(world: World, component: Component) -> dict[str, int] | None:

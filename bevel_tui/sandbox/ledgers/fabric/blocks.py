@@ -10,7 +10,7 @@ from bevel_tui.sandbox.ledgers.fabric.ledgers import SimulatedChannel, digest
 from bevel_tui.sandbox.workloads.connections import is_hung, reached
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.pod_requirements import environment
-from bevel_tui.sandbox.workloads.service_backends import of_pod
+from bevel_tui.sandbox.workloads.service_backends import find_pod_component
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
 PEER_PORT = 7051
@@ -47,7 +47,7 @@ def running_nodes(world: World, port: int) -> dict[str, RunningNode]:
     """Return the running peers or orderers that serve `port`, keyed by certificate digest."""
     nodes = {}
     for site, pod in world.list_pods():
-        component = of_pod(world, site, pod, port) if is_ready(pod) else None
+        component = find_pod_component(world, site, pod, port) if is_ready(pod) else None
         if component is not None and component.certificate and not is_hung(world, component):
             nodes[digest(component.certificate)] = RunningNode(site, pod)
     return nodes

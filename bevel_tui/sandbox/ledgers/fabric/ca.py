@@ -9,7 +9,7 @@ from collections.abc import Sequence
 
 from bevel_tui.platforms.fabric.exposure.password_names import ADMIN_VARIABLE, NODE_VARIABLE, user_variable
 from bevel_tui.sandbox.ledger_certificates import create_authority, issue_certificate, make_subject
-from bevel_tui.sandbox.ledgers.common.jobs import refuse_long_name, vault_token
+from bevel_tui.sandbox.ledgers.common.jobs import require_valid_common_name, vault_token
 from bevel_tui.sandbox.ledgers.fabric.ca_database import CA_SECRET, REFUSED, expand_variables, find_database
 from bevel_tui.sandbox.ledgers.fabric.ledgers import digest
 from bevel_tui.sandbox.ledgers.fabric.volumes import is_empty
@@ -30,7 +30,7 @@ async def create_ca(context: PodContext) -> None:
     if not host:
         raise context.fail("Error: x509 subjectAltName = DNS: is empty")
     context.log("Generating CA certs ...")
-    refuse_long_name(context, host)
+    require_valid_common_name(context, host)
     certificate, key = create_authority(
         make_subject(context.env.get("CA_SUBJECT", _DEFAULT_SUBJECT), host), [host], age=context.world.certificate_age
     )

@@ -18,14 +18,14 @@ from collections.abc import Sequence
 
 from bevel_tui.platforms.fabric.chart_facts import INIT_ONCE_LINE
 from bevel_tui.platforms.fabric.definitions.policies import parse_policy
-from bevel_tui.platforms.fabric.patched_scripts import COLLECTIONS_FILE, KEPT_APPROVAL_LINE, read_sequence_lines
+from bevel_tui.platforms.fabric.patched_scripts import APPROVAL_EXISTS_LINE, COLLECTIONS_FILE, read_sequence_lines
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, PEER_PORT, RunningNode, running_nodes
 from bevel_tui.sandbox.ledgers.fabric.channels import connect_peer, require_msp
 from bevel_tui.sandbox.ledgers.fabric.ledgers import InstalledPackage, Ledgers, SimulatedChannel, SimulatedDefinition
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import identify_node, write_call, write_definition
 from bevel_tui.sandbox.workloads.connections import is_hung
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
-from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
+from bevel_tui.sandbox.workloads.service_backends import Unreachable, resolve_in_cluster
 from bevel_tui.sandbox.workloads.shared_state import World
 
 _FOLDER = "/opt/gopath/src/github.com/hyperledger/fabric/crypto"
@@ -207,7 +207,7 @@ async def approve(context: PodContext) -> None:
                 f"channel {context.env.get('CHANNEL_NAME')}, skipping... "
             )
             return
-        if KEPT_APPROVAL_LINE in context.args:
+        if APPROVAL_EXISTS_LINE in context.args:
             context.log(f"Channel {context.env.get('CHANNEL_NAME')} already has the approval of {member}, skipping...")
             return
         raise context.fail(
@@ -366,7 +366,7 @@ def _find_server_problem(world: World, package: InstalledPackage) -> str:
         if site.view.get("Namespace", None, namespace) is None:
             continue
         try:
-            component = in_cluster(world, site, host, int(port))
+            component = resolve_in_cluster(world, site, host, int(port))
         except Unreachable as error:
             return f"error creating grpc connection to {package.address}: {error}"
         if component is not None and is_hung(world, component):

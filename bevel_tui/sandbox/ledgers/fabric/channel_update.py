@@ -11,7 +11,7 @@ import json
 from typing import Any
 
 from bevel_tui.platforms.fabric.channel_update_chart import NOTHING, UPDATE_KEY
-from bevel_tui.sandbox.ledgers.fabric.channels import channel_of, require_msp
+from bevel_tui.sandbox.ledgers.fabric.channels import fetch_simulated_channel, require_msp
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import write_configuration
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
@@ -29,7 +29,7 @@ async def update(context: PodContext) -> None:
         context.log(f"Nothing to do: {member} is not in {name}.")
         await _store_update(context, NOTHING)
         return
-    channel = await channel_of(context, context.files.get("/crypto/msp/cacerts/ca.crt", b""))
+    channel = await fetch_simulated_channel(context, context.files.get("/crypto/msp/cacerts/ca.crt", b""))
     orderer = f"{context.env['ORDERER_HOST']}:{context.env['ORDERER_PORT']}" if "ORDERER_HOST" in context.env else ""
     removed_orderer = context.env.get("ORDERER_NAME", "")
     if removed_orderer:
@@ -71,7 +71,7 @@ def _make_change(context: PodContext, member: str, orderer: str, joins: bool) ->
         certificate = context.files.get("/certificate/servercrt", b"")
         if b"BEGIN CERTIFICATE" not in certificate:
             raise context.fail("sh: can't open /certificate/servercrt: no such file", 2)
-        return {"certificate": context.world.ledger(Ledgers).keep_certificate(certificate)}
+        return {"certificate": context.world.ledger(Ledgers).store_consenter_certificate(certificate)}
     file = f"/definition/{context.env.get('DEFINITION', '')}"
     try:
         defined = json.loads(context.files.get(file, b""))
@@ -116,7 +116,7 @@ def _submit_update(context: PodContext, channel: SimulatedChannel, document: dic
         )
     administrators = channel.members
     if orderer or batch:
-        ordering = [msp for msp in channel.block["orderer"] if msp not in channel.former_ordering]
+        ordering = [msp for msp in channel.block["orderer"] if msp not in channel.removed_orderer_msps]
         administrators = {msp: channel.block["organizations"][msp]["admin"] for msp in ordering}
     signed = {msp for msp, admin in document["signatures"].items() if administrators.get(msp) == admin}
     if len(signed) * 2 <= len(administrators):
@@ -160,7 +160,7 @@ def _update_consenters(channel: SimulatedChannel, document: dict[str, Any]) -> N
     channel.orderers.discard(channel.consenters.pop(document["orderer"]))
     zone = document["orderer"].partition(".")[2]
     if document.get("leaver") and all(address.partition(".")[2] != zone for address in channel.consenters):
-        channel.former_ordering.add(document["member"])
+        channel.removed_orderer_msps.add(document["member"])
 
 
 async def _store_update(context: PodContext, encoded: str) -> None:

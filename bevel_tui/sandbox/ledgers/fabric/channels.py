@@ -34,7 +34,7 @@ async def connect_orderer(context: PodContext, name: str) -> bytes:
     return await context.connect(url, trust, failed, ORDERER_PORT)
 
 
-async def channel_of(context: PodContext, authority: bytes) -> SimulatedChannel:
+async def fetch_simulated_channel(context: PodContext, authority: bytes) -> SimulatedChannel:
     """Return the channel that the peer command fetches from its orderer.
 
     `authority` is the administrator's CA certificate in PEM format.
@@ -46,7 +46,7 @@ async def channel_of(context: PodContext, authority: bytes) -> SimulatedChannel:
     if channel is None or digest(certificate) not in channel.orderers:
         raise context.fail(f"Error: can't read the block: &{{NOT_FOUND}}\n{missing}")
     member = context.env.get("CORE_PEER_LOCALMSPID", "")
-    readers = {*channel.members, *channel.block["orderer"]} - (channel.former_ordering - channel.members.keys())
+    readers = {*channel.members, *channel.block["orderer"]} - (channel.removed_orderer_msps - channel.members.keys())
     if member not in readers or not channel.trusts(member, authority):
         raise context.fail(f"Error: can't read the block: &{{FORBIDDEN}}\n{missing}")
     return channel
@@ -79,7 +79,7 @@ async def join(context: PodContext) -> None:
     name = context.env.get("CHANNEL_NAME", "")
     context.log(f"Joining Channel {name}")
     trust = await read_admin_ca(context)
-    channel = await channel_of(context, trust)
+    channel = await fetch_simulated_channel(context, trust)
     peer = await _connect_peer(context, trust)
     if peer in channel.peers or peer in channel.outsiders:
         context.log("Peer has already joined the channel")
@@ -113,7 +113,7 @@ async def anchor(context: PodContext) -> None:
     """Simulate anchorpeer, which sets the organization's anchor peer in the channel. This requires a Raft leader."""
     trust = await read_admin_ca(context)
     context.log("Fetching the most recent configuration block for the channel")
-    channel = await channel_of(context, trust)
+    channel = await fetch_simulated_channel(context, trust)
     if not channel.led:
         raise context.fail("Error: got unexpected status: SERVICE_UNAVAILABLE -- no Raft leader")
     peer = await _connect_peer(context, trust)

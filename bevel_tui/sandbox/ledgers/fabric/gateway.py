@@ -27,7 +27,7 @@ from bevel_tui.sandbox.ledgers.fabric.chaincode import find_launch_problem, is_e
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, SimulatedDefinition, digest
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import add_block, describe_call, identify_node, make_creator
 from bevel_tui.sandbox.workloads.connections import ADDRESS, are_separated, can_connect
-from bevel_tui.sandbox.workloads.fake_probe_pod import InsideFaults
+from bevel_tui.sandbox.workloads.fake_probe_pod import InClusterFaults
 from bevel_tui.sandbox.workloads.shared_state import Component, World
 
 #: The system chaincodes, which use the default majority endorsement policy.
@@ -120,7 +120,7 @@ def _find_lookup_error(world: World, component: Component, node: blocks.RunningN
     settings = world.ledger(Ledgers).settings.get(node.pod["metadata"]["uid"], {})
     host = settings.get("CORE_PEER_GOSSIP_EXTERNALENDPOINT", "").partition(":")[0]
     is_partner = node.pod["metadata"]["namespace"] != component.pod["metadata"]["namespace"]
-    if not is_partner or InsideFaults(component.site).names(host) != []:
+    if not is_partner or InClusterFaults(component.site).names(host) != []:
         return ""
     return f'{_NO_CONNECTION} desc = "transport: Error while dialing: dial tcp: lookup {host} on {ADDRESS}:53: no such host"'
 
@@ -166,7 +166,7 @@ def _encode_config(world: World, channel: SimulatedChannel) -> bytes:
         certificate = world.ledger(Ledgers).certificates.get(key, b"")
         consenters.append((1, encode((1, host), (2, int(port)), (3, certificate), (4, certificate))))
     consensus = encode((1, "ConsensusType"), (2, encode((2, encode((1, "etcdraft"), (2, encode(*consenters)))))))
-    ordering = (msp for msp in channel.block["orderer"] if msp not in channel.former_ordering)
+    ordering = (msp for msp in channel.block["orderer"] if msp not in channel.removed_orderer_msps)
     groups = {
         "Application": encode(*encode_organizations(channel.members)),
         "Orderer": encode(*encode_organizations(ordering), (3, consensus)),

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 from bevel_tui.platforms.fabric.ledger.ledger_script import PEER_FAILURES, SEARCHED
 from bevel_tui.sandbox.ledgers.fabric import blocks
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
-from bevel_tui.sandbox.ledgers.fabric.metrics import metrics_page
+from bevel_tui.sandbox.ledgers.fabric.metrics import render_metrics_page
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import print_block
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext
 from bevel_tui.tasks import gather_or_stop
@@ -139,7 +139,7 @@ async def _print_metrics(context: PodContext) -> None:
     while True:
         for node in context.env["METRICS"].split():
             component = context.find_component(node)
-            page = (metrics_page(context.world, component) if component is not None else None) or ""
+            page = (render_metrics_page(context.world, component) if component is not None else None) or ""
             text = "\n".join(line for line in page.splitlines() if line.startswith(("ledger_blockchain", "consensus_")))
             if last.get(node) != text:
                 last[node] = text

@@ -53,7 +53,7 @@ class SimulatedChannel:
     members: dict[str, str] = field(init=False)
     consenters: dict[str, str] = field(init=False)
     #: The MSPs that were orderer organizations in the genesis block but have since left.
-    former_ordering: set[str] = field(default_factory=set)
+    removed_orderer_msps: set[str] = field(default_factory=set)
     #: SHA-256 hashes of the configured CA certificates by MSP. `administrators` has those of the admin certificates.
     authorities: dict[str, str] = field(init=False)
     #: SHA-256 hashes of the CAs' public keys, which do not change on renewal.
@@ -164,7 +164,7 @@ class Ledgers:
     settings: dict[str, Mapping[str, str]] = field(default_factory=dict)
     counters: dict[str, Counter[str]] = field(default_factory=lambda: defaultdict(Counter))
 
-    def keep_certificate(self, pem: bytes) -> str:
+    def store_consenter_certificate(self, pem: bytes) -> str:
         """Store a consenter's certificate and return the digest that identifies it in channel configurations."""
         self.certificates[digest(pem)] = pem
         return digest(pem)

@@ -8,13 +8,13 @@ from bevel_tui.records.objects import Object
 from bevel_tui.sandbox.ledgers.fabric import blocks
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, PEER_PORT, RunningNode
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel
-from bevel_tui.sandbox.ledgers.fabric.orderers import note_progress
+from bevel_tui.sandbox.ledgers.fabric.orderers import record_raft_progress
 from bevel_tui.sandbox.workloads.connections import are_separated
-from bevel_tui.sandbox.workloads.service_backends import of_pod
+from bevel_tui.sandbox.workloads.service_backends import find_pod_component
 from bevel_tui.sandbox.workloads.shared_state import Component, Site, World
 
 
-def metrics_page(world: World, component: Component) -> str | None:
+def render_metrics_page(world: World, component: Component) -> str | None:
     """Return the /metrics page, or None if the Prometheus provider is not enabled and Fabric would not serve it."""
     site = component.site
     pod = component.pod
@@ -53,7 +53,9 @@ def _count_known_peers(world: World, channel: SimulatedChannel, peer: RunningNod
 def _generate_channel_metrics(
     world: World, name: str, channel: SimulatedChannel, site: Site, pod: Object, running: Mapping[str, RunningNode]
 ) -> Iterator[str]:
-    peer, orderer = (blocks.identify_component(of_pod(world, site, pod, port)) for port in (PEER_PORT, ORDERER_PORT))
+    peer, orderer = (
+        blocks.identify_component(find_pod_component(world, site, pod, port)) for port in (PEER_PORT, ORDERER_PORT)
+    )
     if peer in channel.peers:
         height = blocks.block_height(world, channel, peer, RunningNode(site, pod), running)
         yield f'ledger_blockchain_height{{channel="{name}"}} {height}'
@@ -62,7 +64,7 @@ def _generate_channel_metrics(
     for node in channel.outsiders.keys() & {peer, orderer}:
         yield f'ledger_blockchain_height{{channel="{name}"}} {channel.outsiders[str(node)]}'
     if orderer in channel.orderers:
-        note_progress(world, channel)
+        record_raft_progress(world, channel)
         yield f'ledger_blockchain_height{{channel="{name}"}} {channel.height}'
     if orderer in channel.orderers and orderer in channel.consenters.values():  # Followers do not run Raft.
         consenters = blocks.find_quorum(world, channel, running, orderer)

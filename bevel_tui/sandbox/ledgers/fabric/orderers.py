@@ -11,7 +11,7 @@ import re
 from bevel_tui.platforms.fabric.patched_scripts import EVERY_ORDERER_LINE
 from bevel_tui.sandbox.ledgers.fabric import blocks
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
-from bevel_tui.sandbox.ledgers.fabric.volumes import certificate_of, forget_node, is_empty
+from bevel_tui.sandbox.ledgers.fabric.volumes import forget_node, get_certificate_digest, is_empty
 from bevel_tui.sandbox.workloads.fake_containers import ContainerFailed, PodContext, find_file
 from bevel_tui.sandbox.workloads.shared_state import World
 
@@ -59,7 +59,7 @@ async def _join_channel(context: PodContext, name: str, block: dict[str, object]
         context.log(f"Channel {name}, is already created for url: {url}")
         return
     context.log("Creating channel.....")
-    leadership = leadership_of(context.world, channel)
+    leadership = find_leadership(context.world, channel)
     if leadership is None and orderer_digest in channel.progress:
         channel.emptied.add(orderer_digest)
         if 2 * len(channel.emptied) > len(channel.consenters):
@@ -72,7 +72,7 @@ async def _join_channel(context: PodContext, name: str, block: dict[str, object]
     if leadership is not None and channel.progress.get(orderer_digest) == leadership:
         channel.returned.add(orderer_digest)
         _crash_orderer(context.world, orderer_digest, channel)
-    note_progress(context.world, channel)
+    record_raft_progress(context.world, channel)
 
 
 def _create_channel(block: dict[str, object], previous: SimulatedChannel | None) -> SimulatedChannel:
@@ -97,7 +97,7 @@ def _read_block(context: PodContext, name: str) -> dict[str, object]:
 
 async def start_orderer(context: PodContext) -> None:
     """Simulate the startup of an orderer, which panics if it has lost blocks that the leader expects it to have."""
-    orderer = certificate_of(context, blocks.ORDERER_PORT)
+    orderer = get_certificate_digest(context, blocks.ORDERER_PORT)
     if orderer is None:
         return
     volumes = context.world.ledger(Ledgers).volumes
@@ -111,13 +111,13 @@ async def start_orderer(context: PodContext) -> None:
             forget_node(channel, orderer)
         elif previous_volume not in {None, volumes.get(orderer)} and orderer in channel.progress:
             channel.returned.add(orderer)  # A restored volume is missing all entries since the backup.
-        note_progress(context.world, channel)
-        if orderer in channel.returned and channel.progress.get(orderer) == leadership_of(context.world, channel):
+        record_raft_progress(context.world, channel)
+        if orderer in channel.returned and channel.progress.get(orderer) == find_leadership(context.world, channel):
             raise context.fail("\n".join(_format_panic(channel)), 2)
         channel.returned.discard(orderer)
 
 
-def leadership_of(world: World, channel: SimulatedChannel) -> tuple[str, float] | None:
+def find_leadership(world: World, channel: SimulatedChannel) -> tuple[str, float] | None:
     """Return the current leader and its start time, or None if there is no leader.
 
     The start time matters because a restarted leader forgets the other orderers' progress.
@@ -127,9 +127,9 @@ def leadership_of(world: World, channel: SimulatedChannel) -> tuple[str, float] 
     return None if leader is None else (leader, world.ready_since.get(orderers[leader].pod["metadata"]["uid"], 0.0))
 
 
-def note_progress(world: World, channel: SimulatedChannel) -> None:
+def record_raft_progress(world: World, channel: SimulatedChannel) -> None:
     """Record that the current leader knows the progress of each running orderer."""
-    leadership = leadership_of(world, channel)
+    leadership = find_leadership(world, channel)
     if leadership is not None:
         for orderer in channel.orderers & blocks.running_nodes(world, blocks.ORDERER_PORT).keys() - channel.returned:
             channel.progress[orderer] = leadership

@@ -15,9 +15,9 @@ from cryptography import x509
 
 from bevel_tui.platforms.fabric.exposure.password_names import MOUNT_PATH, identity_key
 from bevel_tui.platforms.fabric.renewal.renewal_channels import CHANGES
-from bevel_tui.platforms.fabric.renewal.renewal_job import PATIENCE
+from bevel_tui.platforms.fabric.renewal.renewal_job import TIMEOUT_SECONDS
 from bevel_tui.records.restricted_job import MARK
-from bevel_tui.sandbox.ledger_certificates import issue_again
+from bevel_tui.sandbox.ledger_certificates import reissue_certificate
 from bevel_tui.sandbox.ledgers.fabric.blocks import ORDERER_PORT, running_nodes
 from bevel_tui.sandbox.ledgers.fabric.ca_database import CA_SECRET, find_database
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest, hash_text
@@ -55,7 +55,7 @@ async def _reenrol(
     ca = await context.read("Secret", CA_SECRET) or {}
     host_names = [host for host in hosts.split(",") if host != "-"]
     database.issued.append(
-        issue_again(old, host_names, ca["tls.crt"], ca["tls.key"], attributes=database.attributes.get(identity))
+        reissue_certificate(old, host_names, ca["tls.crt"], ca["tls.key"], attributes=database.attributes.get(identity))
     )
     return f"certificate {number} {base64.b64encode(database.issued[-1]).decode()}"
 
@@ -63,7 +63,7 @@ async def _reenrol(
 async def _check_node(context: PodContext, host: str, port: str, fingerprint: str, channels: str) -> str:
     state = "silent"
     channel_states = list[dict[str, int | str]]()
-    for _ in range(PATIENCE // 2):
+    for _ in range(TIMEOUT_SECONDS // 2):
         component = context.find_component(f"{host}:{port}")
         state, channel_states = _read_node_state(context, component, fingerprint, channels == "channels")
         if state == "well":

@@ -10,13 +10,13 @@ from bevel_tui.sandbox.ledgers.fabric import blocks
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 from bevel_tui.sandbox.workloads.pod_requirements import claim_names, is_restored
-from bevel_tui.sandbox.workloads.service_backends import of_pod
+from bevel_tui.sandbox.workloads.service_backends import find_pod_component
 
 
 async def start_peer(context: PodContext) -> None:
     """Simulate the startup of a peer, which loses its channels and chaincodes if its volume is empty."""
     ledgers = context.world.ledger(Ledgers)
-    peer = certificate_of(context, blocks.PEER_PORT)
+    peer = get_certificate_digest(context, blocks.PEER_PORT)
     ledgers.settings[context.pod["metadata"]["uid"]] = context.env
     if peer is None or not is_empty(context, peer):
         return
@@ -25,9 +25,9 @@ async def start_peer(context: PodContext) -> None:
         forget_node(channel, peer)
 
 
-def certificate_of(context: PodContext, port: int) -> str | None:
+def get_certificate_digest(context: PodContext, port: int) -> str | None:
     """Return the digest of the certificate that the pod presents on `port`."""
-    return blocks.identify_component(of_pod(context.world, context.site, context.pod, port))
+    return blocks.identify_component(find_pod_component(context.world, context.site, context.pod, port))
 
 
 def forget_node(channel: SimulatedChannel, node: str) -> None:

@@ -13,7 +13,7 @@ from bevel_tui.sandbox.clock import moment
 from bevel_tui.sandbox.ledgers.fabric import blocks
 from bevel_tui.sandbox.ledgers.fabric.ledgers import SimulatedChannel, SimulatedDefinition, WrittenBlock
 from bevel_tui.sandbox.workloads.fake_containers import PodContext, find_file
-from bevel_tui.sandbox.workloads.service_backends import of_pod
+from bevel_tui.sandbox.workloads.service_backends import find_pod_component
 from bevel_tui.sandbox.workloads.shared_state import World
 
 _CALL = 3
@@ -172,7 +172,7 @@ def identify_node(world: World, node: str, port: int) -> tuple[str, bytes]:
     if running is None:
         return "", b""
     settings = running.read_settings()
-    component = of_pod(world, running.site, running.pod, port)
+    component = find_pod_component(world, running.site, running.pod, port)
     msp = settings.get("CORE_PEER_LOCALMSPID") or settings.get("ORDERER_GENERAL_LOCALMSPID") or ""
     return msp, (component.certificate if component is not None else None) or b""
 

@@ -77,7 +77,7 @@ def _format_key_file(public: bytes, secret: bytes | None = None) -> str:
     return text if secret is None else f'{text}    secret-key = "{z85(secret)}"\n'
 
 
-def verkey_of(seed: str) -> str:
+def derive_verkey(seed: str) -> str:
     """Derive the verification key from a seed. Raise ValueError if the seed is invalid."""
     key = Ed25519PrivateKey.from_private_bytes(seed.encode())
     return encode(key.public_key().public_bytes_raw())

@@ -15,7 +15,7 @@ from bevel_tui.records.objects import Object, Pod
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.common import jobs
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
-from bevel_tui.sandbox.ledgers.indy.keys import format_json, new_identity, verkey_of
+from bevel_tui.sandbox.ledgers.indy.keys import derive_verkey, format_json, new_identity
 from bevel_tui.sandbox.workloads.fake_containers import PodContext, find_file
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from bevel_tui.sandbox.workloads.pod_requirements import read_value
@@ -345,11 +345,11 @@ def _read_alias(entry: dict[str, Any]) -> str:
 
 def find_working_pool(world: World, text: str) -> list[Component]:
     """Return the stewards that a client can reach, or an empty list if they do not form a quorum."""
-    stewards, is_working = pool_of(world, text, "client")
+    stewards, is_working = find_reachable_stewards(world, text, "client")
     return stewards if is_working else []
 
 
-def pool_of(world: World, text: str, side: str) -> tuple[list[Component], bool]:
+def find_reachable_stewards(world: World, text: str, side: str) -> tuple[list[Component], bool]:
     """Return the reachable stewards of a pool genesis and whether they form a quorum.
 
     `side` selects the "client" or "node" port.
@@ -383,7 +383,7 @@ async def register(context: PodContext) -> None:
         context.log(f"{input_name} Received")
     context.log("Indy Wallet has been successfully opened.")
     try:
-        admin_key = verkey_of(inputs["Admin seed"])
+        admin_key = derive_verkey(inputs["Admin seed"])
     except ValueError:
         raise context.fail("Cannot Import DID...") from None
     context.log("DID imported successfully.")
@@ -421,7 +421,7 @@ async def write_identity(context: PodContext) -> None:
     stewards = _connect_to_pool(context, text)
     if not stewards:
         return
-    if not _is_trustee(context.world, stewards, admin, verkey_of(seed)):
+    if not _is_trustee(context.world, stewards, admin, derive_verkey(seed)):
         context.log(f"Transaction has been rejected: could not authenticate, verkey for {admin} cannot be found")
         return
     context.world.ledger(Pools).write_identity(ledger_id(text), did, verkey, "")

@@ -15,7 +15,13 @@ from typing import TYPE_CHECKING, Any
 from bevel_tui.platforms.common.base58 import encode
 from bevel_tui.platforms.indy.expected_objects import GENESIS
 from bevel_tui.records.objects import JsonView
-from bevel_tui.sandbox.ledgers.indy.programs import Pools, build_transaction, ledger_id, parse_transactions, pool_of
+from bevel_tui.sandbox.ledgers.indy.programs import (
+    Pools,
+    build_transaction,
+    find_reachable_stewards,
+    ledger_id,
+    parse_transactions,
+)
 from bevel_tui.sandbox.workloads.fake_containers import find_file
 from bevel_tui.sandbox.workloads.shared_state import Component, PlatformServices, World
 from bevel_tui.tasks import run_tasks
@@ -96,7 +102,7 @@ def read_transaction(world: World, component: Component, ledger: int = _DOMAIN, 
     pools = world.ledger(Pools)
     identities = list(pools.identities.get(pool, {}).items())
     ledger_states = pools.known.setdefault(pool, {})
-    nodes, is_working = pool_of(world, genesis["ptg"], "node")
+    nodes, is_working = find_reachable_stewards(world, genesis["ptg"], "node")
     participants = {node.pod["metadata"]["labels"]["app"] for node in nodes} | set(pools.joined_nodes.get(pool, {}))
     if name in participants and is_working:
         ledger_states[name] = (len(identities), int(time.time()))

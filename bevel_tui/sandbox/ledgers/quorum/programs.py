@@ -9,13 +9,13 @@ from __future__ import annotations
 import json
 import re
 
-from bevel_tui.platforms.ethereum.expected.expected_objects import ENTER_PEERS, QUORUM_KEYS
+from bevel_tui.platforms.ethereum.expected.expected_objects import ADD_PEER_FUNCTION, QUORUM_KEYS
 from bevel_tui.platforms.ethereum.ledger import ledger_script
 from bevel_tui.platforms.quorum.expected_objects import KEPT
 from bevel_tui.sandbox.ledgers.common import jobs
 from bevel_tui.sandbox.ledgers.common.jobs import vault_token
 from bevel_tui.sandbox.ledgers.ethereum import ledger_pod, programs
-from bevel_tui.sandbox.ledgers.ethereum.managers import Refused, own_manager
+from bevel_tui.sandbox.ledgers.ethereum.managers import Refused, get_node_manager
 from bevel_tui.sandbox.ledgers.ethereum.programs import NodeKey, new_key, read_number, read_option, read_password
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
@@ -74,7 +74,7 @@ def _make_genesis(context: PodContext, consensus: str, keys: list[NodeKey]) -> d
     if not size.isdigit():  # Helm renders the chart's default as 2.147483647e+09.
         raise context.fail(f"Invalid values: Argument: maxCodeSize, Given: {size}")
     return {
-        **programs.make_first_header(context, consensus, [key.address for key in keys]),
+        **programs.build_genesis_header(context, consensus, [key.address for key in keys]),
         "number": "0x0",
         "parentHash": f"0x{'0' * 64}",
         "config": {
@@ -141,8 +141,8 @@ async def create_node_keys(context: PodContext) -> None:
         context.log(f"Secret {name} exists. Extract modekey.pub key")
         public = secret_data.get("nodekey.pub", b"").decode()
     entry = f"enode://{public}@{programs.read_enode_address(context)}?discport=0"
-    if ENTER_PEERS in context.args:
-        await programs.enter_peers(context, "quorum-peers", entry)
+    if ADD_PEER_FUNCTION in context.args:
+        await programs.register_static_peer(context, "quorum-peers", entry)
     else:
         await _add_peer(context, entry)
     context.log("COMPLETED PRE-HOOK")
@@ -218,7 +218,7 @@ async def start_node(context: PodContext) -> None:
         raise context.fail(problem)
     while "--ptm.url" in context.args:
         try:
-            own_manager(context.world, context.site, context.pod)
+            get_node_manager(context.world, context.site, context.pod)
             break
         except Refused as error:
             if "/upcheck" not in context.args:

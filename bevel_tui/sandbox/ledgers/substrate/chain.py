@@ -19,7 +19,7 @@ from bevel_tui.records.objects import Object, Pod
 from bevel_tui.sandbox.ledgers.common.blocks import Blocks, NodeVolumes
 from bevel_tui.sandbox.workloads.connections import reached
 from bevel_tui.sandbox.workloads.jobs import is_ready
-from bevel_tui.sandbox.workloads.pod_requirements import script_of
+from bevel_tui.sandbox.workloads.pod_requirements import get_pod_script
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 
 KEYS_KEY = "substrate-node-keys"
@@ -45,7 +45,7 @@ class SubstrateNode(NamedTuple):
     @property
     def address(self) -> tuple[str, int]:
         """The address at which other nodes reach this node: its gateway if it has one, otherwise its own Service."""
-        text = script_of(self.pod)
+        text = get_pod_script(self.pod)
         host = re.search(r'EXTERNAL_ADDRESS="?([^"\s]+)', text)
         port = re.search(r'EXTERNAL_P2P_PORT="(\d+)"', text)
         if host and port:
@@ -136,7 +136,7 @@ def read_storage(site: Site, pod: Object) -> Mapping[str, str]:
 
 
 def _read_authority(site: Site, pod: Object) -> str:
-    name = re.search(r'secretName="([^"]*)"', script_of(pod))
+    name = re.search(r'secretName="([^"]*)"', get_pod_script(pod))
     with contextlib.suppress(ValueError, KeyError, TypeError):
         keys = base64.b64decode(_read_data(site, "Secret", pod, name[1] if name else "")[KEYS_KEY])
         return str(json.loads(keys)["data"]["aura_addr"])

@@ -24,7 +24,7 @@ from bevel_tui.sandbox.ledgers.common.jobs import vault_token
 from bevel_tui.sandbox.ledgers.substrate.chain import GENESIS, KEYS_KEY
 from bevel_tui.sandbox.ledgers.substrate.ledger_pod import print_ledger
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
-from bevel_tui.sandbox.workloads.service_backends import Unreachable, in_cluster
+from bevel_tui.sandbox.workloads.service_backends import Unreachable, resolve_in_cluster
 
 #: The storage key of the validator set: twox128("Aura") followed by twox128("Authorities").
 _AUTHORITIES = "0x57f8dc2f5ab09467896f47300f0424385e0621c4869aa60c02be9adcc98a0d1d"
@@ -117,12 +117,12 @@ async def generate_genesis(context: PodContext) -> None:
 
 def _encode_keys(authorities: list[str]) -> str:
     """SCALE-encode a list of fewer than 64 public keys as its length times four, followed by the keys."""
-    return "0x" + bytes([len(authorities) << 2]).hex() + b"".join(map(public_of, authorities)).hex()
+    return "0x" + bytes([len(authorities) << 2]).hex() + b"".join(map(decode_ss58, authorities)).hex()
 
 
 def _is_address(text: object) -> bool:
     try:
-        public_of(str(text))
+        decode_ss58(str(text))
     except ValueError:
         return False
     return True
@@ -249,7 +249,7 @@ async def start_ipfs_node(context: PodContext) -> None:
     host = context.env.get("NODE_HOST", "")
     port = context.env.get("NODE_PORT", "")
     try:
-        in_cluster(context.world, context.site, host, int(port or 0), context.namespace)
+        resolve_in_cluster(context.world, context.site, host, int(port or 0), context.namespace)
     except Unreachable as error:
         context.log(f"API-WS: disconnected from ws://{host}:{port}: 1006:: {error}")
         return
@@ -273,7 +273,7 @@ def ss58(public: bytes) -> str:
     return base58.encode(body + hashlib.blake2b(b"SS58PRE" + body, digest_size=64).digest()[:2])
 
 
-def public_of(address: str) -> bytes:
+def decode_ss58(address: str) -> bytes:
     """Extract the public key from an SS58 address. Raise ValueError if the checksum is wrong."""
     data = base58.decode(address)
     if len(data) != 35 or ss58(data[1:-2]) != address:

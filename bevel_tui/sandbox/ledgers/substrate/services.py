@@ -8,7 +8,13 @@ from collections.abc import Mapping
 from typing import Any
 
 from bevel_tui.sandbox.ledgers.substrate.chain import ChainFollower, read_storage, state
-from bevel_tui.sandbox.workloads.shared_state import Component, HttpAnswer, PlatformServices, World, answer_json
+from bevel_tui.sandbox.workloads.shared_state import (
+    Component,
+    PlatformServices,
+    SimulatedHttpResponse,
+    World,
+    build_json_response,
+)
 
 
 def _report_health(world: World, component: Component) -> str:
@@ -21,17 +27,19 @@ def _report_health(world: World, component: Component) -> str:
     return f"{response};number={hex(node_state.finalized)};made={block_time and '0x' + block_time};first={node_state.genesis};now={int(current_time)}"
 
 
-def _handle_rpc_request(world: World, component: Component, method: str, path: str, body: bytes) -> HttpAnswer:
+def _handle_rpc_request(
+    world: World, component: Component, method: str, path: str, body: bytes
+) -> SimulatedHttpResponse:
     """Handle a batch of JSON-RPC requests or a kubelet probe."""
     if method != "POST":
-        return HttpAnswer(200)
+        return SimulatedHttpResponse(200)
     try:
         responses = [
             {"jsonrpc": "2.0", "id": call["id"], **_call_method(world, component, call)} for call in json.loads(body)
         ]
     except (ValueError, LookupError, TypeError):
-        return HttpAnswer(400)
-    return answer_json(responses)
+        return SimulatedHttpResponse(400)
+    return build_json_response(responses)
 
 
 def _call_method(world: World, component: Component, call: Mapping[str, Any]) -> dict[str, object]:

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.clusters.state.bundle_file import Item, explain_misfit, item_of
+from bevel_tui.clusters.state.bundle_file import Item, explain_item_mismatch, item_of
 from bevel_tui.plan.private_material_filter import extract
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ContainerLog, HandoffStep, ObjectRef
@@ -65,7 +65,7 @@ def test_the_receiver_gets_what_a_handoff_between_own_clusters_carries(form: str
     step, there = FORMS[form]
     item = item_of(step, there)
     assert extract(step, item.as_object()).content == extract(step, there).content
-    assert explain_misfit(step, item) is None
+    assert explain_item_mismatch(step, item) is None
     assert not [value for value in item.values().values() if b"PRIVATE" in value or b"abab" in value]
 
 
@@ -73,25 +73,25 @@ def test_the_receiver_gets_what_a_handoff_between_own_clusters_carries(form: str
 def test_nothing_more_than_that_is_taken_in(form: str) -> None:
     step, there = FORMS[form]
     values = item_of(step, there).values()
-    assert explain_misfit(step, Item.of(step.id, step.source, {**values, "extra": b"something"}))
+    assert explain_item_mismatch(step, Item.of(step.id, step.source, {**values, "extra": b"something"}))
     elsewhere = ObjectRef("v1", step.source.kind, "another", "ns")
-    assert "comes from" in str(explain_misfit(step, Item.of(step.id, elsewhere, values)))
+    assert "comes from" in str(explain_item_mismatch(step, Item.of(step.id, elsewhere, values)))
 
 
 def test_more_fields_or_members_than_may_cross_are_noticed() -> None:
     step, _ = FORMS["fields"]
     document = {"data": {"node_id": "12D3", "aura_addr": "5F", "more": "x"}}
-    assert explain_misfit(step, Item.of(step.id, step.source, {"keys": json.dumps(document).encode()}))
+    assert explain_item_mismatch(step, Item.of(step.id, step.source, {"keys": json.dumps(document).encode()}))
     step, _ = FORMS["member"]
-    assert explain_misfit(step, Item.of(step.id, step.source, {"value": b'{"did": "V4S", "seed": "s"}'}))
-    assert explain_misfit(step, Item.of(step.id, step.source, {"value": b"no json"}))
+    assert explain_item_mismatch(step, Item.of(step.id, step.source, {"value": b'{"did": "V4S", "seed": "s"}'}))
+    assert explain_item_mismatch(step, Item.of(step.id, step.source, {"value": b"no json"}))
 
 
 def test_what_its_maker_declares_private_never_crosses() -> None:
     step, there = FORMS["key of a Secret"]
     with pytest.raises(BevelError, match="declares it private"):
         item_of(step, there, ("tls.crt",))
-    assert explain_misfit(step, item_of(step, there), ("tls.crt",))
+    assert explain_item_mismatch(step, item_of(step, there), ("tls.crt",))
 
 
 def test_a_private_key_is_not_exported() -> None:

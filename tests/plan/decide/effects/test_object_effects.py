@@ -15,8 +15,8 @@ from bevel_tui.plan.decide.effects.applied_objects import list_applied_changes
 from bevel_tui.plan.decide.effects.object_effects import list_object_effects, list_restart_effects
 from bevel_tui.plan.decide.effects.removed_objects import list_removed_changes
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps
-from bevel_tui.plan.running.running import Forbidden, ObjectList, Releases, Running
-from bevel_tui.plan.running.step_questions import RenderedUpgrade, UnpackedRecord
+from bevel_tui.plan.observed.observed_state import Forbidden, ObjectList, ObservedState, Releases
+from bevel_tui.plan.observed.step_questions import RenderedUpgrade, UnpackedRecord
 from bevel_tui.records.effects import ShownEffects
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.located_chart import LocatedChart
@@ -89,7 +89,7 @@ class Answers(dict):
 def propose(answers, decision=None, *others):
     decision = replace(decision or Decision("upgrade", "", files={}), records=answers.records)
     return SimpleNamespace(
-        running=Running("trade", answers=answers), plan=SimpleNamespace(steps=(STEP, *others)), former_state=None,
+        running=ObservedState("trade", answers=answers), plan=SimpleNamespace(steps=(STEP, *others)), former_state=None,
         decisions={STEP.id: decision}, removals=RemovalSteps(), returning=ReturningNodes(), removed=(STEP,),
     )  # fmt: skip
 
@@ -181,7 +181,7 @@ def test_consent_covers_fewer_deletions_but_not_more():
         command = SimpleNamespace(shown=ShownEffects(frozenset(shown)))
         require_consent(
             SimpleNamespace(
-                command=command, effects=effects, running=Running("trade"), network=SimpleNamespace(name="trade")
+                command=command, effects=effects, running=ObservedState("trade"), network=SimpleNamespace(name="trade")
             )
         )
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
-from bevel_tui.sandbox.workloads.shared_state import HttpAnswer, PlatformServices
+from bevel_tui.sandbox.workloads.shared_state import PlatformServices, SimulatedHttpResponse
 
-SERVICES = PlatformServices(http={"pebble": lambda world, component, method, path, body: HttpAnswer(200, b"plop")})
+SERVICES = PlatformServices(
+    http={"pebble": lambda world, component, method, path, body: SimulatedHttpResponse(200, b"plop")}
+)

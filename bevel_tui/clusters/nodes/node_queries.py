@@ -1,0 +1,475 @@
+"""Check that a ledger's nodes are responding, by querying all their processes concurrently.
+
+An open port proves nothing, because the kernel accepts connections even for a hung process, so each process gets a
+request in its own protocol. Requests use port forwarding, which needs no extra pod, write access or gateway, and is not
+blocked by NetworkPolicies. This tests the process itself, but not the network path to it. Paths between organizations
+are tested by having nodes relay a request, and the nodes' request counters show what real clients are experiencing.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import time
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import AsyncExitStack
+from dataclasses import dataclass, field, replace
+from itertools import chain, starmap
+from typing import NamedTuple
+
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.health.partitions import list_suspect_pools
+from bevel_tui.diagnosis.health.request_errors import SUSPECT_ERROR_COUNT, is_frequent
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
+from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program, ReadOutcome, Relay, RelayedRead
+from bevel_tui.reachability.channel_health import STUCK, evaluate_channels
+from bevel_tui.reachability.ledger_facts import UNNAMED
+from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.reachability.protocols.http import http
+from bevel_tui.reachability.protocols.streams import ProbeError, Target, connected
+from bevel_tui.records.masking.redaction import mask_text
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.snapshot import (
+    LedgerMetrics,
+    NetworkFacts,
+    ProcessQueryResult,
+    ProcessState,
+    RequestCounts,
+    Snapshot,
+)
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.tasks import gather_all, gather_or_stop, run_tasks
+
+_MAX_CONCURRENT_REQUESTS = 64
+#: the statuses that an API server returns when it cannot connect to a kubelet
+_NO_KUBELET = frozenset({500, 502, 503, 504})
+#: The HTTP/2 preface and an empty SETTINGS frame. A server must reply with its own settings (RFC 9113, 3.4).
+_HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes.fromhex("000000040000000000")
+#: seconds between polls of a node that may be stuck
+_POLL_INTERVAL = 0.5
+#: seconds between counter samples; long enough to catch a client that sends one request per second
+_SAMPLE_INTERVAL = 1.2
+#: how many seconds a command samples the counters in total, and waits for a request at a step that often fails
+_MAX_SAMPLING_SECONDS = 12.0
+_MAX_IDLE_SECONDS = 4.0
+#: How many seconds a failed request counts as recent if no others follow. A client may take 30 s to fail each time.
+_RECENT_SECONDS = 45.0
+#: the shortest reasonable client deadline in seconds, given that a block can take two seconds
+_MIN_CLIENT_DEADLINE = 3.0
+#: contracts get a multiple of the timeout, because the peer may have to start the contract first
+_CONTRACT_TIMEOUTS = 3
+#: identifies one run of a node by organization, release and start, because counters reset on every restart
+_Start = tuple[str, str, str]
+
+
+class ProcessResponse(NamedTuple):
+    """The outcome of a request to a node process.
+
+    `page` is the body of a successful HTTP response, and `seconds` is the response time.
+    """
+
+    state: ProcessState
+    detail: str = ""
+    page: str = ""
+    seconds: float = 0.0
+    is_unreachable: bool = False
+
+
+class NodeAnswers(NamedTuple):
+    """The results of querying nodes, which become a snapshot's `answers` and `ledgers` fields."""
+
+    answers: tuple[ProcessQueryResult, ...] = ()
+    figures: tuple[LedgerMetrics, ...] = ()
+
+
+NO_ANSWERS = NodeAnswers()
+
+
+async def query_process(
+    client: ClusterClient, namespace: str, pod: str, program: Program, seconds: float
+) -> ProcessResponse:
+    """Send a request to a node process through a forwarded port.
+
+    The result is ``silent`` only if the port was forwarded successfully and no data arrived within `seconds`.
+    """
+    async with AsyncExitStack() as stack:
+        try:
+            async with asyncio.timeout(seconds):
+                local_port = await stack.enter_async_context(client.forward_port(namespace, pod, program.port))
+        except ApiError as error:
+            return ProcessResponse("unasked", error.message, is_unreachable=error.status in _NO_KUBELET)
+        except (TimeoutError, OSError):
+            return ProcessResponse(
+                "unasked", f"the cluster did not forward a port within {seconds:g} s", is_unreachable=True
+            )
+        started = _read_waiting_time()
+        try:
+            page = await _send_request(Target("localhost", local_port, "127.0.0.1", Dialer(), seconds), program)
+        except (ProbeError, OSError) as error:
+            if isinstance(error, TimeoutError) or (isinstance(error, ProbeError) and error.kind == "timeout"):
+                return ProcessResponse("silent", f"no response on port {program.port} within {seconds:g} s")
+            # Sandboxed runtimes such as gVisor refuse forwarded connections even when the process is healthy.
+            return ProcessResponse("unasked", f"the forwarded port {program.port} was closed")
+        return ProcessResponse("answers", page=page, seconds=_read_waiting_time() - started)
+
+
+async def read_figures(
+    client: ClusterClient, namespace: str, pod: str, metrics: NodeMetrics, seconds: float
+) -> Sequence[LedgerMetrics] | None:
+    """Scrape a node's metrics once. Return None if the node does not respond."""
+    reply = await query_process(client, namespace, pod, Program("metrics", "", metrics.port, "/metrics"), seconds)
+    return metrics.read_page(reply.page, replace(UNNAMED, asked=time.time())) if reply.state == "answers" else None
+
+
+def _read_waiting_time() -> float:
+    """Return a clock reading that excludes this thread's CPU time, so that local delays are not blamed on the cluster."""
+    return time.monotonic() - time.thread_time()
+
+
+async def _send_request(target: Target, program: Program) -> str:
+    if program.path is not None:
+        response = await http(target, None, False, {}, path=program.path, limit=16 << 20)
+        return response.text if response.status == 200 else ""
+    async with connected(target, {}) as (reader, writer), asyncio.timeout(target.timeout):
+        writer.write(_HTTP2_PREFACE)
+        if not await reader.read(1):
+            raise ConnectionResetError
+    return ""
+
+
+async def query_nodes(
+    snapshot: Snapshot,
+    network: NetworkFacts,
+    clients: Mapping[str, ClusterClient],
+    earlier: NodeAnswers = NO_ANSWERS,
+    *,
+    relays: bool = True,
+) -> NodeAnswers:
+    """Query every node process in a network's running pods. `clients` is keyed by the snapshot's cluster names.
+
+    Counters are compared with those in `earlier`. If `relays` is false, nodes that have already relayed a read are not
+    asked to relay another, because both sides log every one.
+    """
+    querier = _NodeQuerier.create(network, clients, earlier)
+    if querier is None:
+        return NO_ANSWERS
+    states = querier.list_states(snapshot)
+    starts = {_identify_start(state) for state in states}
+    reused = [] if relays else [one for one in earlier.answers if one.partner and _identify_answer(one) in starts]
+    relaying = [state for state in states if _identify_start(state) not in map(_identify_answer, reused)]
+    # Retry once, so that a brief slowdown does not hide a hung process.
+    for _ in range(2):
+        answers, slow = await _query_all(querier, states, relaying)
+        adjusted = [_discount_timeout(answer, slow) for answer in answers]
+        if adjusted == answers:
+            break
+    return NodeAnswers((*reused, *adjusted), tuple(chain(*querier.figures.values())))
+
+
+async def recount_requests(
+    snapshot: Snapshot, network: NetworkFacts, clients: Mapping[str, ClusterClient], nodes: NodeAnswers
+) -> NodeAnswers:
+    """Update the responses with current request outcomes, for callers that query the nodes only once.
+
+    A counter does not show when it increased. So if any request has ever failed or is pending, the nodes are sampled
+    repeatedly until requests succeed, no requests arrive, or the pending ones are overdue.
+    """
+    suspects = [counts for answer in nodes.answers for counts in answer.requests if _has_unfinished(counts)]
+    if not suspects or (querier := _NodeQuerier.create(network, clients, nodes)) is None:
+        return nodes
+    await querier.recount(querier.list_states(snapshot), since=max(counts.asked for counts in suspects))
+    answers = (
+        replace(one, requests=querier.requests[_identify_answer(one)]) if one.requests else one for one in nodes.answers
+    )
+    return nodes._replace(answers=tuple(answers))
+
+
+async def query_contracts(
+    health: Health, network: NetworkFacts, clients: Mapping[str, ClusterClient]
+) -> tuple[ProcessQueryResult, ...]:
+    """Send a read to each contract in each endorsing organization, skipping paths that `health` shows to be broken.
+
+    Call this last and only once: a peer cannot commit blocks until the contract responds, and a hung contract takes
+    minutes to time out.
+    """
+    querier = _NodeQuerier.create(network, clients, NO_ANSWERS)
+    if querier is None or querier.metrics.relay is None:
+        return ()
+    relay = querier.metrics.relay
+    seconds = _CONTRACT_TIMEOUTS * querier.seconds
+    senders = [s for s in health.nodes if s.node.role == relay.role and s.has_answered and s.cluster in clients]
+    reads = _assign_reads(_list_contract_reads(network, health), senders, health)
+    return tuple(chain(*await gather_all(querier.relay_reads(state, relay, reads[state], seconds) for state in reads)))
+
+
+def _assign_reads(
+    reads: Sequence[RelayedRead], senders: Sequence[NodeState], health: Health
+) -> dict[NodeState, list[RelayedRead]]:
+    """Assign each read to a peer on its channel, preferring one in the target organization.
+
+    Organizations with a broken link are skipped, unless the link only rejected a request, which does not indicate a
+    hung contract.
+    """
+    broken = {link.state.node.organization for link in health.broken_links if not link.is_refusal}
+    by_sender: dict[NodeState, list[RelayedRead]] = {}
+    for read in reads:
+        members = [state for state in senders if state.find_figures(read.channel)]
+        if members and read.organization not in broken:
+            sender = next((state for state in members if state.node.organization == read.organization), members[0])
+            by_sender.setdefault(sender, []).append(read)
+    return by_sender
+
+
+def _list_contract_reads(network: NetworkFacts, health: Health) -> list[RelayedRead]:
+    """Return the reads for all contracts that are not known to be down and whose nodes are all installed."""
+    shape = read_shape(network.document)
+    absent = {state.node for state in health.nodes if state.state == "absent"}
+    reads = []
+    for service in shape.services if shape else ():
+        nodes = list(service.quorum.list_nodes())
+        if service.contract and service.name not in health.stopped and absent.isdisjoint(nodes):
+            reads += [RelayedRead(node.organization, service.channel, service.contract) for node in nodes]
+    return list(dict.fromkeys(reads))
+
+
+async def _query_all(
+    querier: _NodeQuerier, states: Sequence[NodeState], relaying: Sequence[NodeState]
+) -> tuple[list[ProcessQueryResult], dict[str, str]]:
+    """Query all node processes, and return the responses and a mapping from organization to slow cluster.
+
+    A cluster is slow if any response from it took more than half the timeout.
+    """
+    queries = [(state, program) for state in states for program in state.programs]
+    async with (
+        run_tasks(*starmap(querier.ask, queries)) as tasks,
+        run_tasks(*map(querier.query_partners, relaying)) as relays,
+    ):
+        # A hung process must not delay the second sample of the other nodes.
+        if tasks:
+            await asyncio.wait(tasks, timeout=1.0)
+        await querier.poll_stalled_nodes(states)
+        replies = await gather_or_stop(*tasks)
+        relayed = await gather_or_stop(*relays)
+    answers = list(chain(*relayed))
+    slow_clusters = set()
+    for (state, program), reply in zip(queries, replies, strict=True):
+        answers.append(querier.make_answer(state, program, reply))
+        if reply.seconds > querier.seconds / 2:
+            slow_clusters.add(state.cluster)
+    return answers, {state.node.organization: state.cluster for state in states if state.cluster in slow_clusters}
+
+
+def _identify_start(state: NodeState) -> _Start:
+    return state.node.organization, state.node.release, state.start
+
+
+def _identify_answer(answer: ProcessQueryResult) -> _Start:
+    return answer.organization, answer.node, answer.start
+
+
+def _has_unfinished(counts: RequestCounts) -> bool:
+    return bool(counts.failed or counts.refused or counts.waiting)
+
+
+def _is_inconclusive(counts: RequestCounts, seconds: float) -> bool:
+    """Return whether another sample could change the result, after sampling for `seconds`."""
+    if counts.recent_failed or counts.waited or 0 < counts.recent_refused < SUSPECT_ERROR_COUNT:
+        return True
+    is_silent = not counts.is_passing and not counts.recent_refused
+    return is_silent and seconds < _MAX_IDLE_SECONDS and is_frequent(counts.failed + counts.refused, counts)
+
+
+def add_recent_counts(counts: RequestCounts, earlier: RequestCounts) -> RequestCounts:
+    """Return `counts` with the failures and waiting time since the last successful request, based on an `earlier`
+    sample.
+    """
+    if counts.passed > earlier.passed:
+        return replace(counts, is_passing=True)
+    failed = counts.failed - earlier.failed
+    refused = counts.refused - earlier.refused
+    if counts.waiting and earlier.waiting and not refused:
+        counts = replace(counts, waited=earlier.waited + counts.asked - earlier.asked)
+    failed_at = counts.asked if failed or refused else earlier.failed_at
+    expired = counts.expired - earlier.expired
+    hasty = expired if counts.expired_seconds - earlier.expired_seconds < _MIN_CLIENT_DEADLINE * expired else 0
+    if counts.asked - earlier.failed_at <= _RECENT_SECONDS:
+        failed = failed + earlier.recent_failed
+        refused = refused + earlier.recent_refused
+        hasty += earlier.recent_hasty
+    return replace(counts, recent_failed=failed, recent_refused=refused, recent_hasty=hasty, failed_at=failed_at)
+
+
+def _discount_timeout(answer: ProcessQueryResult, slow: Mapping[str, str]) -> ProcessQueryResult:
+    """Mark a timeout as inconclusive if the cluster's other responses were slow too.
+
+    `slow` maps organizations to their slow clusters.
+    """
+    cluster = slow.get(answer.organization) or slow.get(answer.partner)
+    if answer.state == "silent" and cluster:
+        return replace(answer, state="unasked", detail=f"cluster {cluster} is slow to respond")
+    return answer
+
+
+def _list_lagging(states: Sequence[NodeState]) -> list[NodeState]:
+    channels = evaluate_channels(chain.from_iterable(state.figures for state in states)).values()
+    behind = {peer for channel in channels for peer in channel.peers if channel.count_missing_blocks(peer)}
+    return [state for state in states if behind.intersection(state.figures) and state.settled <= time.time()]
+
+
+def _add_durations(figures: LedgerMetrics, earlier: LedgerMetrics | None) -> LedgerMetrics:
+    """Return `figures` with how long the height has been unchanged and how long transactions have been pending."""
+    if earlier is None:
+        return figures
+    seconds = figures.asked - earlier.asked
+    if figures.height == earlier.height:
+        figures = replace(figures, since=earlier.since + seconds)
+    if figures.waiting and earlier.waiting and figures.committed == earlier.committed:
+        figures = replace(figures, waited=earlier.waited + seconds)
+    return figures
+
+
+@dataclass(slots=True)
+class _NodeQuerier:
+    """Queries nodes, and retains the latest figures and request counts for each of them."""
+
+    network: NetworkFacts
+    metrics: NodeMetrics
+    clients: Mapping[str, ClusterClient]
+    seconds: float
+    requests: dict[_Start, tuple[RequestCounts, ...]]
+    figures: dict[str, tuple[LedgerMetrics, ...]] = field(default_factory=dict)
+    _limit: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(_MAX_CONCURRENT_REQUESTS))
+
+    @classmethod
+    def create(
+        cls, network: NetworkFacts, clients: Mapping[str, ClusterClient], earlier: NodeAnswers
+    ) -> _NodeQuerier | None:
+        """Return a querier for the network, or None if this ledger's nodes cannot be queried."""
+        shape = read_shape(network.document)
+        if shape is None or shape.metrics is None:
+            return None
+        requests = {_identify_answer(answer): answer.requests for answer in earlier.answers if answer.requests}
+        return cls(network, shape.metrics, clients, shape.network.probe.timeout, requests)
+
+    def list_states(self, snapshot: Snapshot) -> list[NodeState]:
+        return [one for one in list_node_states(snapshot, self.network) if one.pod and one.cluster in self.clients]
+
+    async def ask(self, state: NodeState, program: Program) -> ProcessResponse:
+        async with self._limit:
+            asked = time.time()
+            client = self.clients[state.cluster]
+            reply = await query_process(client, state.node.namespace, state.pod, program, self.seconds)
+        if reply.page and program.port == self.metrics.port:
+            self._store_page(state, reply.page, asked)
+        return reply
+
+    async def read_metrics(self, state: NodeState) -> None:
+        await self.ask(state, next(program for program in state.programs if program.port == self.metrics.port))
+
+    async def recount(self, states: Sequence[NodeState], since: float) -> None:
+        """Resample the nodes that have clients until all counts are conclusive or the pending requests are overdue."""
+        used = {start for start, own in self.requests.items() if any(one.passed or _has_unfinished(one) for one in own)}
+        states = [state for state in states if _identify_start(state) in used]
+        asked = since
+        deadline = since + min(self.metrics.choose_request_timeout(self.seconds), _MAX_SAMPLING_SECONDS)
+        while asked <= deadline:
+            await asyncio.sleep(asked + _SAMPLE_INTERVAL - time.time())
+            asked = time.time()
+            await gather_all(map(self.read_metrics, states))
+            if not any(_is_inconclusive(counts, asked - since) for counts in chain(*self.requests.values())):
+                return
+
+    def _store_page(self, state: NodeState, page: str, asked: float) -> None:
+        node = state.node
+        start = _identify_start(state)
+        blank = LedgerMetrics(state.cluster, node.organization, node.release, network=self.network.name, asked=asked)
+        earlier = {one.channel: one for one in self.figures.get(node.id, ())}
+        current = self.metrics.read_page(page, blank)
+        self.figures[node.id] = tuple(_add_durations(one, earlier.get(one.channel)) for one in current)
+        earlier_counts = {(one.step, one.channel, one.contract): one for one in self.requests.get(start, ())}
+        all_counts = [replace(counts, asked=asked) for counts in self.metrics.read_requests(page)]
+        self.requests[start] = tuple(
+            add_recent_counts(one, earlier_counts.get((one.step, one.channel, one.contract), one)) for one in all_counts
+        )
+
+    def make_answer(self, state: NodeState, program: Program, reply: ProcessResponse) -> ProcessQueryResult:
+        names = (self.network.name, state.node.organization, state.node.release, program.name)
+        answer = ProcessQueryResult(*names, reply.state, reply.detail, state.start, is_unreachable=reply.is_unreachable)
+        if program.port != self.metrics.port or reply.state != "answers":
+            return answer
+        requests = self.requests[_identify_start(state)] if reply.page else ()
+        return replace(answer, has_metrics=bool(reply.page), requests=requests)
+
+    async def query_partners(self, state: NodeState) -> list[ProcessQueryResult]:
+        """Query the other organizations through a node. Return an empty list if the node does not relay requests."""
+        relay = self.metrics.relay
+        if relay is None or state.node.role != relay.role:
+            return []
+        reads = relay.list_partners(state.node.organization)
+        return await self.relay_reads(state, relay, reads, self.seconds) if reads else []
+
+    async def relay_reads(
+        self, state: NodeState, relay: Relay, reads: Sequence[RelayedRead], seconds: float
+    ) -> list[ProcessQueryResult]:
+        """Have a node relay the reads, and return the responses."""
+        node = state.node
+        try:
+            outcomes = await self._send_reads(state, relay, reads, seconds)
+        except ApiError as error:
+            is_denied = error.status == 403
+            detail = f"you need permission to get Secrets in namespace {node.namespace}" if is_denied else error.message
+            outcomes = dict.fromkeys(reads, ReadOutcome("unasked", detail))
+        except (ProbeError, OSError) as error:
+            detail = str(error) or f"no response within {self.seconds:g} s"
+            outcomes = dict.fromkeys(reads, ReadOutcome("unasked", detail))
+        names = (self.network.name, node.organization, node.release, node.role)
+        return [
+            ProcessQueryResult(*names, one.state, mask_text(one.detail), state.start, *read)
+            for read, one in outcomes.items()
+        ]
+
+    async def _send_reads(
+        self, state: NodeState, relay: Relay, reads: Sequence[RelayedRead], seconds: float
+    ) -> Mapping[RelayedRead, ReadOutcome]:
+        """Send reads through a node and return their outcomes.
+
+        The result is empty if the node has no usable Secret, or if port forwarding fails, which the direct queries
+        already report.
+        """
+        node = state.node
+        client = self.clients[state.cluster]
+        async with self._limit, AsyncExitStack() as stack:
+            async with asyncio.timeout(self.seconds):
+                try:
+                    port = await stack.enter_async_context(client.forward_port(node.namespace, state.pod, relay.port))
+                except ApiError:
+                    return {}
+                ref = ObjectRef("v1", "Secret", relay.secret.format(release=node.release), node.namespace)
+                data = KubeObject(await client.get(ref)).data
+            target = Target(f"{node.release}.{node.namespace}", port, "127.0.0.1", Dialer(), seconds)
+            try:
+                secret = {key: base64.b64decode(value) for key, value in data.items()}
+                return await relay.ask(node, secret, target, reads)
+            except (KeyError, ValueError):
+                return {}
+
+    async def poll_stalled_nodes(self, states: Sequence[NodeState]) -> None:
+        """Keep polling nodes that appear to be stalled, until they make progress or are confirmed as stuck."""
+        states = [replace(state, figures=self.figures.get(state.node.id, ())) for state in states]
+        longest_wait = self.metrics.longest_wait
+        if not self.metrics.block_period:
+            await gather_or_stop(*(self._poll(state, STUCK, lambda one: one.since) for state in _list_lagging(states)))
+        elif longest_wait is not None and longest_wait <= self.seconds:
+            pools = list_suspect_pools(states)
+            await gather_or_stop(*(self._poll(state, longest_wait, lambda one: one.waited) for state in pools))
+
+    async def _poll(self, state: NodeState, seconds: float, read_duration: Callable[[LedgerMetrics], float]) -> None:
+        """Poll a node until the duration returned by `read_duration` resets, or for about `seconds`."""
+        deadline = time.monotonic() + seconds + _POLL_INTERVAL
+        while time.monotonic() < deadline:
+            await asyncio.sleep(_POLL_INTERVAL)
+            await self.read_metrics(state)
+            if not all(map(read_duration, self.figures[state.node.id])):
+                return

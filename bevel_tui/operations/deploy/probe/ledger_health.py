@@ -1,0 +1,162 @@
+"""Compute the Ledger line for `check` and deployments.
+
+It uses the same `Health` as `status`, from a smaller snapshot.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.measure_pods import measure_pods
+from bevel_tui.clusters.nodes.node_queries import query_contracts, query_nodes, recount_requests
+from bevel_tui.clusters.shared_connections import end_observation
+from bevel_tui.diagnosis.health.broken_path import list_all_path_pods
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
+from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.network.save import dump
+from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.network_facts import describe_network
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.network_record import HOME
+from bevel_tui.records.objects import Object
+from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
+from bevel_tui.tasks import gather_all, gather_or_stop
+
+_API_VERSIONS = {"Pod": "v1", "StatefulSet": "apps/v1", "Deployment": "apps/v1", "Job": "batch/v1"}
+#: Seconds between attempts.
+_RETRY_INTERVAL_SECONDS = 5.0
+_SEVERITY = {"warning": 1, "failed": 2}
+
+
+async def check_ledger_health(
+    proposal: Proposal,
+    clusters: Mapping[str, ConnectedCluster],
+    results: Sequence[CheckResult],
+    retry: float,
+    *,
+    holds_lease: bool = False,
+) -> CheckResult:
+    """Run the ``ledger-works`` check, taking the `results` of the other checks into account.
+
+    Nodes may have only just started, so the check is retried while its result is worse than all the others: for up to
+    `retry` seconds on a failure, and once on a warning. The contracts are then queried once.
+
+    Set `holds_lease` if the caller is the run that is changing the network.
+    """
+    loop = asyncio.get_running_loop()
+    deadline = loop.time() + retry
+    attempts = 0
+    worst_other = max((_SEVERITY.get(result.status, 0) for result in results), default=0)
+    # Other operators may not have deployed their nodes yet.
+    is_shared = holds_lease and not all(organization.managed for organization in proposal.network.organizations)
+    while True:
+        snapshot = await _read_snapshot(proposal, clusters, results, holds_lease=holds_lease)
+        (line,) = list_ledger_lines(snapshot)
+        attempts += 1
+        is_final = is_shared if line.status == "failed" else attempts > 1
+        if _SEVERITY.get(line.status, 0) <= worst_other or is_final or loop.time() + _RETRY_INTERVAL_SECONDS > deadline:
+            break
+        end_observation()
+        await asyncio.sleep(_RETRY_INTERVAL_SECONDS)
+    (line,) = list_ledger_lines(await _add_contract_responses(snapshot, clusters))
+    is_new_failure = line.status == "failed" and worst_other < _SEVERITY["failed"]
+    return line.model_copy(update={"status": "warning"}) if is_shared and is_new_failure else line
+
+
+async def _add_contract_responses(snapshot: Snapshot, clusters: Mapping[str, ConnectedCluster]) -> Snapshot:
+    (network,) = snapshot.networks
+    health = evaluate_health(snapshot, network)
+    answers = () if health.is_changing else await query_contracts(health, network, _list_clients(clusters))
+    return replace(snapshot, answers=snapshot.answers + answers) if answers else snapshot
+
+
+def _list_clients(clusters: Mapping[str, ConnectedCluster]) -> dict[str, ClusterClient]:
+    return {name: access.client for name, access in clusters.items()}
+
+
+async def find_first_cause(
+    proposal: Proposal, clusters: Mapping[str, ConnectedCluster], results: Sequence[CheckResult]
+) -> Finding | None:
+    """Return the root cause that `diagnose` would report for `results`, or None if the ledger is not impaired.
+
+    The caller must be the run that holds the Lease.
+    """
+    from bevel_tui.diagnosis.diagnose import diagnose  # imported lazily: only needed on failure
+
+    snapshot = await _read_snapshot(proposal, clusters, results, holds_lease=True)
+    if not evaluate_health(snapshot, snapshot.networks[0]).is_impaired:
+        return None
+    return next(iter(diagnose(snapshot).roots), None)
+
+
+async def read_health(proposal: Proposal, clusters: Mapping[str, ConnectedCluster]) -> Health:
+    """Return the health of the network's nodes. The caller must be the run that holds the Lease."""
+    snapshot = await _read_snapshot(proposal, clusters, (), holds_lease=True)
+    return evaluate_health(snapshot, snapshot.networks[0])
+
+
+async def _read_snapshot(
+    proposal: Proposal, clusters: Mapping[str, ConnectedCluster], results: Sequence[CheckResult], *, holds_lease: bool
+) -> Snapshot:
+    clients = _list_clients(clusters)
+    network = proposal.network
+    plan = proposal.plan
+    recorded_state = proposal.new_state or proposal.former_state
+    facts = describe_network(network, dump(network), plan, recorded_state)
+    reads = (_read_cluster(facts, access, holds_lease=holds_lease) for access in clusters.values())
+    snapshot = Snapshot(time.time(), await gather_or_stop(*reads), (facts,), tuple(results))
+    answers, figures = await recount_requests(snapshot, facts, clients, await query_nodes(snapshot, facts, clients))
+    snapshot = await _add_measurements(replace(snapshot, answers=answers, ledgers=figures), clients)
+    if recorded_state is None or not needs_listed_voters(evaluate_health(snapshot, facts)):
+        return snapshot
+    voters = await read_listed_voters(network, plan, recorded_state, clusters)
+    return replace(snapshot, networks=(replace(facts, voters=voters),))
+
+
+async def _add_measurements(snapshot: Snapshot, clients: Mapping[str, ClusterClient]) -> Snapshot:
+    pods = list_all_path_pods(snapshot)
+
+    async def measure(cluster: ClusterSnapshot) -> ClusterSnapshot:
+        own_pods = [one for one in pods if one.cluster is cluster]
+        return replace(cluster, measurements=await measure_pods(clients[cluster.cluster], own_pods))
+
+    return replace(snapshot, clusters=await gather_or_stop(*map(measure, snapshot.clusters))) if pods else snapshot
+
+
+async def _read_cluster(network: NetworkFacts, access: ConnectedCluster, *, holds_lease: bool) -> ClusterSnapshot:
+    namespaces = _list_node_namespaces(network, access.name)
+    requests = {kind: (version, namespaces) for kind, version in _API_VERSIONS.items()}
+    requests["Node"] = ("v1", [""])
+    if not holds_lease:
+        requests["Lease"] = ("coordination.k8s.io/v1", [HOME])
+    lists = await gather_or_stop(*(_list_objects(access.client, kind, *request) for kind, request in requests.items()))
+    objects = {kind: listed for kind, listed in zip(requests, lists, strict=True) if listed is not None}
+    is_simulated = access.simulation is not None
+    return ClusterSnapshot(
+        access.name, time.time(), objects, context=access.context, simulated=is_simulated, namespaces=tuple(namespaces)
+    )
+
+
+def _list_node_namespaces(network: NetworkFacts, cluster: str) -> list[str]:
+    steps = (step for step in network.steps if step.cluster == cluster and step.managed)
+    return sorted({str(step.namespace) for step in steps if step.organization and step.release})
+
+
+async def _list_objects(
+    client: ClusterClient, kind: str, api_version: str, namespaces: Iterable[str]
+) -> tuple[Object, ...] | None:
+    """List the objects of a kind across `namespaces`, or return None if they cannot be read."""
+    try:
+        lists = await gather_all(client.list(api_version, kind, name or None) for name in namespaces)
+        return tuple(obj for listed in lists for obj in listed)
+    except ApiError:
+        return None

@@ -1,0 +1,61 @@
+"""Update the marks that record which images have used each node's volume (see `volume_marks`) around a run's changes."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterable, Sequence
+
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.operations.deploy.run.run_lifecycle import Run
+from bevel_tui.plan.observed import volume_marks
+from bevel_tui.plan.observed.node_volumes import (
+    NodeVolume,
+    infer_volume_mark,
+    list_pod_images,
+    list_volumes,
+    plan_images,
+)
+from bevel_tui.plan.observed.volume_marks import VolumeMark
+from bevel_tui.records.labels import RESTORED
+from bevel_tui.records.objects import KubeObject, Pod
+from bevel_tui.records.steps import Step
+from bevel_tui.tasks import gather_all
+
+
+async def mark_before_changes(run: Run, steps: Sequence[Step]) -> None:
+    """Record that the images in `steps` may use their nodes' volumes from now on. Raises BevelError."""
+    volumes = await run.evaluate(lambda now: list_volumes(now, steps))
+    former_steps = {step.id: step for step in run.proposal.former_steps}
+
+    async def store(volume: NodeVolume) -> None:
+        planned = plan_images(volume.step).get(volume.workload, frozenset())
+        mark = volume.mark or infer_volume_mark(volume, former_steps.get(volume.step.id))
+        await _store_mark(run, volume, mark.expect(planned | list_pod_images(volume)))
+
+    await gather_all(map(store, volumes))
+
+
+async def mark_after_changes(run: Run, steps: Iterable[Step], *, is_stopping: bool = False) -> None:
+    """Record which images have actually used the volumes. Raises BevelError.
+
+    The images of pods that are still waiting count as possible users too, unless `is_stopping` is set.
+    """
+    unique_steps = {step.id: step for step in steps}.values()
+    await gather_all(
+        _store_mark(run, volume, volume.mark if is_stopping else volume.mark.expect(list_pod_images(volume)))
+        for volume in await run.evaluate(lambda now: list_volumes(now, unique_steps))
+        if volume.mark is not None
+    )
+
+
+async def _store_mark(run: Run, volume: NodeVolume, mark: VolumeMark) -> None:
+    wanted: dict[str, str | None] = {volume_marks.ANNOTATION: volume_marks.format_mark(mark)}
+    claim = KubeObject(volume.claim)
+    if Pod(volume.pod).is_ready:  # the volume has changed since it was restored
+        wanted[RESTORED] = None
+    if all(claim.annotations.get(name) == text for name, text in wanted.items()):
+        return
+    # If the claim is gone or cannot be patched, the next run treats the volume as unknown.
+    with contextlib.suppress(ApiError):
+        patch = {"metadata": {"annotations": wanted}}
+        await run.clusters[volume.step.cluster].client.patch(claim.ref, patch)

@@ -1,0 +1,68 @@
+"""List the nodes' volumes and the images that have opened them, based on their pods and `volume_marks`."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from functools import partial
+
+from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.observed import volume_marks
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, collect_each
+from bevel_tui.plan.observed.volume_marks import Images, VolumeMark, is_claim_of
+from bevel_tui.plan.step_queries import list_rendered, select_releases
+from bevel_tui.records.objects import KubeObject, Object, Pod, Workload
+from bevel_tui.records.steps import ReleaseStep, Step
+
+
+@dataclass(frozen=True, slots=True)
+class NodeVolume:
+    """A claim that belongs to one of a release's StatefulSets.
+
+    `mark` is None if neither the claim nor a pod shows which images have opened the volume.
+    """
+
+    step: ReleaseStep
+    workload: str
+    claim: Object
+    pod: Object | None
+    mark: VolumeMark | None
+
+
+def list_volumes(running: ObservedState, steps: Iterable[Step]) -> list[NodeVolume]:
+    """Return the existing volumes of this operator's releases among `steps`."""
+    return collect_each(partial(_list_volumes_of, running), filter(running.is_own, select_releases(steps)))
+
+
+def _list_volumes_of(running: ObservedState, step: ReleaseStep) -> list[NodeVolume]:
+    namespace = running.namespace(step.cluster, step.namespace)
+    volumes = []
+    with contextlib.suppress(Forbidden):  # the permission check reports all missing permissions later
+        for workload in list_rendered(step, "StatefulSet"):
+            for claim in map(KubeObject, namespace.claims):
+                if is_claim_of(claim.name, workload.name):
+                    pod = volume_marks.find_pod(claim, namespace.pods)
+                    volumes.append(NodeVolume(step, workload.name, claim.json, pod, volume_marks.read_mark(claim, pod)))
+    return volumes
+
+
+def plan_images(step: ReleaseStep) -> Mapping[str, Images]:
+    """Return the planned images of each StatefulSet in a release, by name."""
+    sets = (workload for workload in map(Workload, manifests(step)) if workload.kind == "StatefulSet")
+    return {stateful_set.name: volume_marks.list_images(stateful_set.pod_spec) for stateful_set in sets}
+
+
+def infer_volume_mark(volume: NodeVolume, former_step: Step | None) -> VolumeMark:
+    """Infer the mark for a volume that has none.
+
+    The images in the recorded plan may have opened the volume, except for those that its pod is still waiting to start.
+    """
+    if not isinstance(former_step, ReleaseStep):
+        return VolumeMark()
+    return VolumeMark(possible=plan_images(former_step).get(volume.workload, frozenset()) - list_pod_images(volume))
+
+
+def list_pod_images(volume: NodeVolume) -> Images:
+    """Return the images of the pod that uses the volume, or an empty set if there is no pod."""
+    return volume_marks.list_images(Pod(volume.pod).pod_spec)

@@ -1,0 +1,78 @@
+"""Queries that `decide` needs beyond plain reads of Kubernetes objects. `operations.deploy.plan_readers` runs them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from bevel_tui.plan.observed.observed_state import ObservedState, Question
+from bevel_tui.records.network import Network
+from bevel_tui.records.steps import AddressStep, DnsStep, Step
+
+
+class BundleReports(NamedTuple):
+    """The IDs of the completed steps and the founding record that other operators have reported in their bundles."""
+
+    done: frozenset[str]
+    founding: Mapping[str, str]
+
+
+@dataclass(frozen=True, slots=True)
+class ImportedBundles(Question[BundleReports]):
+    """Query for the bundles that this operator has imported for a network."""
+
+    network: str
+
+
+@dataclass(frozen=True, slots=True)
+class ReleaseValues(Question[Mapping[str, object]]):
+    """Query for the values in a Helm release Secret. The result is empty if the Secret is missing or corrupt."""
+
+    cluster: str
+    namespace: str
+    secret: str
+
+
+@dataclass(frozen=True, slots=True)
+class FormerCluster(Question[None]):
+    """Request to connect to a cluster that only an earlier preset uses, which adds it to `ObservedState.clusters`."""
+
+    cluster: str
+    network: Network = field(compare=False, repr=False)
+
+
+@dataclass(frozen=True, slots=True)
+class OtherCluster(Question[ObservedState]):
+    """Query for the UID, the records and the given namespaces of a cluster that is not part of the run."""
+
+    name: str
+    namespaces: tuple[str, ...]
+    network: Network = field(compare=False, repr=False)
+
+
+@dataclass(frozen=True, slots=True)
+class NewestBlocks(Question[Mapping[str, int]]):
+    """Query for the latest block of each of the `nodes`, by step ID. Nodes that don't respond are omitted."""
+
+    nodes: tuple[str, ...]
+    network: Network = field(compare=False, repr=False)
+    steps: tuple[Step, ...] = field(compare=False, repr=False)
+
+
+@dataclass(frozen=True, slots=True)
+class ChainHeight(Question[int | None]):
+    """Query the nodes among `steps` for the latest block number. The result is None if no node has a recent block."""
+
+    network: Network = field(compare=False, repr=False)
+    steps: tuple[Step, ...] = field(compare=False, repr=False)
+
+
+@dataclass(frozen=True, slots=True)
+class HasDnsRecords(Question[bool]):
+    """Query whether a domain has DNS records that a removal must delete."""
+
+    step_id: str
+    step: DnsStep = field(compare=False, repr=False)
+    gateway: AddressStep | None = field(compare=False, repr=False)
+    network: Network = field(compare=False, repr=False)

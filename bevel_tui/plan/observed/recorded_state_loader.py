@@ -1,0 +1,349 @@
+"""Load a network's recorded state from its records, or infer it from the clusters if the records are missing.
+
+This is where the stored format (`network.history.RecordedState`) is read. The functions raise BevelError for unreadable records,
+and propagate errors from the observed state.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+
+from bevel_tui.network.defaults import assume_running, resolve_defaults
+from bevel_tui.network.history import RecordedState, Stage, of_data
+from bevel_tui.network.load import parse_stored
+from bevel_tui.network.model import Network, Organization
+from bevel_tui.plan.observed import stored_records
+from bevel_tui.plan.observed.ledger_members import find_node_keys
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, apply_to_each, collect_each, pair_each
+from bevel_tui.plan.observed.questions import ImportedBundles, ReleaseValues
+from bevel_tui.plan.step_queries import list_rendered, select_releases
+from bevel_tui.platforms.common.membership import list_nodes
+from bevel_tui.platforms.common.organizations import founder, namespace_of
+from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
+from bevel_tui.platforms.common.service_names import is_naming_omitted, keep_full_names
+from bevel_tui.platforms.names_and_ports import releases
+from bevel_tui.platforms.registry import platform
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.kubernetes.readiness import evaluate_readiness
+from bevel_tui.records.labels import HOME
+from bevel_tui.records.objects import Object, Workload
+from bevel_tui.records.release_revision import Record
+from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
+
+#: roles whose nodes are in the genesis or known to all other nodes, so the first deployment cannot add them
+_KNOWN_BY_ALL = frozenset({"validator", "orderer", "steward", "notary"})
+_UNKNOWN = Installed("begun")
+
+
+def load_recorded_state(
+    network: Network, running: ObservedState, newer: Iterable[stored_records.StoredHistory] = ()
+) -> RecordedState | None:
+    """Return a network's recorded state, or None if its ledger has not been founded yet.
+
+    A ledger counts as founded even if its genesis was later lost. `newer` holds records from unconnected clusters.
+    """
+    histories = [*running.records.values(), *newer]
+    applied = stored_records.find_applied_network(network.name, histories)
+    recorded_state = _read_recorded_state(network, applied, histories, running)
+    if recorded_state is None:
+        return None
+    if applied is None:
+        recorded_state = stored_records.add_joined(recorded_state, network)
+    created = recorded_state.created if recorded_state.has_created else _infer_created(recorded_state, running, applied)
+    is_founded = founder(recorded_state.founding).name in created or has_genesis(recorded_state.founding, running)
+    return replace(recorded_state, created=created, has_created=True) if is_founded else None
+
+
+def _read_recorded_state(
+    network: Network, applied: Network | None, histories: list[stored_records.StoredHistory], running: ObservedState
+) -> RecordedState | None:
+    """Read the recorded state from the best available source.
+
+    In order of preference, that is a founding record, an inventory, a bundle, or the releases of another tool.
+    """
+    founding = stored_records.select_founding(histories)
+    if founding:
+        try:
+            # The same data is written to all clusters before any change. After an interruption, some may have an older
+            # version, in which case the missing parts are recomputed with the same result.
+            return stored_records.parse_founding(founding, network.name, stored_records.select_inventory(histories))
+        except stored_records.UNREADABLE as error:
+            raise stored_records.describe_unreadable(network.name, error) from None
+    if applied is not None:
+        return infer_exposure(replace(RecordedState.of(applied), has_created=False), running)
+    bundled = running.answer(ImportedBundles(network.name)).founding
+    return read_bundled_state(bundled, network) or _infer_adopted_state(network, running)
+
+
+def update_from_live_nodes(recorded_state: RecordedState, running: ObservedState) -> RecordedState:
+    """Update the recorded state from the live nodes if the record is lost or outdated.
+
+    Otherwise return `recorded_state` itself.
+    """
+    network = recorded_state.applied
+    is_recorded = any(stored.founding for stored in running.records.values())
+    own = [each for each in network.organizations if each.state == "new" and each.cluster in running.clusters]
+
+    def list_objects(organization: Organization) -> tuple[Object, ...] | None:
+        cluster = organization.cluster
+        namespace = namespace_of(network, organization)
+        genesis = ObjectRef("v1", "ConfigMap", f"{network.platform.type}-genesis", namespace)
+        try:
+            objects = running.list(cluster, "apps/v1", "StatefulSet", namespace)
+            objects += running.namespace(cluster, namespace).secrets
+            config_map = None if is_recorded else running.get(cluster, genesis)
+            return (*objects, config_map) if config_map else objects
+        except (
+            Forbidden
+        ):  # another operator's namespace, or a missing permission that the permission check reports later
+            return None
+
+    def read_objects() -> dict[str, tuple[Object, ...]]:
+        listed = pair_each(list_objects, own)
+        return {org.name: objects for org, objects in listed if objects is not None and org.cluster not in namesakes}
+
+    namesakes = running.namesakes
+    return recorded_state.recover(read_objects)
+
+
+def resolve_recorded(network: Network, recorded_state: PermanentFacts | None, running: ObservedState) -> Network:
+    """Fill in the network's defaults from its recorded state.
+
+    If there is none, use the defaults of a first deployment that stopped before the genesis.
+    """
+    if recorded_state is not None:
+        return resolve_defaults(network, recorded_state.deployed, recorded_state.founding)
+    applied = stored_records.find_applied_network(network.name, running.records.values())
+    return resolve_defaults(network if applied else _keep_installed_names(network, running), applied)
+
+
+def _keep_installed_names(network: Network, running: ObservedState) -> Network:
+    """Keep full names for a network without records if its releases were not installed with short names."""
+    if not is_naming_omitted(network):
+        return network
+    try:
+        newest = list_newest_revisions(network, running)
+    except Forbidden:  # the permission check reports this later
+        return network
+    planned = {(org.name, release.name) for org in network.organizations for release in releases(network, org)}
+    installed = [revision for name in newest for revision in newest[name] if (name, revision.release) in planned]
+    has_full_names = bool(installed) and not any(revision.has_short_names for revision in installed)
+    return keep_full_names(network) if has_full_names else network
+
+
+def list_other_recorded_states(running: ObservedState, cluster: str) -> list[PermanentFacts]:
+    """Return the recorded state of each other network with a founding record in the cluster, even a destroyed one."""
+    pasts: list[PermanentFacts] = []
+    for name, stored in stored_records.group_records(running.list(cluster, "v1", "ConfigMap", HOME)).items():
+        if name != running.network and stored.founding:
+            with contextlib.suppress(*stored_records.UNREADABLE):
+                inventory = stored_records.select_inventory([stored])
+                pasts.append(stored_records.parse_founding(stored.founding, name, inventory))
+    return pasts
+
+
+def list_genesis_names(network: Network) -> tuple[str, ...]:
+    """Return the names of the ConfigMaps that can hold the genesis."""
+    record = platform(network.platform.type)
+    return (f"{record.name}-genesis", *record.genesis_objects(network))
+
+
+def has_genesis(founding: Network, running: ObservedState) -> bool:
+    """Return whether the ledger may have a genesis, because one was created or a genesis Job may still create one."""
+    if has_created_genesis(founding, running):
+        return True
+    first = founder(founding)
+    if not _has_genesis_release(founding, running):
+        return False
+    jobs = running.list(first.cluster, "batch/v1", "Job", namespace_of(founding, first))
+    return any(evaluate_readiness("Job", job).state != "ready" for job in jobs)
+
+
+def has_created_genesis(founding: Network, running: ObservedState) -> bool:
+    """Return whether a genesis was ever created.
+
+    This is the case if its ConfigMaps exist, or if both its release and something that depends on it exist. The release
+    alone proves nothing, because Bevel's Jobs complete even after errors. A platform without a genesis release is
+    founded by its first release.
+    """
+    first = founder(founding)
+    if first.cluster not in running.clusters:
+        return True
+    namespace = running.namespace(first.cluster, namespace_of(founding, first))
+    is_installed = _has_genesis_release(founding, running)
+    others = {each.name for each in releases(founding, first) if each.role != "genesis"}
+    if is_installed and not others.isdisjoint(namespace.releases):
+        return True
+    refs = [ObjectRef("v1", "ConfigMap", name, namespace.name) for name in list_genesis_names(founding)]
+    if any(apply_to_each(lambda ref: running.get(first.cluster, ref), refs)):
+        return True
+    if not is_installed:
+        return False
+    keys = find_node_keys(running, founding, first)
+    return bool(namespace.claims) or any(node in keys for node in list_nodes(founding, "validator"))
+
+
+def _has_genesis_release(founding: Network, running: ObservedState) -> bool:
+    first = founder(founding)
+    planned = releases(founding, first)
+    installed = running.namespace(first.cluster, namespace_of(founding, first)).releases
+    names = [each.name for each in planned if each.role == "genesis"] or [each.name for each in planned[:1]]
+    return any(revision.status in {"deployed", "superseded"} for name in names for revision in installed.get(name, ()))
+
+
+def list_newest_revisions(network: Network, running: ObservedState) -> dict[str, list[Record]]:
+    """Return the latest revision of each release in this operator's namespaces, by organization."""
+
+    def list_newest(organization: Organization) -> list[Record]:
+        installed = running.namespace(organization.cluster, namespace_of(network, organization)).releases
+        return [revisions[-1] for revisions in installed.values()]
+
+    return {org.name: revisions for org, revisions in pair_each(list_newest, running.select_own(network))}
+
+
+def infer_defaults(network: Network, running: ObservedState) -> Network:
+    """Fill in the defaults of a running network that has no records, based on its Helm release records."""
+    newest = list_newest_revisions(network, running).values()
+    is_current = any(revision.has_current_defaults for revisions in newest for revision in revisions)
+    return resolve_defaults(_keep_installed_names(network, running)) if is_current else assume_running(network)
+
+
+def infer_exposure(recorded_state: RecordedState, running: ObservedState) -> RecordedState:
+    """Set each organization's exposure in an inferred recorded state, based on its Helm release records."""
+    open_names = {
+        name
+        for name, revisions in list_newest_revisions(recorded_state.applied, running).items()
+        if revisions and not any(revision.is_closed for revision in revisions)
+    }
+    return recorded_state.with_exposure(open_names, None)
+
+
+def _infer_created(recorded_state: RecordedState, running: ObservedState, applied: Network | None) -> frozenset[str]:
+    """Infer which organizations already had their keys, for records from an earlier version that did not list them.
+
+    All of them did, unless the last run was interrupted. In that case, the organizations that it added may not exist
+    yet.
+    """
+    first = founder(recorded_state.founding)
+    is_without_genesis = not has_genesis(recorded_state.founding, running)
+    if is_without_genesis and running.namespace(first.cluster, namespace_of(recorded_state.founding, first)).releases:
+        return frozenset()  # the first deployment failed early
+    marks = set(running.pending_checks.values())
+    if applied is None or not marks:
+        return frozenset(organization.name for organization in recorded_state.applied.organizations)
+    if stored_records.TRANSACTION in marks:  # the first deployment was interrupted
+        return frozenset()
+    return frozenset(organization.name for organization in recorded_state.founding.organizations)
+
+
+def _infer_adopted_state(network: Network, running: ObservedState) -> RecordedState | None:
+    """Infer the recorded state of a network that another tool deployed, from the preset's existing organizations.
+
+    Raise BevelError(PRESET_INVALID) if the preset has more validators or orderers than are running, because it is then
+    unclear which of them are in the genesis.
+    """
+    existing = tuple(organization for organization in network.organizations if organization.state == "existing")
+    if not existing or existing[0] != founder(network):
+        return None
+    founding = network.model_copy(update={"organizations": existing})
+    connected = [organization for organization in existing if organization.cluster in running.clusters]
+    missing = collect_each(lambda organization: _list_missing_nodes(founding, organization, running), connected)
+    if missing:
+        raise BevelError(
+            Code.PRESET_INVALID,
+            f"bevel-tui does not manage network {network.name} yet, and the preset has more nodes than the running "
+            f"network.",
+            details=tuple(missing),
+            remedy="First deploy the preset exactly as `bevel-tui adopt` generated it. Then add nodes.",
+        )
+    return replace(RecordedState.of(founding), created=frozenset(organization.name for organization in existing))
+
+
+def _list_missing_nodes(founding: Network, organization: Organization, running: ObservedState) -> list[str]:
+    namespace = namespace_of(founding, organization)
+    names = platform(founding.platform.type).names()
+    installed = running.namespace(organization.cluster, namespace).releases
+    absent = [r for r in releases(founding, organization) if r.role in _KNOWN_BY_ALL and r.name not in installed]
+    # Argo CD applies releases without creating Helm records
+    sets = running.list(organization.cluster, "apps/v1", "StatefulSet", namespace) if absent else ()
+    workloads = {("StatefulSet", stateful_set.name) for stateful_set in map(Workload, sets)}
+    return [
+        f"{organization.name}: {release.role} {release.name} is not running in namespace {namespace}"
+        for release in absent
+        if workloads.isdisjoint((kind, name) for kind, name, _ in names.object_names(founding, release))
+    ]
+
+
+def read_bundled_state(memory: Mapping[str, str], network: Network) -> RecordedState | None:
+    """Return the recorded state from a bundle, or None if the bundle has none.
+
+    The preset determines which organizations this operator manages. Raise BevelError if the state is unreadable or
+    belongs to another network.
+    """
+    if not memory:
+        return None
+    try:
+        if "running.yaml" in memory:  # the other operators may have upgraded since the network was founded
+            network = resolve_defaults(network, parse_stored(memory["running.yaml"], source="the bundle"))
+        recorded_state = of_data(memory, network)
+    except stored_records.UNREADABLE as error:
+        raise BevelError(
+            Code.HANDOFF_REFUSED, "The recorded state in the bundle cannot be read.", details=(str(error),)
+        ) from None
+    founding = recorded_state.founding
+    if (founding.name, founding.platform.type) != (network.name, network.platform.type):
+        raise BevelError(
+            Code.HANDOFF_REFUSED, f"The bundle contains the recorded state of another network, {founding.name}."
+        )
+    own_organizations = {organization.name for organization in network.organizations if organization.managed}
+    organizations = tuple(o.model_copy(update={"managed": o.name in own_organizations}) for o in founding.organizations)
+    created = (
+        recorded_state.created - own_organizations
+    )  # only their own clusters can show whether these organizations have keys
+    # this operator has no records yet, so its organizations are new, regardless of the founder's version
+    recorded_state = recorded_state.with_exposure(
+        {o.name for o in network.organizations if o.managed and o.is_closed}, "closed"
+    )
+    return replace(
+        recorded_state,
+        founding=founding.model_copy(update={"organizations": organizations}),
+        created=created,
+        has_created=True,
+    )
+
+
+def update_step_progress(
+    recorded_state: RecordedState, steps: Iterable[Step], running: ObservedState, stage: Stage = "settled"
+) -> RecordedState:
+    """Update `recorded_state` with the actual progress of its `steps`.
+
+    This is needed while a deployment is recorded as incomplete.
+    """
+    if platform(recorded_state.founding.platform.type).history() is None:
+        return recorded_state.settle({}, stage)
+    own_steps = [step for step in select_releases(steps) if step.organization is not None]
+    states = pair_each(lambda step: _read_progress(step, running, stage), own_steps)
+    # if an organization had keys but its releases were removed or lost, their progress is unknown
+    vanished = {org.name for org in recorded_state.applied.organizations}
+    if recorded_state.has_created:
+        vanished &= recorded_state.created
+    vanished -= {step.organization for step, state in states if state.progress != "absent"}
+    return recorded_state.settle(
+        {step.id: _UNKNOWN if step.organization in vanished else state for step, state in states}, stage
+    )
+
+
+def _read_progress(step: ReleaseStep, running: ObservedState, stage: Stage) -> Installed:
+    if not running.is_own(step):
+        return _UNKNOWN
+    revisions = running.revisions(step)
+    if not revisions:
+        return Installed("absent")
+    if stage == "complete" and not step.later:
+        return Installed("done", step.values)
+    jobs = list_rendered(step, "Job", with_hooks=False)
+    has_succeeded = all(evaluate_readiness("Job", running.find(step.cluster, job)).state == "ready" for job in jobs)
+    values = running.answer(ReleaseValues(step.cluster, str(step.namespace), revisions[-1].secret))
+    return Installed("done" if has_succeeded and revisions[-1].status == "deployed" else "begun", values)

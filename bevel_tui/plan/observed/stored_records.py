@@ -1,0 +1,289 @@
+"""Read the two ConfigMaps that store a network in each cluster: its inventory and its founding record.
+
+The inventory holds the last deployed preset, and exists while the network is running. The founding record holds the
+permanent facts (`network.history`), and is kept for as long as the data. After an interruption or a restore, the
+records can differ between clusters. `placement` decides which clusters belong to the network, and the functions here
+choose among their records.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import dataclass, field, replace
+
+from bevel_tui.network.history import COMPLETED_KEY, STAGE_KEY, RecordedState, of_data
+from bevel_tui.network.load import parse_stored
+from bevel_tui.network.model import Network
+from bevel_tui.plan.observed import cluster_identities, fingerprints
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.labels import HOME, NETWORK, PART_OF, RESTORED, object_name
+from bevel_tui.records.network_record import founding_name
+from bevel_tui.records.objects import KubeObject, Object
+from bevel_tui.records.steps import ObjectRef
+
+#: the exceptions raised by reading a record that was edited or written by a newer version
+UNREADABLE = (ValueError, LookupError, TypeError, AttributeError, BevelError)
+
+
+NETWORK_KEY = "network.yaml"
+
+
+#: annotation on an inventory while the in-cluster checks are still pending (`interrupted_checks`)
+OWED = "bevel-tui.dev/owed"
+
+
+#: values of `OWED`: only those checks are pending, or also the transaction that ends a network's first deployment
+MATRIX = "matrix"
+TRANSACTION = "transaction"
+
+
+def inventory_ref(network: str) -> ObjectRef:
+    """Return a reference to a network's inventory."""
+    return ObjectRef("v1", "ConfigMap", object_name(network), HOME)
+
+
+def read_backup_time(record: Object | None) -> str:
+    """Return the time of the backup that a record was restored from, or "" if a deployment wrote the record."""
+    return KubeObject(record).annotations.get(RESTORED) or ""
+
+
+#: inventory key that holds the previous network while releases that were dropped from it are being removed
+LEAVING_KEY = "leaving.yaml"
+
+
+#: prefix under which the founding record stores the last inventory of a stopped network
+STOPPED_PREFIX = "stopped."
+
+
+def founding_ref(network: str) -> ObjectRef:
+    """Return a reference to a network's founding record."""
+    return ObjectRef("v1", "ConfigMap", founding_name(network), HOME)
+
+
+@dataclass(frozen=True, slots=True)
+class StoredHistory:
+    """The data of a network's two ConfigMaps in one cluster. A missing ConfigMap has empty data.
+
+    `inventory_backup` and `founding_backup` are the times of the backups that they were restored from (RFC 3339). They
+    are empty if a deployment wrote the records.
+    """
+
+    inventory: Mapping[str, str] = field(default_factory=dict)
+    founding: Mapping[str, str] = field(default_factory=dict)
+    inventory_backup: str = ""
+    founding_backup: str = ""
+    #: the inventory's annotation while checks are pending (`MATRIX` or `TRANSACTION`)
+    pending_checks: str | None = None
+    #: the cluster that replaced this one, if this one was reachable during the move
+    successor: cluster_identities.Home | None = None
+    #: when the founding record was last changed (RFC 3339); empty if the API server does not report it
+    written: str = field(default="", compare=False)
+
+    @property
+    def is_restored(self) -> bool:
+        """Whether either record was restored from a backup, which means that the cluster may replace a lost one."""
+        return bool(self.inventory_backup or self.founding_backup)
+
+    @property
+    def kept_inventory(self) -> Mapping[str, str]:
+        """The inventory that `destroy` saved in the founding record. Empty unless the network is stopped."""
+        return {
+            key.removeprefix(STOPPED_PREFIX): text
+            for key, text in self.founding.items()
+            if key.startswith(STOPPED_PREFIX)
+        }
+
+    @property
+    def last_inventory(self) -> Mapping[str, str]:
+        """The network's latest inventory, whether it is running or stopped."""
+        return self.inventory or self.kept_inventory
+
+    def name_cluster(self, uid: str) -> str:
+        """Return the network's name for the cluster that has these records and this UID, or "" if it is unknown."""
+        names = {home.uid: name for name, home in cluster_identities.read_homes(self.founding).items()}
+        return self.last_inventory.get("cluster") or names.get(uid, "")
+
+
+def group_records(config_maps: Iterable[Object]) -> dict[str, StoredHistory]:
+    """Group the records among the ConfigMaps in one cluster's bevel-tui namespace by network name."""
+    by_name = {config_map.name: config_map for config_map in map(KubeObject, config_maps)}
+    names = {record.labels.get(NETWORK) or record.labels.get(PART_OF, "") for record in by_name.values()}
+    histories = {
+        name: make_history(by_name.get(inventory_ref(name).name), by_name.get(founding_name(name)))
+        for name in sorted(names - {""})
+    }
+    return {name: each for name, each in histories.items() if NETWORK_KEY in each.inventory or each.founding}
+
+
+def load_last_preset(name: str, histories: Collection[StoredHistory]) -> Network:
+    """Return the last deployed preset. Raise BevelError if the records are unreadable.
+
+    If only founding records remain, return the original preset plus the organizations that later joined in its
+    clusters.
+    """
+    text = select_inventory(histories).get(NETWORK_KEY)
+    if text:
+        return parse_inventory(name, text)
+    try:
+        recorded_state = parse_founding(select_founding(histories))
+    except UNREADABLE as error:
+        raise describe_unreadable(name, error) from None
+    return add_joined(recorded_state, recorded_state.founding).applied
+
+
+def list_stopped_presets(records: Mapping[str, Mapping[str, str]]) -> dict[str, str]:
+    """Return the preset text from each founding record, by network. Unreadable records are skipped."""
+    from bevel_tui.network.save import dump_record
+
+    presets = {}
+    for name, founding in records.items():
+        with contextlib.suppress(BevelError):
+            presets[name] = dump_record(load_last_preset(name, [StoredHistory(founding=founding)]))
+    return presets
+
+
+def select_inventory(histories: Collection[StoredHistory]) -> Mapping[str, str]:
+    """Return the authoritative inventory among a network's clusters, or an empty mapping.
+
+    Inventories of a running network are preferred, then those that `destroy` saved, then those from backups. If they
+    differ after an interruption, one that still lists the removed parts wins, followed by the most common one.
+    """
+    records = [(history.inventory, history.inventory_backup) for history in histories]
+    if not any(data and not backup for data, backup in records):
+        records += [(history.kept_inventory, history.founding_backup) for history in histories]
+    inventories = [data for data in select_latest(records) if data.get(NETWORK_KEY)]
+    texts = [data[NETWORK_KEY] for data in inventories]
+
+    def rank(data: Mapping[str, str]) -> tuple[bool, int, str]:
+        return LEAVING_KEY not in data, -texts.count(data[NETWORK_KEY]), data[NETWORK_KEY]
+
+    return min(inventories, key=rank, default={})
+
+
+def select_founding(histories: Iterable[StoredHistory]) -> Mapping[str, str]:
+    """Return the authoritative founding record among a network's clusters, or an empty mapping."""
+    return next(iter(select_latest((history.founding, history.founding_backup) for history in histories)), {})
+
+
+def load_recorded_fingerprints(stored: Mapping[str, StoredHistory]) -> dict[str, fingerprints.Fingerprint]:
+    """Return the recorded fingerprint of each organization.
+
+    Records from backups are ignored, because another organization may have received new keys since the backup.
+    """
+    recorded: dict[str, fingerprints.Fingerprint] = {}
+    for history in stored.values():
+        if not history.founding_backup:
+            recorded = fingerprints.read_recorded(history.founding) | recorded
+    return recorded
+
+
+def select_latest(records: Iterable[tuple[Mapping[str, str], str]]) -> list[Mapping[str, str]]:
+    """Return the records written by deployments or, if there are none, the records from the latest backup.
+
+    `records` holds (data, backup time) pairs. Empty records are skipped.
+    """
+    present = [(data, backup) for data, backup in records if data]
+    if all(backup for _, backup in present):
+        latest = max((backup for _, backup in present), default="")
+        return [data for data, backup in present if backup == latest]
+    return [data for data, backup in present if not backup]
+
+
+def add_joined(recorded_state: RecordedState, network: Network) -> RecordedState:
+    """Add the organizations that joined later to a recorded state that has no inventory.
+
+    The inventory may have been lost, or deleted by version 0.3 or earlier. Only the organizations' own entries remain,
+    so their clusters are taken from the preset.
+    """
+    applied = recorded_state.applied
+    present = {organization.name for organization in applied.organizations}
+    places = {cluster.name for cluster in (*applied.clusters, *network.clusters)}
+    later = [org for name, org in recorded_state.joined.items() if name not in present and org.cluster in places]
+    if not later:
+        return recorded_state
+    new_places = {org.cluster for org in later} - {cluster.name for cluster in applied.clusters}
+    clusters = (*applied.clusters, *(cluster for cluster in network.clusters if cluster.name in new_places))
+    update = {"organizations": (*applied.organizations, *later), "clusters": clusters}
+    return replace(recorded_state, applied=applied.model_copy(update=update))
+
+
+def find_applied_network(name: str, histories: Collection[StoredHistory]) -> Network | None:
+    """Return the last applied network, or None if there is no inventory.
+
+    After an interrupted removal, this is the network that still contains the removed parts.
+    """
+    data = select_inventory(histories)
+    if not data:
+        return None
+    try:
+        return parse_inventory(name, data.get(LEAVING_KEY) or data[NETWORK_KEY])
+    except BevelError as error:
+        raise describe_unreadable(name, error) from None
+
+
+def describe_unreadable(name: str, error: Exception) -> BevelError:
+    """Return the error for records that this version cannot read."""
+    details = error.details if isinstance(error, BevelError) else ()
+    return BevelError(
+        Code.STEP_FAILED,
+        f"The recorded state of network {name} cannot be read: {error}",
+        details=details,
+        remedy=f"A newer version of bevel-tui may have written this state. To inspect it, run: kubectl -n {HOME} get configmap {object_name(name)} "
+        f"{founding_ref(name).name} -o yaml",
+    )
+
+
+def make_history(applied: Object | None, founding: Object | None) -> StoredHistory:
+    """Build a `StoredHistory` from the inventory and founding record ConfigMaps. Either may be None."""
+    applied = KubeObject(applied)
+    founding = KubeObject(founding)
+    backups = read_backup_time(applied), read_backup_time(founding)
+    successor = cluster_identities.read_successor({**applied.annotations, **founding.annotations})
+    written = max((entry.text("time") for entry in founding.meta.parts("managedFields")), default="")
+    return StoredHistory(applied.data, founding.data, *backups, applied.annotations.get(OWED), successor, written)
+
+
+@functools.lru_cache(maxsize=16)
+def parse_inventory(name: str, text: str) -> Network:
+    """Parse the preset in an inventory. Raise BevelError if it is invalid."""
+    return parse_stored(text, source=f"the inventory of {name}")
+
+
+def read_facts(founding: Mapping[str, str], applied: Network | None = None) -> PermanentFacts:
+    """Parse a founding record for read-only use. Raise one of the `UNREADABLE` exceptions if that fails."""
+    return of_data(founding, applied)
+
+
+def is_unfinished(founding: Mapping[str, str]) -> bool:
+    """Return whether a founding record shows the last deployment as incomplete.
+
+    Earlier versions never recorded this.
+    """
+    return founding.get(STAGE_KEY, "complete") != "complete"
+
+
+def find_completed_network(name: str, founding: Mapping[str, str]) -> Network | None:
+    """Return the preset of the last complete deployment if a later one is unfinished, otherwise None.
+
+    Raise BevelError if the preset is unreadable.
+    """
+    return parse_inventory(name, founding[COMPLETED_KEY]) if COMPLETED_KEY in founding else None
+
+
+def parse_founding(
+    founding: Mapping[str, str], name: str = "", inventory: Mapping[str, str] | None = None
+) -> RecordedState:
+    """Parse the recorded state in a founding record, taking the applied preset from `inventory`.
+
+    Raise one of the `UNREADABLE` exceptions if that fails.
+    """
+    text = inventory.get(LEAVING_KEY) or inventory[NETWORK_KEY] if inventory else None
+    return _parse_founding(tuple(founding.items()), name, text)
+
+
+@functools.lru_cache(maxsize=16)
+def _parse_founding(founding: tuple[tuple[str, str], ...], name: str, text: str | None) -> RecordedState:
+    return of_data(dict(founding), None if text is None else parse_inventory(name, text))

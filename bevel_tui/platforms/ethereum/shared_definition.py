@@ -1,0 +1,52 @@
+"""The parts of the platform definition that Besu and GoQuorum share. The platform registry imports this module."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from functools import partial
+
+from bevel_tui.platforms.common.platform import Platform
+from bevel_tui.platforms.common.quorums import LedgerNode, Service, build_consensus, list_access_services
+from bevel_tui.platforms.common.volumes import VolumeSize
+from bevel_tui.platforms.ethereum.settings import read_settings
+from bevel_tui.records.network import Network
+
+MODULES = {
+    "names": "bevel_tui.platforms.ethereum.names",
+    "connection": "bevel_tui.platforms.ethereum.connection",
+    "members": "bevel_tui.platforms.ethereum.members",
+    "member_reader": "bevel_tui.platforms.ethereum.member_reader",
+    "early_starts": "bevel_tui.platforms.ethereum.early_starts",
+    "certificates": "bevel_tui.platforms.ethereum.certificates",
+    "checks": "bevel_tui.platforms.ethereum.checks",
+    "contracts": "bevel_tui.platforms.ethereum.contracts.commands",
+    "ledger_reader": "bevel_tui.platforms.ethereum.ledger.ledger_reader",
+    "bevel_yaml": "bevel_tui.platforms.ethereum.bevel_yaml",
+}
+NODE_VOLUMES = (
+    VolumeSize("storage.size", "ledger"),
+    VolumeSize("tessera.storage.size", "fixed", "transaction-manager"),
+    VolumeSize("tessera.storage.dbSize", "database", "transaction-manager"),
+)
+ONLY_IN_NODE_VOLUMES = {"tessera": "private payloads that no other participant has"}
+
+
+def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[Service]:
+    """Yield the consensus service, which needs a quorum of validators, and each organization's access via its members."""
+    from bevel_tui.platforms.ethereum.consensus_limits import quorum  # avoids an import cycle via the registry
+
+    consensus = read_settings(network).consensus
+    yield build_consensus(nodes, "validator", lambda total: quorum(total, consensus))
+    yield from list_access_services(nodes, "member")
+
+
+describe_platform = partial(
+    Platform,
+    tried_on="real nodes and gateways",
+    list_services=_list_services,
+    steady_blocks=True,
+    shell_question=("eth_blockNumber", "[]"),
+    can_restrict_rpc=True,
+    protocols=frozenset({"tcp", "http", "https", "ws", "wss"}),
+    keeps_ports=True,
+)

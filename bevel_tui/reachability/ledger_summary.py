@@ -1,0 +1,115 @@
+"""Combine the checks of a network's nodes into a single result.
+
+The summary is appended to the Ledger line (`diagnosis.health.ledger_line`), so a problem's summary must be a clause
+that can follow "but".
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+
+from bevel_tui.reachability.ledger_probes import PRIVATE_TRANSACTION, TRANSACTION
+from bevel_tui.records.checks import CheckResult
+
+WORKS = "ledger-works"
+_NOT_EVERYWHERE = "ledger-not-everywhere"
+#: a platform's function that describes healthy results, as clauses of a sentence
+Words = Callable[[Iterable[CheckResult]], Iterable[str]]
+#: Root causes come before their symptoms. Codes that are not listed come last.
+CAUSES = (
+    "ledger-other-genesis",
+    "ledger-other-chain",
+    "ledger-fork",
+    "ledger-no-quorum",
+    "ledger-no-leader",
+    "ledger-no-peers",
+    "ledger-halted",
+    "ledger-unlisted",
+    "ledger-silent-manager",
+    "ledger-unknown-manager",
+    "ledger-refused-transaction",
+    "ledger-lost-transaction",
+    "ledger-leaked-private",
+    "ledger-refused-private",
+    "ledger-lost-private",
+    "ledger-behind",
+    "ledger-stopped-consenter",
+)
+
+
+def summarize_ledger_checks(
+    results: Iterable[CheckResult], cluster: str, network: str, common: Words
+) -> CheckResult | None:
+    """Summarize a network's ledger checks in one result, or return None if no node was queried.
+
+    `cluster` is the cluster whose step reports the result. `common` is the platform's function for describing the state
+    that its nodes share.
+    """
+    ledger = [result for result in results if result.category == "ledger" and result.id != WORKS]
+    if all(result.status == "skipped" for result in ledger):
+        return None
+    blank = CheckResult(id=WORKS, cluster=cluster, target=network, status="ok", summary="")
+    nodes = [result for result in ledger if result.id == "protocol"]
+    problems = sorted(filter(_is_problem, ledger), key=_rank_cause)
+    if problems:
+        return blank.model_copy(update=_describe_problems(problems, nodes))
+    proofs = [*_list_transactions(ledger, "ok"), *common(ledger)]
+    return blank.model_copy(update=_describe_proofs(proofs, _list_transactions(ledger, "skipped"), nodes))
+
+
+def _is_problem(result: CheckResult) -> bool:
+    return result.status == "failed" or (result.status == "warning" and result.code in CAUSES)
+
+
+def _list_transactions(results: Iterable[CheckResult], status: str) -> list[str]:
+    return [one.summary for one in results if one.id in (TRANSACTION, PRIVATE_TRANSACTION) and one.status == status]
+
+
+def _describe_problems(problems: Sequence[CheckResult], nodes: Sequence[CheckResult]) -> dict[str, object]:
+    first = problems[0]
+    cause = f"{first.target}: {first.summary}"
+    unresponsive = sorted(node.target for node in nodes if node.status != "ok" and node.target.startswith("http"))
+    if first.code == "ledger-halted" and unresponsive:
+        more = f" and {len(unresponsive) - 3} more" if len(unresponsive) > 3 else ""
+        verb = "is" if len(unresponsive) == 1 else "are"
+        cause = f"no blocks are being created, and {', '.join(unresponsive[:3])}{more} {verb} not responding"
+    summary = f"a check failed: {cause}" if first.status == "failed" else f"a check has a warning: {cause}"
+    return {
+        "status": first.status,
+        "summary": summary,
+        "code": _NOT_EVERYWHERE,
+        "evidence": tuple(map(_quote, problems)),
+        "remedy": first.remedy,
+        "command": first.command,
+    }
+
+
+def _describe_proofs(proofs: list[str], omissions: list[str], nodes: Sequence[CheckResult]) -> dict[str, object]:
+    queried = [node for node in nodes if node.status != "skipped"]
+    answered = {
+        node.target for node in queried if node.status == "ok"
+    }  # from this machine or from a pod in any cluster
+    unqueried = {node.target for node in nodes if node.status == "skipped"} - answered
+    if unqueried and not proofs:
+        return {
+            "status": "warning",
+            "summary": f"only {len(answered)} of {len(answered | unqueried)} addresses could be tested from this machine",
+            "code": _NOT_EVERYWHERE,
+            "evidence": tuple(sorted(map(_quote, nodes))),
+            "remedy": "Fix the problems reported by the failed checks, then run the check again.",
+        }
+    count = len(answered)
+    responding = f"{count} of {count} addresses are responding; bevel-tui cannot test whether the nodes are in sync"
+    summary = "; ".join([*(proofs or [responding]), *omissions])
+    if unqueried:
+        summary += f" ({len(unqueried)} not checked)"
+    return {"summary": summary, "evidence": tuple(sorted(map(_quote, queried)))}
+
+
+def _quote(result: CheckResult) -> str:
+    return f"{result.cluster}: {result.target}: {result.summary}"
+
+
+def _rank_cause(result: CheckResult) -> tuple[bool, int, str, str]:
+    place = CAUSES.index(result.code) if result.code in CAUSES else len(CAUSES)
+    return result.status != "failed", place, result.cluster, result.target
