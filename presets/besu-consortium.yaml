@@ -1,10 +1,10 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
 # A Besu consortium of three organizations in three Kubernetes clusters behind Emissary-ingress; for a new network, we
-# recommend a copy with the gateway haproxy. Each organization has two validators. Blocks need four of the six, so the
-# ledger survives the loss of any one cluster. Only the nodes of this preset may connect.
-# Try it without any cluster:      bevel-tui deploy --preset besu-consortium --sandbox
-# To make it yours, copy this file and change the contexts and domains.
+# recommend a copy that uses haproxy. Each organization has two validators. The quorum is four out of six, so the
+# ledger survives the loss of any one cluster. Only the nodes in this preset can connect.
+# Try it without a cluster:        bevel-tui deploy --preset besu-consortium --sandbox
+# To use it, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
 kind: Network
 name: besu-consortium
@@ -13,12 +13,12 @@ platform:
   type: besu
   chain_id: 1337
   block_period: 2
-  empty_block_period: 10 # for new networks: seconds between blocks without transactions
+  empty_block_period: 10 # for new networks: seconds between empty blocks
   node_allowlist: true
 
 gateway:
-  type: ambassador       # running networks keep Emissary-ingress; in a copy for a new network, set haproxy
-  p2p_ports: 15010-15050 # every node gets one of these ports at its cluster's load balancer: open them in firewalls
+  type: ambassador       # Emissary-ingress, which running networks keep; use haproxy for a new network
+  p2p_ports: 15010-15050 # each node gets one of these ports on its load balancer; open them in your firewall
 
 clusters:
   - name: east

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
-# The recommended start for Besu: two Kubernetes clusters behind HAProxy Ingress, with the founding organization and
+# The recommended Besu preset: two Kubernetes clusters behind HAProxy Ingress, with the founding organization and
 # the validators in one, and a second organization in the other.
-# Try it without any cluster:      bevel-tui deploy --preset besu-haproxy --sandbox
-# To make it yours, copy this file and change the contexts and domains.
+# Try it without a cluster:        bevel-tui deploy --preset besu-haproxy --sandbox
+# To use it, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
 kind: Network
 name: besu-haproxy
@@ -13,11 +13,11 @@ platform:
   consensus: qbft
   chain_id: 1337
   block_period: 2        # seconds between blocks
-  empty_block_period: 10 # seconds between blocks without transactions
+  empty_block_period: 10 # seconds between empty blocks
 
 gateway:
   type: haproxy          # HAProxy Ingress, which bevel-tui installs in each cluster
-  p2p_ports: 15010-15050 # every node gets one of these ports at its cluster's load balancer: open them in firewalls
+  p2p_ports: 15010-15050 # each node gets one of these ports on its load balancer; open them in your firewall
 
 clusters:
   - name: east
@@ -25,9 +25,9 @@ clusters:
     domain: east.example.test # names such as validator-1.east.example.test must resolve to this cluster's gateway
   - name: west
     context: bevel-west
-    domain: west.example.test # each cluster needs a domain of its own
+    domain: west.example.test # each cluster needs its own domain
 
-# When the gateways have addresses, the deployment shows the DNS records to create, and continues when they resolve.
+# Once the gateways have addresses, the deployment shows the DNS records to create and waits for them to resolve.
 dns:
   mode: manual
 

@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
 # The smallest useful Besu network: one organization, one Kubernetes cluster, no gateway, no DNS.
-# Try it without any cluster:      bevel-tui deploy --preset besu-one-cluster --sandbox
-# See what it would do:            bevel-tui plan --preset besu-one-cluster
-# To make it yours, copy this file and change `context` (kubectl config get-contexts lists yours).
+# Try it without a cluster:        bevel-tui deploy --preset besu-one-cluster --sandbox
+# Preview the deployment:          bevel-tui plan --preset besu-one-cluster
+# To use it, copy this file and change `context` (kubectl config get-contexts lists yours).
 apiVersion: bevel-tui/v1
 kind: Network
 name: besu-one-cluster
@@ -12,14 +12,14 @@ platform:
   type: besu
   consensus: qbft        # validators vote on every block; four validators tolerate one failure
   block_period: 2        # for new networks: seconds between blocks
-  empty_block_period: 10 # for new networks: seconds between blocks without transactions
+  empty_block_period: 10 # for new networks: seconds between empty blocks
 
 gateway:
   type: none             # all nodes are in one cluster, so they need no gateway
 
 clusters:
   - name: east
-    context: bevel-east  # a context in your kubeconfig; bevel-tui never writes that file
+    context: bevel-east  # a context in your kubeconfig; bevel-tui never modifies that file
     # provider: aws      # aws, gcp, azure, minikube, kind, ...; by default, the volumes use
                          # the cluster's default StorageClass
 

@@ -2,8 +2,8 @@
 #
 # A Corda Enterprise network inside one Kubernetes cluster: an operator with the network manager (CENM), a notary and the
 # network map, and a manufacturer with a node. No gateway: everything stays inside the cluster.
-# Try it without any cluster:      bevel-tui deploy --preset corda-enterprise-one-cluster --sandbox
-# To make it yours, copy this file and change the context. R3's images need a licence: set the registry that has them.
+# Try it without a cluster:        bevel-tui deploy --preset corda-enterprise-one-cluster --sandbox
+# To use it, copy this file and set the context and the registry for R3's images, which need a licence.
 apiVersion: bevel-tui/v1
 kind: Network
 name: corda-enterprise-one-cluster
@@ -12,7 +12,7 @@ platform:
   type: corda-enterprise
   images: corda          # registry and path of R3's images, such as registry.example.com/corda
 
-# registry:              # the login for that registry; all pods use it
+# registry:              # credentials for that registry, used by all pods
 #   server: registry.example.com
 #   username: {env: REGISTRY_USER}
 #   password: {env: REGISTRY_PASSWORD}

@@ -2,8 +2,8 @@
 #
 # A Corda Enterprise network over two Kubernetes clusters: the operator with the network manager (CENM), a notary and the
 # network map in one, a manufacturer in the other. Each cluster has Emissary-ingress as its gateway.
-# Try it without any cluster:      bevel-tui deploy --preset corda-enterprise-two-clusters --sandbox
-# To make it yours, copy this file and change contexts and domains. R3's images need a licence: set their registry.
+# Try it without a cluster:        bevel-tui deploy --preset corda-enterprise-two-clusters --sandbox
+# To use it, copy this file and set the contexts, the domains and the registry for R3's images, which need a licence.
 apiVersion: bevel-tui/v1
 kind: Network
 name: corda-enterprise-two-clusters
@@ -12,14 +12,14 @@ platform:
   type: corda-enterprise
   images: corda          # registry and path of R3's images, such as registry.example.com/corda
 
-# registry:              # the login for that registry; all pods use it
+# registry:              # credentials for that registry, used by all pods
 #   server: registry.example.com
 #   username: {env: REGISTRY_USER}
 #   password: {env: REGISTRY_PASSWORD}
 
 gateway:
   type: ambassador       # Emissary-ingress, the only gateway that supports Corda
-  p2p_ports: 15010-15050 # every node gets one of these ports at its cluster's load balancer: open them in firewalls
+  p2p_ports: 15010-15050 # each node gets one of these ports on its load balancer; open them in your firewall
 
 clusters:
   - name: east
@@ -27,10 +27,10 @@ clusters:
     domain: east.example.test # names such as cenm-nms.east.example.test must resolve to this cluster's gateway
   - name: west
     context: bevel-west
-    domain: west.example.test # each cluster needs a domain of its own
+    domain: west.example.test # each cluster needs its own domain
 
-# When the gateways have addresses, the deployment shows the DNS records to create, and continues when they resolve.
-# Nodes register with their host names, so they start only after that.
+# Once the gateways have addresses, the deployment shows the DNS records to create and waits for them to resolve.
+# Nodes register with their hostnames, so they start only after the records resolve.
 dns:
   mode: manual
 

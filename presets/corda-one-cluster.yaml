@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
-# A Corda network (open source) inside one Kubernetes cluster: an operator with doorman, network map and a notary, and
-# two organizations with a node each. No gateway: everything stays inside the cluster, which is enough to try things.
-# Try it without any cluster:      bevel-tui deploy --preset corda-one-cluster --sandbox
-# To make it yours, copy this file and change the context.
+# A Corda network (open source) inside one Kubernetes cluster: an operator with a doorman, network map and notary, and
+# two organizations with a node each. No gateway: everything stays inside the cluster, which is enough for evaluation.
+# Try it without a cluster:        bevel-tui deploy --preset corda-one-cluster --sandbox
+# To use it, copy this file and change the context.
 apiVersion: bevel-tui/v1
 kind: Network
 name: corda-one-cluster

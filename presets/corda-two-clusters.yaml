@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
-# A Corda network (open source) over two Kubernetes clusters: the operator with doorman, network map, notary and a node
-# of its own in one, a manufacturer in the other. Each cluster has Emissary-ingress as its gateway.
-# Try it without any cluster:      bevel-tui deploy --preset corda-two-clusters --sandbox
-# To make it yours, copy this file and change the contexts and domains.
+# A Corda network (open source) over two Kubernetes clusters: the operator's doorman, network map, notary and node
+# in one, and a manufacturer in the other. Each cluster has Emissary-ingress as its gateway.
+# Try it without a cluster:        bevel-tui deploy --preset corda-two-clusters --sandbox
+# To use it, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
 kind: Network
 name: corda-two-clusters
@@ -13,7 +13,7 @@ platform:
 
 gateway:
   type: ambassador       # Emissary-ingress, the only gateway that supports Corda
-  p2p_ports: 15010-15050 # every node gets one of these ports at its cluster's load balancer: open them in firewalls
+  p2p_ports: 15010-15050 # each node gets one of these ports on its load balancer; open them in your firewall
 
 clusters:
   - name: east
@@ -21,10 +21,10 @@ clusters:
     domain: east.example.test # names such as supplychain-nms.east.example.test must resolve to this cluster's gateway
   - name: west
     context: bevel-west
-    domain: west.example.test # each cluster needs a domain of its own
+    domain: west.example.test # each cluster needs its own domain
 
-# When the gateways have addresses, the deployment shows the DNS records to create, and continues when they resolve.
-# Nodes register with their host names, so they start only after that.
+# Once the gateways have addresses, the deployment shows the DNS records to create and waits for them to resolve.
+# Nodes register with their hostnames, so they start only after the records resolve.
 dns:
   mode: manual
 

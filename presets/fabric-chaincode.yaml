@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
-# A Fabric network of two organizations in one Kubernetes cluster, with a chaincode that runs as a server of its own
-# ("external chaincode"): each organization runs the server's image beside its peers, so the peers need no Docker.
-# Try it without any cluster:      bevel-tui deploy --preset fabric-chaincode --sandbox
-# To make it yours, copy this file and change context, organizations and the chaincode's image.
+# A Fabric network of two organizations in one Kubernetes cluster, with a chaincode that runs as a separate server
+# ("external chaincode"): each organization runs the server image alongside its peers, which don't need Docker.
+# Try it without a cluster:        bevel-tui deploy --preset fabric-chaincode --sandbox
+# To use it, copy this file and change the context, the organizations and the chaincode image.
 apiVersion: bevel-tui/v1
 kind: Network
 name: fabric-chaincode
@@ -31,7 +31,7 @@ platform:
     #     password: {env: GIT_PASSWORD}
 
 gateway:
-  type: none                       # everything stays inside the one cluster
+  type: none                       # everything stays inside the cluster
 
 clusters:
   - name: east

@@ -2,8 +2,8 @@
 #
 # A Fabric network over two Kubernetes clusters in which both organizations run orderers. The ordering service
 # works as long as a majority of all orderers is running.
-# Try it without any cluster:      bevel-tui deploy --preset fabric-multi-orderer --sandbox
-# To make it yours, copy this file and change the contexts and domains.
+# Try it without a cluster:        bevel-tui deploy --preset fabric-multi-orderer --sandbox
+# To use it, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
 kind: Network
 name: fabric-multi-orderer
@@ -28,7 +28,7 @@ clusters:
     context: bevel-west
     domain: west.example.test
 
-# When the gateways have addresses, the deployment shows the DNS records to create, and continues when they resolve.
+# Once the gateways have addresses, the deployment shows the DNS records to create and waits for them to resolve.
 dns:
   mode: manual
 
@@ -39,7 +39,7 @@ organizations:
     fabric:
       orderers: 3
       peers: 1
-  # Its peers use its own orderers. It sends its MSP and its orderers' certificates to the founder, and receives the
+  # This organization's peers use its own orderers. It sends its MSP and orderer certificates to the founder and gets the
   # first block of each channel. Private keys stay in their cluster.
   - name: carrier
     cluster: west

@@ -2,8 +2,8 @@
 #
 # A Fabric network in one Kubernetes cluster: two organizations with a peer each, three orderers and one
 # channel. HAProxy Ingress exposes the nodes; use `type: none` if no client outside the cluster needs them.
-# Try it without any cluster:      bevel-tui deploy --preset fabric-one-cluster --sandbox
-# To make it yours, copy this file and change `context` and `domain`.
+# Try it without a cluster:        bevel-tui deploy --preset fabric-one-cluster --sandbox
+# To use it, copy this file and change `context` and `domain`.
 apiVersion: bevel-tui/v1
 kind: Network
 name: fabric-one-cluster
@@ -22,9 +22,9 @@ clusters:
     context: bevel-east
     domain: east.example.test # names such as peer0.carrier-net.east.example.test must resolve to the gateway
 
-# This preset lets external-dns (https://kubernetes-sigs.github.io/external-dns) create the records: the gateway's
-# Service gets the annotation that it looks for. external-dns itself must be in the cluster already, and be allowed to
-# change the zone. The sandbox simulates it. Write `mode: manual` to create the records yourself.
+# This preset lets external-dns (https://kubernetes-sigs.github.io/external-dns) create the DNS records by
+# annotating the gateway's Service. external-dns must already be running in the cluster, with permission to update
+# the zone. The sandbox simulates it. Set `mode: manual` to create the records yourself.
 dns:
   mode: external-dns
 

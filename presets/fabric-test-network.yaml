@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
 # The organizations and the channel of Fabric's test network over two clusters, for the chaincodes of fabric-samples.
-# Many of them work only with the ids Org1MSP and Org2MSP. One orderer tolerates no failure.
-# Try it without any cluster:      bevel-tui deploy --preset fabric-test-network --sandbox
-# To make it yours, copy this file and change the contexts and domains.
+# Many of them work only with the IDs Org1MSP and Org2MSP. A single orderer provides no fault tolerance.
+# Try it without a cluster:        bevel-tui deploy --preset fabric-test-network --sandbox
+# To use it, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
 kind: Network
 name: fabric-test-network
@@ -43,7 +43,7 @@ organizations:
       users:
         - name: user1
         - name: creator1
-          attributes: {abac.creator: "true"} # for the sample asset-transfer-abac
+          attributes: {abac.creator: "true"} # for the asset-transfer-abac sample
   - name: org2
     cluster: west
     fabric:

@@ -3,8 +3,8 @@
 # A Fabric network over two Kubernetes clusters: the founding organization with the orderers in one, a second
 # organization with its own CA and peer in the other. Each cluster has HAProxy Ingress as its gateway, which passes
 # TLS through and routes by server name (SNI).
-# Try it without any cluster:      bevel-tui deploy --preset fabric-two-clusters --sandbox
-# To make it yours, copy this file and change the contexts and domains.
+# Try it without a cluster:        bevel-tui deploy --preset fabric-two-clusters --sandbox
+# To use it, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
 kind: Network
 name: fabric-two-clusters
@@ -27,7 +27,7 @@ clusters:
     context: bevel-west
     domain: west.example.test
 
-# When the gateways have addresses, the deployment shows the DNS records to create, and continues when they resolve.
+# Once the gateways have addresses, the deployment shows the DNS records to create and waits for them to resolve.
 dns:
   mode: manual
 

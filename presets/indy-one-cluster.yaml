@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
 # An Indy network in one Kubernetes cluster: an authority with the trustee, and an organization with four stewards and
-# an endorser. It has no gateway: clients reach the stewards at node ports.
-# Try it without any cluster:      bevel-tui deploy --preset indy-one-cluster --sandbox
-# To make it yours, copy this file and change the context.
+# an endorser. It has no gateway: clients reach the stewards through node ports.
+# Try it without a cluster:        bevel-tui deploy --preset indy-one-cluster --sandbox
+# To use it, copy this file and change the context.
 apiVersion: bevel-tui/v1
 kind: Network
 name: indy-one-cluster
@@ -12,13 +12,13 @@ platform:
   type: indy
 
 gateway:
-  type: none             # for a trial; with several clusters, use ambassador, as in indy-two-clusters
+  type: none             # for evaluation; with several clusters, use ambassador, as in indy-two-clusters
   p2p_ports: 30010-30050 # every steward gets two of these node ports; Kubernetes allows 30000-32767
 
 clusters:
   - name: east
     context: bevel-east
-    provider: kind       # a cluster of one node on your own machine
+    provider: kind       # a single-node cluster on your own machine
     # The genesis contains the address of every steward, which can never change. The default is the address of
     # one of the cluster's nodes.
     # public_ip: 192.0.2.10

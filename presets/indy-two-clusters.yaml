@@ -2,12 +2,12 @@
 #
 # An Indy network over two Kubernetes clusters: the stewards of two organizations form one pool. Each cluster has
 # Emissary-ingress as its gateway.
-# Try it without any cluster:      bevel-tui deploy --preset indy-two-clusters --sandbox
-# To make it yours, copy this file and change the contexts.
+# Try it without a cluster:        bevel-tui deploy --preset indy-two-clusters --sandbox
+# To use it, copy this file and change the contexts.
 #
-# Indy uses IP addresses, not host names. The genesis contains the address of each gateway, which can never change.
+# Indy uses IP addresses, not hostnames. The genesis contains the address of each gateway, which can never change.
 # The deployment waits for these addresses, and verifies them at the end. For a real network, first reserve the addresses
-# at your provider (gateway_annotations below). Otherwise, you lose the ledger when an address changes.
+# with your provider (see gateway_annotations below), because you lose the ledger if an address changes.
 apiVersion: bevel-tui/v1
 kind: Network
 name: indy-two-clusters
@@ -17,7 +17,7 @@ platform:
 
 gateway:
   type: ambassador       # Emissary-ingress, the only gateway that supports Indy
-  p2p_ports: 15010-15050 # every steward gets two of these ports at its cluster's load balancer: open them in firewalls
+  p2p_ports: 15010-15050 # each steward gets two of these ports on its load balancer; open them in your firewall
 
 clusters:
   - name: east
@@ -27,7 +27,7 @@ clusters:
     #   service.beta.kubernetes.io/azure-load-balancer-ipv4: 192.0.2.10
   - name: west
     context: bevel-west
-    # If the load balancer has only a host name (AWS), or is behind NAT, specify its public address:
+    # If the load balancer has only a hostname (AWS), or is behind NAT, specify its public address:
     # public_ip: 192.0.2.20
 
 organizations:
@@ -40,4 +40,4 @@ organizations:
     cluster: west
     indy:
       stewards: 2
-      endorser: true     # may write to the ledger once the authority's trustee has registered it
+      endorser: true     # can write to the ledger once the authority's trustee has registered it

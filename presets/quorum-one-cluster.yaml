@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
 # The smallest useful GoQuorum network: one organization, one Kubernetes cluster, no gateway, no DNS.
-# Try it without any cluster:      bevel-tui deploy --preset quorum-one-cluster --sandbox
-# See what it would do:            bevel-tui plan --preset quorum-one-cluster
-# To make it yours, copy this file and change `context` (kubectl config get-contexts lists yours).
+# Try it without a cluster:        bevel-tui deploy --preset quorum-one-cluster --sandbox
+# Preview the deployment:          bevel-tui plan --preset quorum-one-cluster
+# To use it, copy this file and change `context` (kubectl config get-contexts lists yours).
 apiVersion: bevel-tui/v1
 kind: Network
 name: quorum-one-cluster
@@ -18,7 +18,7 @@ gateway:
 
 clusters:
   - name: east
-    context: bevel-east  # a context in your kubeconfig; bevel-tui never writes that file
+    context: bevel-east  # a context in your kubeconfig; bevel-tui never modifies that file
     # provider: aws      # aws, gcp, azure, minikube, kind, ...; by default, the volumes use
                          # the cluster's default StorageClass
 

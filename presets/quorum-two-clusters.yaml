@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=../docs/preset.schema.json
 #
 # A GoQuorum network over two Kubernetes clusters behind Emissary-ingress; for a new network, we recommend a copy with
-# the gateway haproxy. The founder and its validators are in one cluster, and a second organization in the other.
-# Try it without any cluster:      bevel-tui deploy --preset quorum-two-clusters --sandbox
-# To make it yours, copy this file and change the contexts and domains.
+# the haproxy gateway. The founder and its validators are in one cluster, and a second organization is in the other.
+# Try it without a cluster:        bevel-tui deploy --preset quorum-two-clusters --sandbox
+# To use it, copy this file and change the contexts and domains.
 apiVersion: bevel-tui/v1
 kind: Network
 name: quorum-two-clusters
@@ -15,8 +15,8 @@ platform:
   network_id: 10
 
 gateway:
-  type: ambassador       # running networks keep Emissary-ingress; in a copy for a new network, set haproxy
-  p2p_ports: 15010-15050 # every node gets one of these ports at its cluster's load balancer: open them in firewalls
+  type: ambassador       # Emissary-ingress, which running networks keep; use haproxy for a new network
+  p2p_ports: 15010-15050 # each node gets one of these ports on its load balancer; open them in your firewall
 
 clusters:
   - name: east
@@ -24,9 +24,9 @@ clusters:
     domain: east.example.test # names such as validator-0.east.example.test must resolve to this cluster's gateway
   - name: west
     context: bevel-west
-    domain: west.example.test # each cluster needs a domain of its own
+    domain: west.example.test # each cluster needs its own domain
 
-# When the gateways have addresses, the deployment shows the DNS records to create, and continues when they resolve.
+# Once the gateways have addresses, the deployment shows the DNS records to create and waits for them to resolve.
 dns:
   mode: manual
 

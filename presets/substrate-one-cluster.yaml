@@ -2,9 +2,9 @@
 #
 # A Substrate network of three organizations in one Kubernetes cluster: four validators, three members and two IPFS
 # nodes, no gateway, no DNS.
-# Try it without any cluster:      bevel-tui deploy --preset substrate-one-cluster --sandbox
-# See what it would do:            bevel-tui plan --preset substrate-one-cluster
-# To make it yours, copy this file and change `context` (kubectl config get-contexts lists yours).
+# Try it without a cluster:        bevel-tui deploy --preset substrate-one-cluster --sandbox
+# Preview the deployment:          bevel-tui plan --preset substrate-one-cluster
+# To use it, copy this file and change `context` (kubectl config get-contexts lists yours).
 apiVersion: bevel-tui/v1
 kind: Network
 name: substrate-one-cluster
@@ -18,7 +18,7 @@ gateway:
 
 clusters:
   - name: east
-    context: bevel-east  # a context in your kubeconfig; bevel-tui never writes that file
+    context: bevel-east  # a context in your kubeconfig; bevel-tui never modifies that file
 
 organizations:
   - name: oem            # the first organization creates the network; its namespace is oem-subs
@@ -30,10 +30,10 @@ organizations:
   - name: tierone
     cluster: east
     substrate:
-      validators: 2      # with four validators in all, one may fail
+      validators: 2      # four validators in total tolerate one failure
       members: 1
       ipfs: 1
-  - name: tiertwo        # takes part without validating
+  - name: tiertwo        # participates without running validators
     cluster: east
     substrate:
       members: 1
