@@ -157,7 +157,7 @@ class HandoffMoved(Event):
 
 
 class AddressKnown(Event):
-    """The addresses of a cluster's gateway: IP addresses, or the load balancer's host name."""
+    """The addresses of a cluster's gateway: IP addresses, or the load balancer's hostname."""
 
     type: Literal["address-known"] = "address-known"
     step: str

@@ -94,7 +94,7 @@ class ExistingGateway(Model):
     name: Name | None = Field(None, description="Name of the Gateway. With `gateway-api`, it replaces `service`.")
     address: IPv4 | DnsName | None = Field(
         None,
-        description="Public IPv4 address or host name of the gateway. If you set it, bevel-tui does not read the Service, "
+        description="Public IPv4 address or hostname of the gateway. If you set it, bevel-tui does not read the Service, "
         "so you do not need permissions in its namespace.",
     )
     ingress_class: Name | None = Field(
@@ -122,7 +122,7 @@ class Cluster(Model):
         None,
         description=(
             "DNS domain of the cluster (external_url_suffix in Bevel). "
-            "All of the cluster's host names are under this domain and resolve to its gateway. "
+            "All of the cluster's hostnames are under this domain and resolve to its gateway. "
             "Set to `auto` to use a "
             "name derived from the gateway's address. In that case, you do not need a DNS zone (see `dns.service`)."
         ),
@@ -149,7 +149,7 @@ class Cluster(Model):
     )
     gateway_address: IPv4 | DnsName | None = Field(
         None,
-        description="Public IPv4 address or host name of the installed gateway, if it is behind NAT or your own load balancer. "
+        description="Public IPv4 address or hostname of the installed gateway, if it is behind NAT or your own load balancer. "
         "DNS records point to it. Default: the address of the gateway's Service.",
     )
     gateway_node_ports: dict[Annotated[str, Field(pattern=r"^[1-9][0-9]{0,4}$")], _Port] = Field(
@@ -426,7 +426,7 @@ class Organization(Model):
     )
     domain: DnsName | None = Field(
         None,
-        description="DNS suffix for the organization's host names. Default: its cluster's domain.",
+        description="DNS suffix for the organization's hostnames. Default: its cluster's domain.",
     )
     managed: bool = Field(
         True,

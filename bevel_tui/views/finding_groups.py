@@ -17,7 +17,7 @@ from bevel_tui.views.problems import from_finding, merge_equal
 from bevel_tui.views.state_labels import clean, few, plural
 
 #: the kinds of objects to count in a summary of consequences; the others are only intermediate links
-_COUNTED = {"Pod": "pod", "Host": "host name"}
+_COUNTED = {"Pod": "pod", "Host": "hostname"}
 #: a brief problem shows its details in full up to this many characters
 _BRIEF_DETAILS = 320
 

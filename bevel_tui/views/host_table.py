@@ -70,15 +70,15 @@ def summarize_reachability(rows_by_origin: RowsByOrigin, *, is_running: bool = F
     reached = _list_names(rows, "ok", "warning")
     failed_names = _list_names(rows, "failed")
     if failed_names:
-        return "failed", _describe_failure(rows_by_origin, f"{len(failed_names)} of {plural(len(names), 'host name')}")
+        return "failed", _describe_failure(rows_by_origin, f"{len(failed_names)} of {plural(len(names), 'hostname')}")
     failed_checks = sum(row.state == "failed" for row in rows)
     if failed_checks:
-        start = f"{plural(len(reached), 'host name')} can be reached, but " if reached else ""
+        start = f"{plural(len(reached), 'hostname')} can be reached, but " if reached else ""
         return "failed", f"{start}{plural(failed_checks, 'check')} failed"
     if is_running and not names:
         return "running", "Checks have not started yet"
     if is_running:
-        return "running", f"Checking: {len(reached)} of {plural(len(names), 'host name')} reached so far"
+        return "running", f"Checking: {len(reached)} of {plural(len(names), 'hostname')} reached so far"
     return _describe_success(rows_by_origin, len(reached), len(names))
 
 
@@ -89,12 +89,12 @@ def _list_names(rows: Iterable[HostRow], *states: str) -> set[tuple[str, ...]]:
 
 def _describe_success(rows_by_origin: RowsByOrigin, reached: int, names: int) -> tuple[str, str]:
     if not names:
-        return "skipped", "No host names were checked"
+        return "skipped", "No hostnames were checked"
     if not reached:
-        return "skipped", "No host name can be checked from outside its cluster"
-    count = f"{reached} of {names} host names" if reached != names else f"All {names} host names"
+        return "skipped", "No hostname can be checked from outside its cluster"
+    count = f"{reached} of {names} hostnames" if reached != names else f"All {names} hostnames"
     origins = _name_origins([origin for origin, rows in rows_by_origin.items() if _list_names(rows, "ok", "warning")])
-    return "ok", f"{count if names > 1 else 'The host name'} can be reached from {origins}"
+    return "ok", f"{count if names > 1 else 'The hostname'} can be reached from {origins}"
 
 
 def _describe_failure(rows_by_origin: RowsByOrigin, count: str) -> str:
@@ -169,7 +169,7 @@ class _ClusterRows:
     def _name_row(self, row: HostRow) -> str:
         if self.is_folded:
             return f"{self.name}, {row.size} names"
-        return f"{row.size} host names" if row.size > 1 else row.host.removesuffix(f".{self._domain}")
+        return f"{row.size} hostnames" if row.size > 1 else row.host.removesuffix(f".{self._domain}")
 
     def draw_heading(self, canvas: Canvas) -> Line:
         addresses = " ".join(dict.fromkeys(address for row in self.rows for address in row.addresses))
@@ -261,7 +261,7 @@ def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
         title = row.host
         text = "Its checks have not started yet."
     elif row.size > 1:
-        title = f"{row.size} host names in {row.cluster}: {row.answer}."
+        title = f"{row.size} hostnames in {row.cluster}: {row.answer}."
         return wrap(canvas, sign, (title, "bold"), " Press Enter to list them.")
     elif origin != HERE:
         steps = [words for words, state in zip(_POD_STEPS, row.stages, strict=False) if state == "ok"]

@@ -84,7 +84,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.expect_screen("organizations", "Orderers")
         await ann.steps("ctrl+r", "ctrl+n", "d")
         await ann.waits_for_run(1)
-        await ann.expect_screen("deployed", "is deployed", "host names can be reached", "✓ Ledger")
+        await ann.expect_screen("deployed", "is deployed", "hostnames can be reached", "✓ Ledger")
 
         # a channel and an organization
         await ann.goes_to_network("fabric-network", "5/5 nodes")

@@ -136,7 +136,7 @@ def test_an_exposure_is_shown_and_leaves_the_drawing_green() -> None:
 
 def test_the_report_has_the_drawing_and_the_table() -> None:
     html = page.render(facts.of(RunView.of(recording("besu-haproxy"))))
-    assert "Validators" in html and "All 18 host names" in html
+    assert "Validators" in html and "All 18 hostnames" in html
 
 
 def test_only_the_node_with_the_fault_is_marked() -> None:

@@ -80,7 +80,7 @@ def check_domains(network: Network) -> Iterator[PresetProblem]:
             yield warning(
                 "domain-auto-aws",
                 path,
-                "AWS load balancers have only a host name, which cannot be embedded in a domain; specify a fixed address for the load "
+                "AWS load balancers have only a hostname, which cannot be embedded in a domain; specify a fixed address for the load "
                 "balancer (Elastic IP), such as 203-0-113-10.sslip.io, or use your own domain",
             )
         if cluster.domain in clusters_by_domain:

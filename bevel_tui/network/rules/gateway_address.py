@@ -30,7 +30,7 @@ def check_gateway_addresses(network: Network) -> Iterator[PresetProblem]:
         if first_cluster != cluster.name:
             text = (
                 f"clusters {first_cluster} and {cluster.name} have the same address, but a port can be forwarded to only "
-                "one of them, unless your load balancer routes by host name"
+                "one of them, unless your load balancer routes by hostname"
             )
             yield warning("gateway-address-duplicate", path, text)
 

@@ -134,7 +134,7 @@ class Redaction:
         if not self.account:
             lines.append("Nothing else looked like a secret.")
         lines.append(
-            "The archive still contains host names, namespace names, object names, addresses, and log lines. Review it before you send it."
+            "The archive still contains hostnames, namespace names, object names, addresses, and log lines. Review it before you send it."
         )
         return "\n".join(lines) + "\n"
 

@@ -80,7 +80,7 @@ def advise_address(address: str, service: str) -> str:
     """
     return (
         f"Reassign {address} to Service {service} through your provider or, for MetalLB, in the preset (clusters[]."
-        f"gateway_annotations: {{metallb.io/loadBalancerIPs: {address}}}), then deploy again. The ledger's host names cannot change, "
+        f"gateway_annotations: {{metallb.io/loadBalancerIPs: {address}}}), then deploy again. The ledger's hostnames cannot change, "
         "so a new address would require a new ledger."
     )
 
@@ -93,7 +93,7 @@ def advise_blocked_address(domain: str, service: str) -> str:
     """
     return (
         f"{domain.partition('.')[2]} blocks this address, usually because of a previous owner. To keep the ledger, "
-        "ask the service's operators to unblock the address (nip.io uses the same servers). The ledger's host names cannot "
+        "ask the service's operators to unblock the address (nip.io uses the same servers). The ledger's hostnames cannot "
         "change, so the only alternative, if the network is new, is to remove it with `bevel-tui destroy --purge-data`, which "
         f"deletes its ledger. Then assign another address to Service {service}, or set clusters[].domain to your own domain."
     )

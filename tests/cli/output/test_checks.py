@@ -55,7 +55,7 @@ def shown(wide: bool = False) -> str:
 
 def test_the_answer_comes_first_and_the_command_follows():
     lines = shown().splitlines()
-    assert lines[0].startswith("✗ 1 of 1 host name cannot be reached from this machine")
+    assert lines[0].startswith("✗ 1 of 1 hostname cannot be reached from this machine")
     assert "  Inspect  kubectl --context west get ingress -A" in lines
     assert lines[-1] == "Checks: 3 ok, 2 failed, 2 skipped; -o wide lists each check"
 
