@@ -30,9 +30,10 @@ FIRST_CAUSES = {
     "besu-mtu": "LEDGER-BEHIND nodes carrier/member-carrier-1",
     "besu-out-of-memory": "POD-OOM nodes carrier/member-carrier-1",
     # recorded without connection counts, so the lossy link is unknown
-    "besu-packet-loss": "NODE-CPU nodes supplychain/validator-1 supplychain/validator-2 supplychain/member-supplychain-1",
+    "besu-packet-loss": "LEDGER-OUTAGE nodes supplychain/validator-1 supplychain/validator-2 carrier/validator-carrier-1 carrier/validator-carrier-2",
     "besu-removed-peers": "NET-PARTITION link east>west west>east",
     "besu-replaced-key": "LEDGER-VOTE nodes alpha/validator-1",
+    "besu-stall-after-partition": "LEDGER-OUTAGE nodes supplychain/validator-1 supplychain/validator-2 carrier/validator-carrier-1 carrier/validator-carrier-2",
     "besu-starved": "LEDGER-OUTAGE nodes supplychain/validator-1 supplychain/validator-2 supplychain/validator-3 supplychain/validator-4",
     "besu-two-clusters.snapshot": None,
     "besu-unwritable-volume": "PVC-WRITE nodes supplychain/member-supplychain-1",

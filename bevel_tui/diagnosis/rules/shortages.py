@@ -83,12 +83,13 @@ def find_machine(path_pod: PathPod) -> MachineState:
 def is_machine_busy(path_pod: PathPod) -> bool:
     """Return whether a pod is starved of CPU because its machine is fully loaded.
 
-    An idle pod does not count, because it is not waiting for CPU.
+    Kubernetes guarantees a pod the CPU that it requests, so a pod that uses less than that is not waiting for CPU.
     """
     cores = _count_cores(path_pod.cluster, path_pod.pod.pod_spec.node_name)
     used = find_machine(path_pod).usage.cpu
     own = sum(_find_usage(path_pod, container).cpu or 0.0 for container in path_pod.pod.pod_spec.containers)
-    return bool(cores and used and used / cores >= _EXHAUSTED["cpu"] and own >= _IDLE_CORES)
+    requested = sum(number(one.requests.get("cpu")) or 0.0 for one in path_pod.pod.pod_spec.containers)
+    return bool(cores and used and used / cores >= _EXHAUSTED["cpu"] and own >= max(requested, _IDLE_CORES))
 
 
 def _find_usage(path_pod: PathPod, container: ContainerSpec) -> ResourceUsage:
