@@ -88,7 +88,7 @@ class LedgerView:
         """Describe the latest block, its age and the activity per minute in one line."""
         if not self.blocks:
             latest = max(self._newest.values(), default=None)
-            return "no blocks" if latest is None else f"no blocks in this selection; the latest is {latest}"
+            return "no blocks" if latest is None else f"no blocks to show yet; the latest is {latest}"
         newest = max(self.blocks, key=lambda block: (block.time or 0.0, block.number))
         age = "" if newest.time is None else f", {duration(max(now - newest.time, 0.0))} old"
         return clean(_name_block(newest) + age + self._describe_rates(now))

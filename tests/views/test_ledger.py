@@ -44,4 +44,4 @@ def test_activity_begins_with_the_oldest_known_block():
 def test_empty_selection_tells_the_newest_block():
     view = LedgerView("carrier")
     view.apply(height(7))
-    assert view.describe_state(NOW) == "no blocks in this selection; the latest is 7"
+    assert view.describe_state(NOW) == "no blocks to show yet; the latest is 7"
