@@ -147,6 +147,8 @@ class LedgerCauses:
             codes = {AT_LIMIT}
         shortages = {locate_finding(finding): finding for finding in self._findings.values() if finding.code in codes}
         for path_pod in self.list_affected_pods(symptom) if shortages else ():
+            if symptom.kind != "Pod" and path_pod.state and path_pod.state.settled > self._graph.snapshot.taken:
+                continue
             if symptom.kind == "Pod" and self._has_responding_neighbour(path_pod):
                 yield from filter(None, [shortages.get(path_pod.item)])
             elif path_pod.state is None or path_pod.state.pod or symptom.kind == "Pod":
