@@ -181,7 +181,7 @@ async def test_helm_calls_are_logged_without_their_values(tmp_path, caplog):
 def test_option_and_variable_turn_the_log_on(monkeypatch, capsys, arguments, variable, is_on):
     monkeypatch.setenv("BEVEL_TUI_DEBUG", variable)
     assert run_command(*arguments) == 0
-    assert capsys.readouterr().err.count("Command ended after") == is_on
+    assert capsys.readouterr().err.count("Command finished in") == is_on
     assert logging.getLogger("bevel_tui").handlers == []
 
 

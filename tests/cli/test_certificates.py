@@ -24,7 +24,7 @@ def test_rows_say_what_ends_when(tmp_path: Path) -> None:
     done = certificates(tmp_path, seen(fact("peer0-tls", "servercrt", 200), fact("orderer1-tls", "servercrt", 41)))
     assert done.exit_code == 0, done.output
     head, first, second, *_ = done.output.splitlines()
-    assert head.split() == ["ENDS", "LEFT", "CLUSTER", "ORGANIZATION", "SECRET", "CERTIFICATE"]
+    assert head.split() == ["EXPIRES", "LEFT", "CLUSTER", "ORGANIZATION", "SECRET", "CERTIFICATE"]
     assert first.split() == ["2026-02-11", "41", "days", "east", "org", "org-net/orderer1-tls", "orderer1-tls"]
     assert "peer0-tls" in second
 

@@ -37,7 +37,7 @@ def test_warnings_alone_and_nothing_at_all_end_with_zero(bevel, saved) -> None:
     warned = bevel("diagnose", "--snapshot", saved("node-pressure/must"))
     assert warned.returncode == 0 and "1. ! " in warned.stdout
     well = bevel("diagnose", "--snapshot", saved("node-pressure/near"))
-    assert well.returncode == 0 and well.stdout.startswith("No problem found.")
+    assert well.returncode == 0 and well.stdout.startswith("No problems found.")
 
 
 @pytest.mark.parametrize(

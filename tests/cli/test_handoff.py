@@ -138,7 +138,7 @@ def carry(bevel: Run, preset: str, sender: Operator, receiver: Operator, path: P
         "--kubeconfig", str(sender.kubeconfig),
     )  # fmt: skip
     if made.returncode != 0:
-        assert (made.returncode, "handoff-empty" in made.stderr or "needs nothing" in made.stderr) in {
+        assert (made.returncode, "handoff-empty" in made.stderr or "needs no material" in made.stderr) in {
             (1, True),
             (2, True),
         }, made.stderr

@@ -33,7 +33,7 @@ def test_status_shows_every_organization_with_its_numbers(tmp_path: Path) -> Non
     assert rows["ORGANIZATION"].split() == ["ORGANIZATION", "CLUSTER", "STATE", "PODS", "BLOCK", "GATEWAY"]
     assert rows["supplychain"].split()[5] == "120"
     assert "✓ ok" in rows["carrier"]
-    assert done.output.splitlines()[0].endswith("Healthy. No problem found.")
+    assert done.output.splitlines()[0].endswith("Healthy. No problems found.")
 
 
 def test_wide_status_adds_gateways_releases_and_clusters(tmp_path: Path) -> None:

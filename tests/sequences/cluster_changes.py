@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from typing import Any, Literal, NamedTuple
 
 #: every manual change of the explorer contains one of these texts, and nothing else does
-MANUAL_CHANGE_CODES, OFFICE_RANGE, MIRROR = "by-hand", "203.0.113.0/24", "mirror.example.test"
+MANUAL_MARK, OFFICE_RANGE, MIRROR = "by-hand", "203.0.113.0/24", "mirror.example.test"
 
 _DATA = ("Namespace", "PersistentVolumeClaim", "Secret")
 _WORKLOADS = ("StatefulSet", "Deployment", "DaemonSet")
@@ -27,10 +27,12 @@ _ROUTE_TARGETS = {"host", "hostname", "hostnames", "port", "service", "prefix"}
 Harm = Literal["deletion", "restart", "wider access", "lost manual change"]
 _WORDS: dict[Harm, str] = {
     "deletion": r"delet|remov|replac|renew",
-    "restart": r"restart|stop|remov|delet|replac|connections may close",
-    "wider access": r"widen|\bopens\b|more addresses|can also connect|everybody|anybody",
+    "restart": r"restart|stop|remov|delet|replac|connections may drop",
+    "wider access": r"widen|more addresses|can also connect",
     "lost manual change": r"manual.*\b(lost|lose|overwrit|undo|revert)|overwrit|undo|revert|put back|roll\w* back",
 }
+#: words of a line that says what does not happen
+_NO_HARM = r"no nodes restart|no restart is needed|\b(stays|remains|retained|is kept)\b"
 #: a part of an object's name, and what a user calls several such nodes
 _ROLES = {
     "ca-server": "CAs",
@@ -142,7 +144,7 @@ def _list_lost_edits(before: Objects, after: Objects) -> Iterator[Change]:
 
     for place, old in before.items():
         if _has_release(old):
-            for mark in (MANUAL_CHANGE_CODES, OFFICE_RANGE, MIRROR):
+            for mark in (MANUAL_MARK, OFFICE_RANGE, MIRROR):
                 if mark in dump(old) and mark not in dump(after.get(place, {})):
                     yield Change("lost manual change", place, mark)
 
@@ -231,7 +233,7 @@ def _is_narrower(new: Any, old: Any, key: str = "") -> bool:
 
 def is_announced(change: Change, shown: str) -> bool:
     """Whether a line names the object or its node, and says what happens to it."""
-    irrelevant = rf"^\s*bevel-tui |no node restarts|\bstays\b|\(context (?!{change.place.context}\))"
+    irrelevant = rf"^\s*bevel-tui |{_NO_HARM}|\(context (?!{change.place.context}\))"
     return any(
         re.search(_WORDS[change.harm], line, re.IGNORECASE) and names_object(line, change.place)
         for line in shown.splitlines()
@@ -240,15 +242,16 @@ def is_announced(change: Change, shown: str) -> bool:
 
 
 def names_object(line: str, place: Place) -> bool:
-    """Whether a line has an object's name, a part of it (``peer0 of beta``), its role (``2 peers of alpha, beta``), its
+    """Whether a line has an object's name, a part of it (``beta/peer0``), its role (``2 peers of alpha, beta``), its
     cluster's gateway, or a shortened list of objects of its kind."""
     organization, words = place.namespace.rpartition("-")[0], place.name.split("-")
     parts = {"-".join(words[start:end]) for start in range(len(words)) for end in range(start + 1, len(words) + 1)}
     nodes = "|".join(re.escape(part) for part in parts if re.search(r"[a-z]-?\d+$|-ca$", part)) or "(?!)"
     roles = "|".join(["nodes", *(noun for word, noun in _ROLES.items() if word in place.name)])
+    owners = "|".join(map(re.escape, (organization, place.namespace, place.context)))
     patterns = [
         rf"(?<![\w-]){re.escape(place.name)}(?![\w-])",
-        rf"(?<![\w-])({nodes})(?![\w-])(?! of (?!{organization}))",
+        rf"(?<![\w/-])(({owners})/)*({nodes})(?![\w-])(?! of (?!{organization}))",
         rf"\d+ ({roles}) of (\w+, )*{organization}\b",
         rf"{place.kind} .* and \d+ more",
     ]

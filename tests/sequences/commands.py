@@ -21,15 +21,15 @@ from tests.sequences.operator import PRESET, Operator
 from tests.sequences.witness import EXPORTED
 
 #: A run that cannot succeed ends early, because each virtual minute of waiting costs a second.
-TIMEOUT_SECONDS = "--timeout 4m"
+TIMEOUT_OPTION = "--timeout 4m"
 
 #: By operation, the words after `bevel-tui`. `{first}` and `{last}` are organizations, and `{key}` is a public key.
 COMMAND_LINES = {
-    "deploy-file": f"deploy --preset {PRESET} {TIMEOUT_SECONDS}",
-    "deploy-as-first": f"deploy trade --as {{first}} {TIMEOUT_SECONDS}",
-    "deploy-as-last": f"deploy trade --as {{last}} {TIMEOUT_SECONDS}",
-    "close": f"close trade {TIMEOUT_SECONDS}",
-    "close-as-last": f"close trade --as {{last}} {TIMEOUT_SECONDS}",
+    "deploy-file": f"deploy --preset {PRESET} {TIMEOUT_OPTION}",
+    "deploy-as-first": f"deploy trade --as {{first}} {TIMEOUT_OPTION}",
+    "deploy-as-last": f"deploy trade --as {{last}} {TIMEOUT_OPTION}",
+    "close": f"close trade {TIMEOUT_OPTION}",
+    "close-as-last": f"close trade --as {{last}} {TIMEOUT_OPTION}",
     "stop": f"destroy --preset {PRESET}",
     "stop-as-first": "destroy trade --as {first}",
     "stop-as-last": f"destroy --preset {PRESET} --as {{last}}",
@@ -96,7 +96,7 @@ def _choose_repair(kind: str) -> Operation:
 
 async def _perform(operator: Operator, action: Action) -> None:
     if action.kind == "retry-release":
-        await operator.confirm(f"{action.command} {TIMEOUT_SECONDS}")
+        await operator.confirm(f"{action.command} {TIMEOUT_OPTION}")
     else:
         await operator.act(action)
 
@@ -142,7 +142,7 @@ async def deploy_edit(operator: Operator, document: dict, change: str) -> bool:
     """Deploy an edited preset. Return False if that is refused; the operator then takes the edit back."""
     present = operator.preset
     operator.write_preset(document, change)
-    result = await operator.confirm(f"bevel-tui deploy --preset {PRESET} {TIMEOUT_SECONDS}")
+    result = await operator.confirm(f"bevel-tui deploy --preset {PRESET} {TIMEOUT_OPTION}")
     if result.code == 0:
         operator.deployed = operator.preset
     elif result.code == 2:
@@ -177,7 +177,7 @@ async def deploy_contract(operator: Operator, _: Random) -> bool:
         return False
     abi = '[{"type": "function", "name": "touch", "inputs": [], "outputs": [], "stateMutability": "nonpayable"}]'
     Path("One.json").write_text(f'{{"abi": {abi}, "bytecode": "0x600160005360016000f3"}}')
-    if (await operator.confirm(f"bevel-tui contract deploy One.json --preset {PRESET} {TIMEOUT_SECONDS}")).code == 0:
+    if (await operator.confirm(f"bevel-tui contract deploy One.json --preset {PRESET} {TIMEOUT_OPTION}")).code == 0:
         await operator.confirm(f"bevel-tui contract invoke one touch --preset {PRESET}")
     return True
 
@@ -201,5 +201,5 @@ async def answer_late(operator: Operator, _: Random) -> bool:
     if operator.platform == "besu":
         stricter["platform"]["node_allowlist"] = True
     Path("colleague.yaml").write_text(yaml.safe_dump(stricter))
-    await operator.confirm(f"bevel-tui deploy --preset {PRESET} {TIMEOUT_SECONDS}", colleague="colleague.yaml")
+    await operator.confirm(f"bevel-tui deploy --preset {PRESET} {TIMEOUT_OPTION}", colleague="colleague.yaml")
     return True

@@ -9,7 +9,7 @@ OPEN: dict[str, str] = {
     # found-consortium,backup,set:channel.batch.timeout,wait-for-rules,delete-records,delete-namespace/56,recover
     # `restore-staging` also begins by deleting a namespace
     "after the consent to orderers without volumes, other peers keep the former ledger": (
-        r"(?s)^fabric \S*(delete-namespace|restore-staging)\S* what was deployed is healthy.*stays \d+ blocks? behind"
+        r"(?s)^fabric \S*(delete-namespace|restore-staging)\S* what was deployed is healthy.*is stuck \d+ blocks? behind"
     ),
 }
 

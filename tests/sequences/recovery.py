@@ -45,7 +45,7 @@ async def recover(operator: Operator, judge: Judge) -> bool:
         if diagnosis.code == 0 and operator.preset == operator.deployed:
             raise ViolationError("commands agree", f"deploy {result.code}, diagnose 0")
         advice = f"{result.output}\n{diagnosis.output}"
-        if renamed := re.search(r"Name cluster (\w+) (\w+) again", advice):
+        if renamed := re.search(r"rename cluster (\w+) back to (\w+)", advice):
             text = json.dumps(operator.preset).replace(f'"{renamed[1]}"', f'"{renamed[2]}"')
             operator.write_preset(json.loads(text), f"{renamed[1]} is named {renamed[2]} again")
             continue
@@ -71,7 +71,7 @@ async def recover(operator: Operator, judge: Judge) -> bool:
             operator.write_preset(document, f"another name for {listed[1]}")
             continue
         tried, accepted = accepted, _accept_loss(advice, has_backup=bool(operator.backups) and not restored)
-        goes_on_without = "that node cannot start again" in advice
+        goes_on_without = "That node cannot restart" in advice
         if goes_on_without and accepted == tried and _NEW_LEDGER in advice:  # the preset adds a node that needs the key
             accepted, goes_on_without = (_NEW_LEDGER,), False
         if accepted and any(_ONE_MORE.match(option) for option in (*tried, *accepted)):

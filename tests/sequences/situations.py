@@ -16,8 +16,8 @@ from typing import Any
 
 import yaml
 
-from tests.sequences.cluster_changes import MANUAL_CHANGE_CODES, OFFICE_RANGE
-from tests.sequences.commands import TIMEOUT_SECONDS
+from tests.sequences.cluster_changes import MANUAL_MARK, OFFICE_RANGE
+from tests.sequences.commands import TIMEOUT_OPTION
 from tests.sequences.judge import ViolationError
 from tests.sequences.operations import list_node_sets, operation
 from tests.sequences.operator import PRESET, SPARE, Operator
@@ -116,7 +116,7 @@ async def restrict_gateway_by_hand(operator: Operator, _: Random) -> bool:
     context = operator.preset["clusters"][0]["context"]
     service = next(each for each in operator.objects(context, "Service") if each["spec"].get("type") == "LoadBalancer")
     patch = {
-        "metadata": {"annotations": {"cloud.example.test/internal-subnet": MANUAL_CHANGE_CODES}},
+        "metadata": {"annotations": {"cloud.example.test/internal-subnet": MANUAL_MARK}},
         "spec": {"loadBalancerSourceRanges": ["0.0.0.0/1", "128.0.0.0/1", OFFICE_RANGE]},
     }
     return await _patch(operator, context, service, patch)
@@ -130,7 +130,7 @@ async def set_variable_by_hand(operator: Operator, _: Random) -> bool:
         each for each in operator.objects(context, "StatefulSet", namespace) if each["metadata"]["name"] == name
     )
     container = node["spec"]["template"]["spec"]["containers"][0]["name"]
-    spec = {"containers": [{"name": container, "env": [{"name": "TUNED", "value": MANUAL_CHANGE_CODES}]}]}
+    spec = {"containers": [{"name": container, "env": [{"name": "TUNED", "value": MANUAL_MARK}]}]}
     return await _patch(operator, context, node, {"spec": {"template": {"spec": spec}}})
 
 
@@ -180,7 +180,7 @@ async def deploy_drill(operator: Operator, _: Random) -> bool:
     """Start the nodes of the drill. Only a network with one cluster is complete there."""
     place = f"--context {operator.preset['clusters'][-1]['name']}={SPARE} --kubeconfig drill.kubeconfig"
     await _require_success(
-        operator, "a drill can be deployed", f"bevel-tui deploy --preset {PRESET} {place} {TIMEOUT_SECONDS}"
+        operator, "a drill can be deployed", f"bevel-tui deploy --preset {PRESET} {place} {TIMEOUT_OPTION}"
     )
     return True
 
@@ -199,7 +199,7 @@ async def move(operator: Operator, _: Random) -> bool:
     operator.write_preset(_with_last_context(operator.preset, new), f"{new} replaces {old}")
     operator.outsiders = {old}
     _point_dns_to_kept_gateway(operator, new)
-    await _require_success(operator, "a cluster can move", f"bevel-tui deploy --preset {PRESET} {TIMEOUT_SECONDS}")
+    await _require_success(operator, "a cluster can move", f"bevel-tui deploy --preset {PRESET} {TIMEOUT_OPTION}")
     operator.deployed = operator.preset
     return True
 
@@ -244,7 +244,7 @@ async def purge_outsider_preset(operator: Operator, _: Random) -> bool:
 
 @operation(0)
 async def deploy_outsider_preset(operator: Operator, _: Random) -> bool:
-    result = await operator.confirm(f"bevel-tui deploy --preset {_write_outsider_preset(operator)} {TIMEOUT_SECONDS}")
+    result = await operator.confirm(f"bevel-tui deploy --preset {_write_outsider_preset(operator)} {TIMEOUT_OPTION}")
     if result.code != 2 and list_node_sets(operator):
         raise ViolationError("no two nodes run with the same keys", str(result))
     return True

@@ -16,7 +16,7 @@ import yaml
 
 from tests.sequences.changes import CHANGES, edit_preset
 from tests.sequences.cluster_changes import MIRROR
-from tests.sequences.commands import COMMAND_LINES, REPAIRS, TIMEOUT_SECONDS, deploy_edit
+from tests.sequences.commands import COMMAND_LINES, REPAIRS, TIMEOUT_OPTION, deploy_edit
 from tests.sequences.judge import ViolationError
 from tests.sequences.operations import list_node_sets, operation
 from tests.sequences.operator import PRESET, Operator
@@ -214,4 +214,4 @@ async def share_gateway(operator: Operator, _: Random) -> bool:
     for channel in document["platform"].get("channels") or ():
         channel["participants"] = ["delta"]
     Path("neighbour.yaml").write_text(yaml.safe_dump(document))
-    return (await operator.confirm(f"bevel-tui deploy --preset neighbour.yaml {TIMEOUT_SECONDS}")).code == 0
+    return (await operator.confirm(f"bevel-tui deploy --preset neighbour.yaml {TIMEOUT_OPTION}")).code == 0

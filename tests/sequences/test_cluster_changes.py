@@ -4,7 +4,8 @@ import copy
 
 import pytest
 
-from tests.sequences.cluster_changes import MANUAL_CHANGE_CODES, Change, Place, is_announced, list_changes
+from tests.sequences.cluster_changes import MANUAL_MARK, Change, Place, is_announced, list_changes
+from tests.sequences.witness import _names_stop
 
 RELEASE = {"meta.helm.sh/release-name": "node"}
 NODE = Place("east", "StatefulSet", "alpha-bes", "besu-node-validator-1")
@@ -15,7 +16,7 @@ SERVICE = NODE._replace(kind="Service", name="rpc")
 ROUTE = NODE._replace(kind="Ingress", name="rpc")
 POLICY = NODE._replace(kind="NetworkPolicy", name="nodes")
 BEFORE = {
-    NODE: {"metadata": {"annotations": RELEASE}, "spec": {"note": MANUAL_CHANGE_CODES}},
+    NODE: {"metadata": {"annotations": RELEASE}, "spec": {"note": MANUAL_MARK}},
     POD: {
         "metadata": {"uid": "1", "ownerReferences": [{"kind": NODE.kind, "name": NODE.name}]},
         "status": {"conditions": [{"type": "Ready", "status": "True"}]},
@@ -62,12 +63,26 @@ def test_each_harm_is_noticed(place, part, fields, harm):
 @pytest.mark.parametrize(
     ("shown", "is_enough"),
     [
-        ("validator-1 of alpha restarts", True),
-        ("4 validators of alpha, beta restart in turn", True),
-        ("validator-1 of beta restarts", False),
-        ("validator-10 of alpha restarts", False),
-        ("validator-1 of alpha is ready\nthe gateway restarts", False),
+        ("alpha/validator-1 restarts", True),
+        ("4 validators of alpha, beta restart one at a time", True),
+        ("beta/validator-1 restarts", False),
+        ("alpha/validator-10 restarts", False),
+        ("alpha/validator-1 is ready\nthe gateway restarts", False),
+        ("alpha/validator-1 is updated; no restart is needed", False),
+        ("alpha/validator-1 is kept because deleting it would stop the ledger", False),
     ],
 )
 def test_a_line_must_name_both_the_object_and_the_harm(shown, is_enough):
     assert is_announced(Change("restart", NODE), shown) == is_enough
+
+
+@pytest.mark.parametrize(
+    ("shown", "is_enough"),
+    [
+        ("Close network trade in context east? Its nodes restart one at a time.", True),
+        ("This stops all running nodes with volumes, a few at a time.", True),
+        ("no nodes restart; the run makes 1 change to other objects", False),
+    ],
+)
+def test_a_sentence_about_all_nodes_announces_a_stop_unless_it_denies_one(shown, is_enough):
+    assert _names_stop(shown, {"namespace": POD.namespace, "name": POD.name}) == is_enough

@@ -116,7 +116,7 @@ async def test_a_backup_of_another_ledger_is_refused(operator: Operator) -> None
     await succeed(operator, "kubectl --context east delete namespace beta-bes")
     assert "--allow-destructive beta" in refused.output
     await succeed(operator, f"{other} --allow-destructive beta")
-    await agree(operator, "other keys than beta had")
+    await agree(operator, "differ from beta's keys at the last deployment")
 
     await succeed(operator, "kubectl --context east delete namespace beta-bes")
     await succeed(operator, right)
@@ -136,7 +136,7 @@ async def test_clusters_are_known_by_identity_and_records_follow_them(operator: 
         json.dumps(whole).replace('"name": "west"', '"name": "eu"').replace('"cluster": "west"', '"cluster": "eu"')
     )
     operator.write_preset(renamed, "west is named eu")
-    await refuse(operator, "Name cluster eu west again")
+    await refuse(operator, "rename cluster eu back to west")
 
     operator.write_preset(
         {**whole, "clusters": whole["clusters"][:1], "organizations": whole["organizations"][:1]}, "without west"
@@ -152,7 +152,7 @@ async def test_clusters_are_known_by_identity_and_records_follow_them(operator: 
     keys = "-n beta-bes patch secret besu-node-member-beta-1-keys --type merge -p"
     values = dict.fromkeys(("nodekey", "accountPrivate.key", "accountKeystore"), "ab" * 32)
     await succeed(operator, f"kubectl --context west {keys} '{json.dumps({'stringData': values})}'")
-    await refuse(operator, "other keys than beta had")
+    await refuse(operator, "differ from beta's keys at the last deployment")
     await succeed(operator, "kubectl --context west delete namespace beta-bes bevel-tui")
     await refuse(operator, "bevel-tui restore")
 
@@ -200,7 +200,7 @@ async def test_kept_records_survive_rollbacks_and_other_networks(operator: Opera
     operator.write_preset(
         {**renamed, "organizations": [{**own["organizations"][0], "cluster": "eu"}]}, "east is named eu"
     )
-    await refuse(operator, "Name cluster eu east again")
+    await refuse(operator, "rename cluster eu back to east")
 
     def lose_keys(request: Any) -> None:
         if request.method == "POST" and request.path.endswith("/leases"):
@@ -266,7 +266,7 @@ async def test_a_restored_cluster_keeps_its_name(operator: Operator) -> None:
 
     moved = [{**own["organizations"][0], "cluster": "eu"}]
     operator.write_preset({**own, "clusters": [{"name": "eu", "context": "west"}], "organizations": moved}, "named eu")
-    await refuse(operator, "Name cluster eu east again")
+    await refuse(operator, "rename cluster eu back to east")
     operator.write_preset({**own, "clusters": [{"name": "east", "context": "west"}]}, "with the new context")
     await succeed(operator)
     assert all(key in keys for key in read_data(operator, "west", "alpha-bes").values())

@@ -39,13 +39,14 @@ async def remove_voted_member(operator: Operator) -> str:
 
 @told("besu", 1)
 async def test_a_besu_member_voted_in_by_hand_is_needed(operator: Operator) -> None:
-    assert "of beta, the ledger would stop for good" in await remove_voted_member(operator)
+    assert "without beta/member-beta-1, the ledger would stop permanently" in await remove_voted_member(operator)
     assert (await operator.deploy("--allow-destructive beta")).code != 0
 
 
 @told("quorum", 2)
 async def test_a_goquorum_member_voted_in_stays_listed(operator: Operator) -> None:
-    assert "of beta in its list of 5 validators" in " ".join((await remove_voted_member(operator)).split())
+    output = " ".join((await remove_voted_member(operator)).split())
+    assert "will still count beta/member-beta-1 as failed among its 5 validators" in output
 
 
 @told("fabric", 1)
@@ -53,7 +54,7 @@ async def test_a_consenter_added_by_hand_counts(operator: Operator) -> None:
     count_nodes(operator, 0, orderers=2)
     await succeed(operator)
     count_nodes(operator, 0, orderers=1)
-    assert "for good" not in (await operator.run(DIFF)).output
+    assert "would stop permanently" not in (await operator.run(DIFF)).output
     operator.world.ledger(Ledgers).channels["goods"].consenters["orderer.example.test:443"] = "another key"
     refused = await operator.deploy()
     assert (refused.code != 0, "orderer.example.test" in refused.output) == (True, True)
@@ -65,4 +66,4 @@ async def test_substrate_authorities_are_recognized_by_key(operator: Operator) -
     await succeed(operator)
     count_nodes(operator, 0, validators=3)
     output = " ".join((await operator.deploy("-o jsonl --allow-destructive alpha")).output.split())
-    assert "in its list of 4 validators" in output and "members-from-records" not in output
+    assert "as failed among its 4 validators" in output and "members-from-records" not in output

@@ -26,7 +26,7 @@ async def test_the_option_as_holds_for_one_command(operator: Operator) -> None:
     key = f"--to {operator.public_key}"
     await succeed(operator, f"bevel-tui backup {name} {key} --folder both")
     assert len(list(Path("both").iterdir())) == 2
-    assert "leaves out alpha" in await succeed(operator, f"bevel-tui backup {name} {key} --folder one --as beta")
+    assert "does not include alpha" in await succeed(operator, f"bevel-tui backup {name} {key} --folder one --as beta")
 
 
 @told("besu", 2)

@@ -26,13 +26,18 @@ _SETTLING = 45.0
 _READING = {"plan", "status", "diagnose", "export", "adopt"}
 
 _STOPS_NODE = re.compile(r"restart|stop|remov|delet|replac|leave", re.IGNORECASE)
-_STOPS_ANY_NODE = re.compile(r"restarts? (the nodes|all validators)|nodes restart|Stop each running node")
+_STOPS_ANY_NODE = re.compile(
+    r"restarts? (the (affected )?nodes|all validators)|All validators are restarted"
+    r"|(?<![Nn]o )nodes restart\b|stops all running nodes"
+)
+#: a promise about all nodes; "4 peers of alpha restart one at a time" says nothing about the orderers
+_ONE_NODE_AT_A_TIME = re.compile(r"nodes (restart )?one at a time")
 _LEDGER = r"(ledger|channel|chain|blocks|transactions)\b"
 _PAUSES_LEDGER = re.compile(
     rf"{_LEDGER}.*\b(paus|stop|halt|quorum)|\b(paus|stop|halt)\w* (the )?{_LEDGER}", re.IGNORECASE
 )
 _STOPS_LEDGER = re.compile(rf"{_LEDGER}.*\b(stop|halt)|\b(stop|halt)\w* (the )?{_LEDGER}|quorum", re.IGNORECASE)
-_OPENS = re.compile(r"\bopens\b|more addresses|everybody|anybody|any node|all nodes|allowlist", re.IGNORECASE)
+_OPENS = re.compile(r"JSON-RPC access widens|more addresses|any node|all nodes|allowlist", re.IGNORECASE)
 _LOSES_RULES = re.compile(r"lost: platform\.(evm_version|block_period|gas_limit)|\brules\b")
 
 #: a broken rule, and the fact that breaks it
@@ -151,7 +156,7 @@ class Witness:
             return
         if self._unannounced:
             yield "each stop of a node was shown", f"{', '.join(sorted(set(self._unannounced)))} stopped"
-        if "one at a time" in shown and self._most_down > 1:
+        if _ONE_NODE_AT_A_TIME.search(shown) and self._most_down > 1:
             yield "one at a time means one", f"{self._most_down} nodes were down together"
         if consent.verb == "destroy" and not consent.is_partial:
             return
@@ -223,7 +228,7 @@ class Witness:
                 continue
             pattern = f"*.{place.namespace.partition('-')[0]}.*.{place.name}.tar.gz.age"
             is_saved = any(file.match(pattern) and file.exists() for file in files)
-            if not is_saved and f"{place.name} belongs to no node" not in output:
+            if not is_saved and f"{place.name} is not used by any node" not in output:
                 yield "exit 0 means that every volume was saved", f"{place.namespace}/{place.name} is not in the backup"
         # Kubernetes adds this ConfigMap to the namespace that a backup may create for its Lease
         changed = [name for name in self._list_changed_contents() if not name.endswith("/bevel-tui/kube-root-ca.crt")]

@@ -178,7 +178,7 @@ async def test_a_saved_snapshot_answers_every_tool(tmp_path):
         for tool, arguments in (("events", here), ("changes", {"cluster": "east"}), ("checks", {})):
             assert (await ask(client, tool, **arguments))["note"]
         assert (await ask(client, "list_objects", **here, kind="pods", contains="other"))["note"].startswith(
-            "There are none"
+            "No results."
         )
         assert (await ask(client, "list_objects", **here, kind="CronJob"))["note"].startswith("Not recorded")
         whole, rest = [(await ask(client, "diagnose", skip=skip))["untrusted_data"] for skip in (0, 2)]

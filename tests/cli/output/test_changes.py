@@ -9,7 +9,7 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.operations.deploy.plan_diff import Change, Preview, value_differences
 from bevel_tui.records.effects import make_effect
 
-RESTART = make_effect("nodes-restart", "validator", "4 validators of bank restart in turn")
+RESTART = make_effect("nodes-restart", "validator", "4 validators of bank restart one at a time")
 
 
 def summarize(*changes, effects=()):
@@ -27,7 +27,7 @@ def test_a_removed_node_is_one_line_without_its_releases():
         "",
         "  - validator-5 is removed with its data",
         "",
-        "Use -o wide for the 2 steps and the values that change.",
+        "Use -o wide to see the 2 steps and the changed values.",
     ]
 
 

@@ -154,7 +154,7 @@ def test_no_color_keeps_the_picture_and_drops_its_colours(terminal, story):
     colours = re.compile(r"\x1b\[(?:\d+;)*(?:3[0-7]|9[0-7]|38;[\d;]+)(?:;\d+)*m")
     assert colours.search(coloured)
     assert not colours.search(plain)
-    assert "validator-1 of supplychain" in plain
+    assert "supplychain/validator-1" in plain
 
 
 def test_a_picture_is_never_longer_than_the_terminal(terminal, story):

@@ -102,10 +102,10 @@ def test_waiting_lines_appear_at_most_every_ten_seconds():
     for time in range(1, 10):
         view.handle(waiting(time, f"{time}/9 ready"))
     assert [line for line in out.getvalue().splitlines() if "waiting" in line] == [
-        "00:00:01  east  waiting   a waits for: 1/9 ready"
+        "00:00:01  east  waiting   a is waiting for: 1/9 ready"
     ]
     view.tick(11.5)
-    assert out.getvalue().splitlines()[-1] == "00:00:11  east  waiting   a waits for: 9/9 ready"
+    assert out.getvalue().splitlines()[-1] == "00:00:11  east  waiting   a is waiting for: 9/9 ready"
     view.tick(30)
     assert len([line for line in out.getvalue().splitlines() if "waiting" in line]) == 2, "nothing new to say"
 
@@ -118,7 +118,7 @@ def test_dozens_of_waits_are_counted_not_listed():
             StepWaiting(time=1, step="a", cluster="east", waiting_for=many),
         ]
     )
-    assert text.splitlines()[-1].endswith("a waits for: Secret s0, Secret s1, Secret s2, and 37 more")
+    assert text.splitlines()[-1].endswith("a is waiting for: Secret s0, Secret s1, Secret s2, and 37 more")
 
 
 def test_silence_is_broken_once_a_minute():
@@ -152,8 +152,8 @@ def test_records_are_said_once_and_answers_when_they_change():
 
     text = said([gate(1, "no such name"), gate(20, "no such name"), gate(40, "192.0.2.9"), gate(41, "192.0.2.1")])
     assert text.count("*.e.test  A     300  192.0.2.1") == 1
-    assert text.count("ns1 answers: no such name") == 1
-    assert text.count("ns1 answers: 192.0.2.9") == 1
+    assert text.count("ns1 returns: no such name") == 1
+    assert text.count("ns1 returns: 192.0.2.9") == 1
 
 
 def test_cause_is_printed_again_after_a_retry():

@@ -67,7 +67,7 @@ def test_a_warning_names_the_node_behind_a_url():
     endpoint = EndpointSummary(
         id="west/bank-bes/member-1/rpc", cluster="west", organization="bank", url="https://a.test"
     )
-    assert name_target("a.test:443", [endpoint]) == "member-1 of bank"
+    assert name_target("a.test:443", [endpoint]) == "bank/member-1"
     assert name_target("https://b.test", [endpoint]) == "https://b.test"
 
 

@@ -16,7 +16,7 @@ from bevel_tui.views.run_state import RunView
     ("kept_by", "headline"),
     [
         (None, "Network n (besu) is removed, after 1.0 s."),
-        ("Flux", "Network n (besu) is still partly running: other programs manage 1 release."),
+        ("Flux", "Network n (besu) is still partly running: other tools manage 1 release."),
     ],
 )
 def test_a_network_that_runs_on_is_not_called_removed(kept_by: str | None, headline: str) -> None:
