@@ -19,6 +19,7 @@ FIRST_CAUSES = {
     "besu-body-limit": "CHANGED gateway east",
     "besu-certificate-expired": "TLS-EXPIRED gateway west",
     "besu-connection-leak": "POD-PROBE nodes beta/validator-beta-1",
+    "besu-damaged-current-file": "DATA-BROKEN nodes carrier/member-carrier-2",
     "besu-damaged-database": "DATA-BROKEN nodes beta/validator-beta-1",
     "besu-dead-load-balancer": "NET-CLOSED gateway west",
     "besu-deleted-class-slow-api": "HELM-GONE gateway west",

@@ -28,13 +28,15 @@ from bevel_tui.diagnosis.object_fields import (
     read_log,
     workload_of,
 )
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.diagnosis.relations.network_presence import at_work
 from bevel_tui.diagnosis.relations.rollouts import is_newly_ready, is_replaced
 from bevel_tui.diagnosis.rules.fallback_rules import HANDLED_EVENT_REASONS
 from bevel_tui.platforms.common.pod_policy import NODE_ROLE, find_purpose
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import ContainerState, ContainerStatus, KubeEvent, Pod
 from bevel_tui.records.pods import RESOURCE_FIELDS
-from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot, object_key
+from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot, object_key
 from bevel_tui.records.text.quantities import number
 
 #: number of failures after which a container is no longer assumed to be waiting for another object
@@ -94,11 +96,8 @@ def report_failing_containers(snapshot: ClusterSnapshot, pending: Pending) -> It
 
 
 def report_failed_nodes(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report a container after its first failure if the ledger is down because of the container's node.
-
-    In that case, the container cannot just be waiting for other objects.
-    """
-    for state in (state for network in snapshot.networks for state in evaluate_health(snapshot, network).failed_nodes):
+    """Report a ledger node's container after its first failure, unless it may just be waiting for other objects."""
+    for state in (state for network in snapshot.networks for state in _list_down_nodes(snapshot, network)):
         cluster = snapshot.cluster(state.cluster)
         if cluster is None or state.pod:  # a pod that became ready after its last failure has a different problem
             continue
@@ -106,6 +105,14 @@ def report_failed_nodes(snapshot: Snapshot) -> Iterator[Finding]:
             kind, name = workload_of(cluster, pod, "Pod")
             if object_key(kind, pod.namespace, name) in state.workloads:
                 yield from _report_pod(cluster, pod, 1)
+
+
+def _list_down_nodes(snapshot: Snapshot, network: NetworkFacts) -> Sequence[NodeState]:
+    """Return the nodes that have stopped the ledger or, if it is working and no run is active, all nodes that are down."""
+    health = evaluate_health(snapshot, network)
+    if health.answer != "yes" or at_work(snapshot, network.name):
+        return health.failed_nodes
+    return [state for state in health.nodes if state.state == "down"]
 
 
 def _report_pod(snapshot: ClusterSnapshot, pod: Pod, tries: int) -> list[Finding]:
