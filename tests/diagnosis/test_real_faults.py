@@ -7,7 +7,7 @@ import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.first_cause import locate_first_cause
-from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links, evaluate_health
 from bevel_tui.records.snapshot_file import load
 
 REAL = Path(__file__).parent / "real"
@@ -224,3 +224,8 @@ def test_a_lossy_link_is_not_called_a_partition():
     health = evaluate_health(snapshot, snapshot.networks[0])
     assert (health.cuts, len(health.packet_losses)) == (frozenset(), 2)
     assert health.answer != "yes"
+
+
+def test_a_link_whose_requests_got_no_response_is_not_reported_as_working():
+    snapshot = load(REAL / "fabric-packet-loss.json.gz")
+    assert evaluate_cluster_links(snapshot) == {("west", "east"): "ok"}

@@ -49,10 +49,12 @@ def evaluate_health(snapshot: Snapshot, network: NetworkFacts) -> Health:
 def evaluate_cluster_links(snapshot: Snapshot) -> dict[tuple[str, str], str]:
     """Return the known state of each (from, to) connection between clusters.
 
-    A connection is "failed" if it is cut, and "ok" if the nodes in both clusters see all of their peers.
+    A connection is "failed" if it is cut, and "ok" if the nodes in both clusters see all of their peers. A
+    connection is omitted if that is in doubt because requests across it got no response.
     """
     working: set[tuple[str, str]] = set()
     broken: set[tuple[str, str]] = set()
+    unconfirmed: set[tuple[str, str]] = set()
     for network in snapshot.networks:
         health = evaluate_health(snapshot, network)
         broken |= health.cuts
@@ -61,7 +63,16 @@ def evaluate_cluster_links(snapshot: Snapshot) -> dict[tuple[str, str], str]:
             if count_seen(reports) == len(reports):  # a higher count would include nodes in unknown clusters
                 clusters = {report.source.cluster for report in reports if count_seen([report]) == len(reports)}
                 working.update(permutations(clusters, 2))
-    return dict.fromkeys(working, "ok") | dict.fromkeys(broken, "failed")
+        unconfirmed.update(_list_unconfirmed_links(health))
+    return dict.fromkeys(working - unconfirmed, "ok") | dict.fromkeys(broken, "failed")
+
+
+def _list_unconfirmed_links(health: Health) -> set[tuple[str, str]]:
+    """Return the connections between clusters on which relayed requests were tried, but none got a response."""
+    clusters = {state.node.organization: state.cluster for state in health.nodes}
+    relays = [(state.cluster, one) for state in health.nodes for one in state.relayed if one.partner in clusters]
+    tried = {(source, clusters[one.partner]) for source, one in relays}
+    return tried - {(source, clusters[one.partner]) for source, one in relays if one.state == "answers"}
 
 
 def _select_network(snapshot: Snapshot, network: NetworkFacts) -> Snapshot:

@@ -115,6 +115,8 @@ def _explain_no_findings(source: SnapshotSource, menu_key: str) -> str:
         return "There is nothing left to monitor. To deploy a network, run: bevel-tui deploy --preset FILE"
     is_known = all(state.name == "running" for state in states.values())
     text = "No problems found." if is_known else "No problems found in the parts that were checked."
+    if any(state.name == "degraded" for state in states.values()):
+        text += " The checks repeat automatically. If the warning persists, run: bevel-tui check"
     if source.snapshot is not None and source.snapshot.unseen:
         text += f" The kubeconfig has no context for these clusters: {', '.join(source.snapshot.unseen)}."
     return text
