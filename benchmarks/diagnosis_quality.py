@@ -11,7 +11,7 @@ per fault and the sums:
 - missed: nothing of it is said
 - heals: of public reports, the remedy is one that the report or the documentation names, and no harmful one; in a deployed
   network, the proposed command has ended the fault
-- none: the finding says that it knows no remedy
+- none: the finding says that it has no known fix
 - false alarms: findings of healthy states
 
 Beside them stands whether `kubectl get events` and `kubectl describe` hold the cause.
@@ -33,7 +33,7 @@ sys.path.insert(0, str(ROOT))
 
 from bevel_tui.diagnosis.diagnose import diagnose  # noqa: E402
 from tests.diagnosis import broken_networks  # noqa: E402
-from tests.diagnosis.reported import KNOWN, Reported, judge  # noqa: E402
+from tests.diagnosis.reported import KNOWN, Reported, evaluate  # noqa: E402
 from tests.diagnosis.reported.collection import collect  # noqa: E402
 from tests.diagnosis.reported.unseen import UNSEEN  # noqa: E402
 from tests.diagnosis.test_fixtures import FILES, from_tree, read  # noqa: E402
@@ -74,8 +74,8 @@ def judge_reports(title: str, faults: tuple[Reported, ...]) -> None:
     grades: Counter[str] = Counter()
     remedies: Counter[str] = Counter()
     for fault in faults:
-        grade, heals, first = judge(fault)
-        remedy = "none" if first is None or "knows no remedy" in first.remedy else "heals" if heals else "wrong"
+        grade, heals, first = evaluate(fault)
+        remedy = "none" if first is None or "has no known fix" in first.remedy else "heals" if heals else "wrong"
         grades[grade] += 1
         remedies[remedy] += 1
         said = f"{first.code}: {first.cause}" if first else "nothing"
