@@ -34,6 +34,7 @@ from bevel_tui.sandbox.faults.namespace_faults import SPACES
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.sandbox.workloads.fault import Fault
 from tests.marks import repeat_except, repeated
+from tests.views.marks import draw_snapshot, list_marks
 from tests.virtual import play
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(250)]
@@ -469,7 +470,9 @@ async def test_faults_of_names(tmp_path: Path, fault: str, code: str) -> None:
         snapshot = await api.snapshot([network], kubeconfig=str(running.kubeconfig), probe=True)
         # a controller that is installed late is no fault yet
         later = tuple(replace(one, now=one.now + 120.0) for one in snapshot.clusters)
-        diagnosis = api.diagnose(replace(snapshot, clusters=later))
+        snapshot = replace(snapshot, clusters=later)
+        assert list_marks(draw_snapshot(snapshot), ["failed"]) == [f"{cluster.name} DNS"]
+        diagnosis = api.diagnose(snapshot)
         errors = [f for f in diagnosis.roots if f.severity == "error"]
         if code == "DNS-NOEXT":
             assert [(f.code, f.kind) for f in errors] == [(code, "Service")], diagnosis.findings

@@ -24,6 +24,7 @@ from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.views.network_state import evaluate_networks
+from tests.views.marks import draw_snapshot, list_marks
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 
@@ -65,6 +66,13 @@ async def strike(sandbox, watching, fault):
     await wait_for_health(watching, lambda health: not health.reason)
 
 
+def assert_red_marks(watching, *places):
+    """Assert that the drawing is red in exactly these places, and has no warning elsewhere."""
+    drawing = draw_snapshot(watching.now())
+    assert list_marks(drawing) == list(places)
+    assert list_marks(drawing, ["warning"]) == []
+
+
 async def assert_one_answer(watching, options):
     """The dashboard's watch and the single snapshot of `status` and `diagnose` give the same state and first cause."""
     single = await api.snapshot(watching.networks(), kubeconfig=options.kubeconfig, probe=True)
@@ -93,11 +101,12 @@ async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
     network = api.load(str(preset))
     async with deploy_and_watch(network, tmp_path / "state") as (sandbox, watching, options):
         calls = count_gateway_calls(sandbox)
-        assert (await query_nodes_once(watching, network.name, relays=False)).sentence == "takes transactions"
+        assert (await query_nodes_once(watching, network.name, relays=False)).sentence == "accepts transactions"
         assert count_gateway_calls(sandbox) == calls > 0
 
         async with strike(sandbox, watching, "hung:carrier-net/cc-*") as (health, (root,)):
             assert (health.answer, root.code, root.namespace) == ("no", "POD-HUNG", "carrier-net")
+            assert_red_marks(watching, "carrier/chaincode#1")
             line = find_line([event async for event in api.check(network, options)])
             assert (line.status, line.summary) == ("failed", health.sentence)
             restart = next(one for one in api.actions(watching.now(), root) if one.kind == "restart-pod")
@@ -105,14 +114,17 @@ async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
             await wait_for_health(watching, lambda health: health.answer == "yes")
 
         async with strike(sandbox, watching, "hung-couchdb:*peer1-0") as (health, (root,)):
-            assert health.sentence == "takes transactions, but CouchDB of peer1 of supplychain does not answer"
+            assert health.sentence == "accepts transactions, but supplychain/peer1's CouchDB is not responding"
+            assert_red_marks(watching, "supplychain/peer#2")
 
         async with strike(sandbox, watching, "one-way:*west") as (health, (root,)):
-            assert health.sentence == "takes transactions, but not from carrier: cluster west cannot reach east"
+            assert health.sentence == "accepts transactions, but not from carrier: cluster west cannot reach east"
             assert root.code == "NET-PARTITION"
+            assert_red_marks(watching, "west>east")
 
         async with strike(sandbox, watching, "partition") as (health, (root,)):
             assert (health.answer, root.code) == ("no", "NET-PARTITION")
+            assert_red_marks(watching, "east>west", "west>east")
 
         east, west = [await KubeClient.connect(cluster.context, options.kubeconfig) for cluster in network.clusters]
         async with east, west:
@@ -214,17 +226,20 @@ async def test_each_fault_of_besu_has_one_root_cause(tmp_path):
         async with strike(sandbox, watching, "hung:*validator-[34]-0") as (health, roots):
             assert health.answer == "no"
             assert [root.code for root in roots] == ["POD-HUNG"] * 2
+            assert_red_marks(watching, "supplychain/validator#3", "supplychain/validator#4")
             (listed,) = watching.now().networks[0].voters
             assert (listed.needed, len(listed.nodes), listed.strangers) == (3, 4, ())
 
         async with strike(sandbox, watching, "machine-lost:*validator-1-0") as (health, roots):
             assert (roots[0].code, roots[0].kind) == ("NODE-NOTREADY", "Node")
-            assert "validator-1 of supplychain" in roots[0].cause
+            assert "supplychain/validator-1" in roots[0].cause
+            assert_red_marks(watching, "supplychain/validator#1")
             await assert_one_answer(watching, options)
 
         # all validators of the preset are in one cluster
         async with strike(sandbox, watching, "partition") as (health, (root,)):
             assert (health.answer, health.blocked, root.code) == ("yes", ("carrier",), "NET-PARTITION")
+            assert_red_marks(watching, "east>west", "west>east")
             await assert_one_answer(watching, options)
 
 
@@ -236,6 +251,7 @@ async def test_a_deployment_ends_grown_round_timeouts(tmp_path):
         health = await wait_for_health(watching, lambda health: health.stopped)
         (root,) = api.diagnose(watching.now()).roots
         assert (root.code, health.has_grown_rounds) == ("POD-LIMIT", False)
+        assert_red_marks(watching, "supplychain/validator#1", "supplychain/validator#2")
         assert count_measuring_requests(sandbox) > 0
         starts = {state.start for state in health.nodes}
         impatient = network.model_copy(update={"probe": network.probe.model_copy(update={"retry": 0.0})})
@@ -249,7 +265,8 @@ async def test_a_deployment_ends_grown_round_timeouts(tmp_path):
         await wait_for_health(watching, lambda health: health.has_grown_rounds)
         (root,) = api.diagnose(watching.now()).roots
         assert root.code == "LEDGER-ROUNDS"
+        assert_red_marks(watching, "supplychain/validator#1", "supplychain/validator#2")
         (repair,) = offer_deployment(watching.now(), root.cluster, root.namespace, None)
-        assert "restarts all validators" in repair.effect
+        assert "All validators are restarted together" in repair.effect
         events = [event async for event in api.deploy(network, options)]
         assert (events[-1].outcome, find_line(events).facts["answer"]) == ("ok", "yes")
