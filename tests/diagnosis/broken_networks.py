@@ -365,7 +365,7 @@ BROKEN: tuple[Broken, ...] = (
     Broken(
         "ends-without-an-error",
         _AGAIN,
-        r"fails repeatedly \(exit code 0",
+        r"has failed \d+ times \(exit code 0",
         "pod/archive-0",
         (FaultEffect("run", "Completed", exit_code=0), "archive-0"),
     ),

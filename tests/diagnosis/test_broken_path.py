@@ -165,7 +165,7 @@ def test_corrupt_database_is_only_discarded_if_another_node_has_the_ledger():
 def test_corrupt_peer_is_warned_about_private_data_and_joins_again():
     logs = {"carrier-net/fabric-peernode-peer0-0/peer0": ("panic: Error opening leveldb: leveldb: manifest corrupted",)}
     root = diagnose(change_cluster(read("couchdb-disk-full"), "west", logs=logs)).roots[0]
-    assert root.cause.startswith("peer0 of carrier: ")
+    assert root.cause.startswith("carrier/peer0: ")
     assert "Private data" in root.remedy
     assert root.remedy.endswith("\nbevel-tui deploy fabric-two-clusters")
 
@@ -195,7 +195,7 @@ def test_preview_names_what_it_waits_for():
     )
     silent = tuple(answer for answer in snapshot.answers if answer.node != "orderer2")
     assert list(describe_progress(replace(snapshot, answers=silent)))[-1] == (
-        "Waiting for orderer2 of supplychain to respond ..."
+        "Waiting for supplychain/orderer2 to respond ..."
     )
 
 

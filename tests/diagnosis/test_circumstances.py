@@ -59,7 +59,7 @@ def test_pod_with_an_earlier_template_must_be_replaced(revision, partition, advi
     workload["status"]["updateRevision"] = "new"
     workload["spec"]["updateStrategy"] = {"rollingUpdate": {"partition": partition}}
     description = describe_cluster(**crash)
-    assert advice in description and ("earlier template" in description) == bool(advice)
+    assert advice in description and ("outdated template" in description) == bool(advice)
 
 
 @pytest.mark.parametrize("updated_replicas", [0, 1])

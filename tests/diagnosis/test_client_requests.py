@@ -54,7 +54,7 @@ def count(snapshot, node, *pages, seconds=6.0):
         later = [replace(one, asked=NOW + number * seconds) for one in read_requests(page)]
         counts = list(map(add_recent_counts, later, counts))
     answers = (
-        replace(a, requests=tuple(counts)) if f"{a.node} of {a.organization}" == node else a for a in snapshot.answers
+        replace(a, requests=tuple(counts)) if f"{a.organization}/{a.node}" == node else a for a in snapshot.answers
     )
     return replace(snapshot, answers=tuple(answers))
 
@@ -86,7 +86,7 @@ COUNTERS = {
 @pytest.mark.parametrize("name", COUNTERS)
 def test_only_recent_failures_of_the_way_count(name):
     *pages, line = COUNTERS[name]
-    snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of carrier", *pages)
+    snapshot = count(take(describe(*TWO), HEALTHY), "carrier/peer0", *pages)
     assert read_line(snapshot) == line
     severities = {"ok": [], "warning": ["warning"], "failed": ["error"]}[line[0]]
     assert list_roots(snapshot) == [("LEDGER-REQUESTS", severity) for severity in severities]
@@ -95,21 +95,21 @@ def test_only_recent_failures_of_the_way_count(name):
 @pytest.mark.parametrize(("seconds", "line"), [(10.0, BLOCKED), (50.0, WELL)])
 def test_failures_are_forgotten_when_none_follows(seconds, line):
     failed = write_calls("Submit", Unavailable=3)
-    snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of carrier", "", failed, failed, seconds=seconds)
+    snapshot = count(take(describe(*TWO), HEALTHY), "carrier/peer0", "", failed, failed, seconds=seconds)
     assert read_line(snapshot) == line
 
 
 @pytest.mark.parametrize(("passed", "blocked"), [(0, "maker"), (4, "")])
 def test_an_unused_second_peer_helps_no_client(passed, blocked):
-    snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of maker", "", write_calls("Submit", Unavailable=4))
-    snapshot = count(snapshot, "peer1 of maker", "", write_calls("Submit", OK=passed))
+    snapshot = count(take(describe(*TWO), HEALTHY), "maker/peer0", "", write_calls("Submit", Unavailable=4))
+    snapshot = count(snapshot, "maker/peer1", "", write_calls("Submit", OK=passed))
     assert read_line(snapshot) == ("failed", "yes", blocked)
 
 
 @pytest.mark.parametrize(("error", "blocked"), [("TX_POOL_DISABLED", ("fund",)), ("NONCE_TOO_LOW", ())])
 def test_besu_counts_only_the_errors_of_the_node(error, blocked):
     snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(3, 3)))
-    snapshot = count(snapshot, "member-fund-1 of fund", write_sends(20), write_sends(26, **{error: 6}))
+    snapshot = count(snapshot, "fund/member-fund-1", write_sends(20), write_sends(26, **{error: 6}))
     assert evaluate_health(snapshot, snapshot.networks[0]).blocked == blocked
 
 
@@ -120,13 +120,13 @@ def test_besu_doubts_a_pool_that_empty_blocks_pass(waiting, in_block, answer):
         f"besu_blockchain_chain_head_transaction_count {in_block}.0\n"
     )
     snapshot = count(
-        take(describe(*BESU), besu_pages(each(5, 5), each(3, 3))), "member-fund-1 of fund", page, page, seconds=60
+        take(describe(*BESU), besu_pages(each(5, 5), each(3, 3))), "fund/member-fund-1", page, page, seconds=60
     )
     assert evaluate_health(snapshot, snapshot.networks[0]).organizations["fund"].answer == answer
 
 
 def test_a_broken_object_on_the_link_explains_its_failures():
-    snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of carrier", "", write_simulations(0, 5))
+    snapshot = count(take(describe(*TWO), HEALTHY), "carrier/peer0", "", write_simulations(0, 5))
     failure = next(finding for finding in diagnose(snapshot).findings if finding.code == "LEDGER-REQUESTS")
     service = failure.model_copy(update={"code": "SVC-SELECTOR", "kind": "Service", "name": "cc-assets"})
     assert [root.code for root in link_causes(snapshot, [failure, service]).roots] == ["SVC-SELECTOR"]
@@ -143,7 +143,7 @@ def test_a_broken_object_on_the_link_explains_its_failures():
     ids=["waiting", "refused", "beside the link", "working"],
 )
 def test_a_change_on_the_link_is_the_first_suspect(pages, release, roots):
-    snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of carrier", *pages)
+    snapshot = count(take(describe(*TWO), HEALTHY), "carrier/peer0", *pages)
     assert list_roots(change(snapshot, "ConfigMap", "settings", release)) == roots
 
 
@@ -177,7 +177,7 @@ def test_the_stage_of_a_failure_chooses_the_cause(error, code, blames_firewalls)
     assert error in root.evidence[0]
 
 
-@pytest.mark.parametrize(("node", "answer"), [("peer0 of carrier", "no"), ("peer1 of maker", "yes")])
+@pytest.mark.parametrize(("node", "answer"), [("carrier/peer0", "no"), ("maker/peer1", "yes")])
 def test_a_peer_without_its_channel_is_down(node, answer):
     others = take(describe(*TWO), lambda one: "up 1" if str(one) == node else HEALTHY(one))
     assert read_line(others)[:2] == ("failed", answer)

@@ -44,8 +44,8 @@ def derive(
         ("Unable to read /etc/tls/server.key", r"Secret node-tls: it must have the key tls\.key.*restore"),
         ("/data/keystore/key.json does not exist", r"volume for claim data-node-0.*restore"),
         ("cannot find /scratch/config.yaml", r"earlier container.*init containers"),
-        ("/proc/self/attr/exec: no such file or directory", r"knows no remedy"),
-        ("disk of /data/chain is full", r"knows no remedy"),
+        ("/proc/self/attr/exec: no such file or directory", r"has no known fix"),
+        ("disk of /data/chain is full", r"has no known fix"),
     ],
 )  # fmt: skip
 def test_missing_file_leads_to_the_volume_that_provides_it(message: str, source: str) -> None:
@@ -79,9 +79,9 @@ def test_only_containers_with_a_problem_keep_their_mounts() -> None:
         ("failed to connect to orderer.org:7050: context deadline exceeded", True, "org/orderer has ready pods"),
         ("connection to orderer:7051 timed out", True, "has port 7050, not 7051"),
         ("connect ECONNREFUSED 10.0.0.9:7050", True, "org/orderer has ready pods"),
-        ("lookup failed: read udp 10.0.0.5:40001->192.0.2.53:53: i/o timeout", True, "program at 192.0.2.53:53"),
+        ("lookup failed: read udp 10.0.0.5:40001->192.0.2.53:53: i/o timeout", True, "server at 192.0.2.53:53"),
         ("login at http://orderer:7050/v1 timed out: status code 401", True, "rejects the account"),
-        ("main.go:119: operation timed out", True, "knows no remedy"),
+        ("main.go:119: operation timed out", True, "has no known fix"),
     ],
 )
 def test_unreachable_address_leads_to_what_is_behind_it(message: str, ready: bool, remedy: str) -> None:

@@ -123,7 +123,7 @@ from tests.diagnosis.reported.fault import GITHUB
         (
             "eclipse-ee4j/glassfish/pull/25999",
             "java.net.UnknownHostException: docker001: docker001: Name or service not known",
-            "own host name, docker001,",
+            "own hostname, docker001,",
         ),
         (
             "truenas/charts/issues/2089",
@@ -183,7 +183,7 @@ def test_the_words_that_prove_a_cause_select_its_remedy(report: str, message: st
         (
             "flanksource/flanksource-ui/issues/2483",
             "exec /usr/local/bin/docker-entrypoint.sh: exec format error",
-            "processor architecture",
+            "CPU architecture",
         ),
         (
             "besu-eth/besu/issues/5463",
@@ -248,7 +248,7 @@ def test_an_ambiguous_message_gets_a_check_for_its_cause(report: str, message: s
         (
             "TasinIshmam/blockchain-academic-certificates/issues/5",
             "make sure the chaincode fabcar_1.0 has been successfully defined on channel mychannel and try again: chaincode fabcar_1.0 not found",
-            "says what to do",
+            "suggests a fix",
         ),
         (
             "besu-eth/besu/issues/2756",

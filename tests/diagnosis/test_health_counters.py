@@ -26,11 +26,11 @@ def write_expired_calls(calls, seconds):
 @pytest.mark.parametrize(("seconds", "line"), [(0.05, DOUBTED), (5.0, BLOCKED)])
 def test_tiny_deadlines_of_a_client_only_raise_a_doubt(seconds, line):
     pages = ("", write_expired_calls(4, seconds), write_expired_calls(8, seconds))
-    assert read_line(count(take(describe(*TWO), HEALTHY), "peer0 of carrier", *pages)) == line
+    assert read_line(count(take(describe(*TWO), HEALTHY), "carrier/peer0", *pages)) == line
 
 
 def test_tiny_deadlines_at_a_changed_node_are_a_failure():
-    snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of carrier", "", write_expired_calls(4, 0.05))
+    snapshot = count(take(describe(*TWO), HEALTHY), "carrier/peer0", "", write_expired_calls(4, 0.05))
     assert read_line(change(snapshot, "ConfigMap", "settings", "peer0")) == BLOCKED
 
 
@@ -46,8 +46,8 @@ def test_tiny_deadlines_at_a_changed_node_are_a_failure():
     ],
 )
 def test_bad_requests_never_turn_the_ledger_red(carrier, maker, line):
-    snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of carrier", "", write_calls("Endorse", **carrier))
-    assert read_line(count(snapshot, "peer0 of maker", "", write_calls("Endorse", **maker))) == line
+    snapshot = count(take(describe(*TWO), HEALTHY), "carrier/peer0", "", write_calls("Endorse", **carrier))
+    assert read_line(count(snapshot, "maker/peer0", "", write_calls("Endorse", **maker))) == line
 
 
 def test_a_channel_of_only_followers_has_no_leader():
@@ -65,15 +65,15 @@ def test_a_channel_of_only_followers_has_no_leader():
     ],
 )
 def test_few_errors_count_beside_those_of_another_organization(calls, answer):
-    snapshot = count(take(describe(*TWO), HEALTHY), "peer0 of carrier", "", write_calls("CommitStatus", Canceled=2))
-    snapshot = count(snapshot, "peer0 of maker", "", calls)
+    snapshot = count(take(describe(*TWO), HEALTHY), "carrier/peer0", "", write_calls("CommitStatus", Canceled=2))
+    snapshot = count(snapshot, "maker/peer0", "", calls)
     assert evaluate_health(snapshot, snapshot.networks[0]).answer == answer
 
 
 def test_one_client_in_every_pool_is_only_a_doubt():
     page = 'besu_transaction_pool_number_of_transactions{layer="prioritized"} 9\nbesu_blockchain_chain_head_transaction_count 0\n'
     snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(3, 3)))
-    for node in ("member-fund-1 of fund", "validator-1 of bank"):
+    for node in ("fund/member-fund-1", "bank/validator-1"):
         snapshot = count(snapshot, node, page, page, seconds=60)
     assert [link.is_unconfirmed for link in evaluate_health(snapshot, snapshot.networks[0]).broken_links] == [
         True,
@@ -84,9 +84,9 @@ def test_one_client_in_every_pool_is_only_a_doubt():
 @pytest.mark.parametrize("passed", [20, 0])
 def test_refusals_in_two_organizations_only_raise_doubts(passed):
     snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(3, 3)))
-    for node in ("member-fund-1 of fund", "validator-1 of bank"):
+    for node in ("fund/member-fund-1", "bank/validator-1"):
         snapshot = count(snapshot, node, "", write_sends(4, NONCE_TOO_LOW=4))
-    snapshot = count(snapshot, "validator-2 of bank", "", write_sends(passed))
+    snapshot = count(snapshot, "bank/validator-2", "", write_sends(passed))
     assert [link.is_unconfirmed for link in evaluate_health(snapshot, snapshot.networks[0]).broken_links] == [
         True,
         True,
@@ -95,7 +95,7 @@ def test_refusals_in_two_organizations_only_raise_doubts(passed):
 
 def test_a_change_behind_the_second_failing_peer_is_suspected():
     snapshot = take(describe(*TWO), HEALTHY)
-    for node in ("peer0 of maker", "peer0 of carrier"):
+    for node in ("maker/peer0", "carrier/peer0"):
         snapshot = count(snapshot, node, "", write_calls("Submit", Unavailable=4))
     assert list_roots(snapshot) == [("LEDGER-REQUESTS", "error")]
     assert list_roots(change(snapshot, "ConfigMap", "settings", "peer0")) == [("CHANGED", "error")]

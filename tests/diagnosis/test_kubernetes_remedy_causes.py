@@ -95,7 +95,7 @@ _STATEFUL_SET = (
             "no matching manifest for linux/arm64/v8 in the manifest list entries",
             "version of the image",
         ),
-        ("goharbor/harbor-operator/issues/82", "create", _NAMED_USER, "this user's number"),
+        ("goharbor/harbor-operator/issues/82", "create", _NAMED_USER, "this user's UID"),
         (
             "kubernetes-csi/csi-driver-smb/issues/419",
             "create",

@@ -40,7 +40,7 @@ _UNKNOWN_CA = "x509: certificate signed by unknown authority"
         (
             "besu-eth/besu/issues/2710",
             "org.rocksdb.RocksDBException: While lock file: /opt/besu/data/database/LOCK: No locks available",
-            "does not grant a lock",
+            "does not allow it to lock its database",
         ),
         (
             "facebook/rocksdb/issues/13430",
@@ -194,7 +194,7 @@ def test_a_service_is_not_missed_in_the_wrong_namespace() -> None:
     ("volume", "reason", "expected"),
     [
         ({"persistentVolumeClaim": {"claimName": "data"}}, "no such file or directory", "Compare the path with the files"),
-        ({"persistentVolumeClaim": {"claimName": "data"}}, "input/output error", "knows no remedy"),
+        ({"persistentVolumeClaim": {"claimName": "data"}}, "input/output error", "has no known fix"),
         ({"hostPath": {"path": "/srv/data"}}, "no such file or directory", "hostPath (/srv/data)"),
         ({"emptyDir": {}}, "no such file or directory", "hides the image's files in /data"),
     ],

@@ -172,7 +172,7 @@ def test_eks_auto_mode_is_not_sent_to_gp2():
     nodes = [node(labels={"eks.amazonaws.com/compute-type": "auto"})]
     problem = check_storage(make_facts(Node=nodes, StorageClass=[storage_class("kubernetes.io/aws-ebs", "gp2")]))
     assert problem.remedy == (
-        "Create a StorageClass with the provisioner ebs.csi.eks.amazonaws.com, and name it in `clusters[].storage.class`."
+        "Create a StorageClass with the provisioner ebs.csi.eks.amazonaws.com, and set `clusters[].storage.class` to its name."
     )
 
 

@@ -79,7 +79,7 @@ def test_the_reason_in_a_log_selects_the_remedy(report: str, line: str, expected
             "GoogleCloudPlatform/cloud-ops-sandbox/issues/392",
             "balancer",
             "Constraint constraints/compute.restrictLoadBalancerCreationForTypes violated",
-            "policy of the cloud",
+            "policy in the cloud account",
         ),
         (
             "kubernetes-sigs/cluster-api-provider-openstack/issues/572",

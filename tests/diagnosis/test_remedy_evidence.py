@@ -58,7 +58,7 @@ def test_details_of_a_crash_decide(log: list[str], expected: str) -> None:
     [
         (("2025-12-31 23:59:01 E | odd member", "2025-12-31 23:59:02 W | could not connect"), "reports: odd member"),
         (("out of memory", "ERROR process has ended"), "out of memory"),
-        (("INFO Generated new public key 0x1",), "did not find its key"),
+        (("INFO Generated new public key 0x1",), "could not find its key"),
     ],
 )
 def test_a_running_node_explains_its_failed_check(log: tuple[str, ...], expected: str) -> None:

@@ -1,4 +1,4 @@
-"""Whether a ledger takes transactions, for states of its pods and numbers that real nodes reported."""
+"""Whether a ledger accepts transactions, for states of its pods and numbers that real nodes reported."""
 
 from __future__ import annotations
 
@@ -170,7 +170,7 @@ def test_the_verdict_names_nodes_that_are_not_installed():
     emptied = ClusterSnapshot("west", NOW, {"Pod": ()})
     verdict = evaluate_health(replace(snapshot, clusters=(*snapshot.clusters, emptied)), snapshot.networks[0])
     assert verdict.answer == "unknown"
-    assert "peer0 of carrier" in verdict.reason and verdict.reason.endswith("not installed")
+    assert "carrier/peer0" in verdict.reason and verdict.reason.endswith("not installed")
 
 
 def test_links_show_what_the_nodes_see():
@@ -209,7 +209,7 @@ def test_the_line_says_that_a_lost_node_stops_nothing():
     failed = CheckResult(id=WORKS, cluster="east", target=network.name, status="failed", summary="HTTP 503")
     (line,) = list_ledger_lines(replace(snapshot, checks=(failed,)))
     assert (line.status, line.facts["answer"]) == ("failed", "yes")
-    assert line.summary == "takes transactions, but validator-1 of bank is not ready"
+    assert line.summary == "accepts transactions, but bank/validator-1 is not ready"
 
 
 HEALTHY = fabric_pages(each(2, 2), each(3))
@@ -229,7 +229,7 @@ def fail_check(network, check_id, organization):
 
 
 @pytest.mark.parametrize(
-    ("node", "answer"), [("cc-assets of carrier", "no"), ("orderer1 of maker", "yes"), ("peer0 of carrier", "no")]
+    ("node", "answer"), [("carrier/cc-assets", "no"), ("maker/orderer1", "yes"), ("carrier/peer0", "no")]
 )
 def test_a_silent_program_is_the_one_root_cause(node, answer):
     snapshot = take(describe(*TWO), HEALTHY, hung=[node])
@@ -246,7 +246,7 @@ def test_a_server_that_was_not_asked_is_unknown():
 
 
 def test_an_answer_does_not_outlive_a_restart():
-    snapshot = take(describe(*TWO), HEALTHY, hung=["cc-assets of carrier"])
+    snapshot = take(describe(*TWO), HEALTHY, hung=["carrier/cc-assets"])
     snapshot.cluster("west").find("Pod", "carrier-net", "cc-assets-0")["metadata"]["uid"] = "new"
     assert read_line(snapshot)[1] == "unknown"
 
@@ -274,7 +274,7 @@ def test_a_broken_way_stops_only_its_own_organization(check_id, for_all):
 def test_the_link_nearest_to_the_ledger_is_the_broken_one():
     network = describe(*TWO)
     checks = fail_check(network, "dns-resolves", "carrier") + fail_check(network, "route-object", "carrier")
-    for hung, link in (([], "route"), (["peer0 of carrier"], "program")):
+    for hung, link in (([], "route"), (["carrier/peer0"], "program")):
         (broken,) = evaluate_health(replace(take(network, HEALTHY, hung=hung), checks=checks), network).broken_links
         assert broken.link == link
 
@@ -313,7 +313,7 @@ def test_a_node_that_downloads_the_chain_serves_no_clients(height, blocked):
     network, current, old = describe(*BESU), besu_pages(each(5, 5), each(3, 3)), besu_pages(each(5, 5), each(0, 900))
     snapshot = take(
         network,
-        lambda node: old(node).replace("23.0", str(height)) if str(node) == "member-fund-1 of fund" else current(node),
+        lambda node: old(node).replace("23.0", str(height)) if str(node) == "fund/member-fund-1" else current(node),
     )
     health = evaluate_health(snapshot, network)
     assert (health.answer, health.blocked, health.needs_repair) == ("yes", blocked, False)
@@ -352,17 +352,17 @@ def relay(snapshot, *requests):
     """Add the outcomes of requests that peers have passed on: (node, partner, state)."""
     answers = []
     for node, partner, state in requests:
-        release, _, organization = node.split()
+        organization, release = node.split("/")
         names = (snapshot.networks[0].name, organization, release, "peer")
         answers.append(ProcessQueryResult(*names, state, "no right", "None/0", partner))
     return replace(snapshot, answers=snapshot.answers + tuple(answers))
 
 
-LOST = ("peer0 of carrier", "maker", "silent")
+LOST = ("carrier/peer0", "maker", "silent")
 
 
 def test_a_lost_request_shows_a_cut_on_an_idle_ledger():
-    snapshot = relay(take(describe(*TWO), HEALTHY), LOST, ("peer0 of maker", "carrier", "answers"))
+    snapshot = relay(take(describe(*TWO), HEALTHY), LOST, ("maker/peer0", "carrier", "answers"))
     assert read_line(snapshot) == ("failed", "yes", "carrier")
     assert evaluate_health(snapshot, snapshot.networks[0]).cuts == {("west", "east")}
     assert [root.code for root in diagnose(snapshot).roots] == ["NET-PARTITION"]
@@ -370,7 +370,7 @@ def test_a_lost_request_shows_a_cut_on_an_idle_ledger():
 
 @pytest.mark.parametrize(("other", "line"), [("silent", ("failed", "yes", "maker")), ("answers", ("ok", "yes", ""))])
 def test_one_peer_that_gets_through_is_enough(other, line):
-    requests = [("peer0 of maker", "carrier", "silent"), ("peer1 of maker", "carrier", other)]
+    requests = [("maker/peer0", "carrier", "silent"), ("maker/peer1", "carrier", other)]
     assert read_line(relay(take(describe(*TWO), HEALTHY), *requests)) == line
 
 
@@ -382,7 +382,7 @@ def test_organizations_in_one_cluster_can_be_kept_apart():
     assert [root.code for root in diagnose(snapshot).roots] == ["NET-PARTITION"]
 
 
-@pytest.mark.parametrize("state", [{"hung": ["peer1 of maker"]}, {"since": JUST_NOW}])
+@pytest.mark.parametrize("state", [{"hung": ["maker/peer1"]}, {"since": JUST_NOW}])
 def test_a_hung_or_starting_partner_proves_no_cut(state):
     snapshot = relay(take(describe(*TWO), HEALTHY, **state), LOST)
     health = evaluate_health(snapshot, snapshot.networks[0])
@@ -398,7 +398,7 @@ def test_a_broken_way_stops_the_senders_that_need_it(check_id):
 
 
 def test_a_missing_right_for_the_relay_raises_a_doubt():
-    snapshot = relay(take(describe(*TWO), HEALTHY), ("peer0 of carrier", "maker", "unasked"))
+    snapshot = relay(take(describe(*TWO), HEALTHY), ("carrier/peer0", "maker", "unasked"))
     (line,) = list_ledger_lines(snapshot)
     assert line.status == "warning" and "no right" in line.summary
 

@@ -63,7 +63,7 @@ async def test_a_chain_with_a_validator_down_is_waited_for() -> None:
     network = besu()
     started = time.time()
     async with chain(-12, -2, 28) as ask:
-        assert re.findall(r"\d+", await ask(idle_period(network.platform), longest_pause(network))) == ["2", "3"]
+        assert await ask(idle_period(network.platform), longest_pause(network)) == "blocks are being created: 2, then 3"
         assert time.time() - started >= 28, "3 is the new block, not the age of block 2"
 
 

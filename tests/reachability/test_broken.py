@@ -394,7 +394,7 @@ CASES: dict[str, Case] = {
     "a port is missing": case("port-on-service", "port-missing", "has ports 80, 443", ETHEREUM, setting(ports=(80, 443))),
     # ------------------------------------------------------------ connections
     "nothing listens": case(
-        "tcp-connect", "tcp-refused", "refuses", FABRIC, another_port(f"{GATEWAY}:443", World.closed)),
+        "tcp-connect", "tcp-refused", "refused the connection", FABRIC, another_port(f"{GATEWAY}:443", World.closed)),
     "packets are dropped": case(
         "tcp-connect", "tcp-timeout", "within 0.7 s", FABRIC, another_port(f"{GATEWAY}:443", World.silent), wait_timeout=0.7),
     "one of two addresses is dead": case("tcp-connect", "tcp-refused", SECOND, (RPC,), second_address),
@@ -427,8 +427,8 @@ CASES: dict[str, Case] = {
     "nobody behind the route": case("protocol", "protocol-backend", "HTTP 503", FABRIC, site(OPS.host, None)),
     "an API that is not enabled": case(
         "protocol", "protocol-answer", "Method not found", ETHEREUM, lambda w: w.node.known.pop("eth_chainId")),
-    "a node that rejects the host name": case(
-        "protocol", "protocol-answer", "rejects the host name", ETHEREUM, site(RPC.host, says(403))),
+    "a node that rejects the hostname": case(
+        "protocol", "protocol-answer", "rejects the hostname", ETHEREUM, site(RPC.host, says(403))),
     "a login page in a node's place": case(
         "protocol", "protocol-answer", "body: <html>", ETHEREUM, site(RPC.host, says(200, b"<html>login</html>"))),
     "no upgrade to WebSocket": case("protocol", "protocol-answer", "HTTP 426", ETHEREUM, site(WS.host, says(426))),

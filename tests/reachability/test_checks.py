@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import re
 import socket
 import time
 from dataclasses import dataclass, field, replace
@@ -162,7 +161,8 @@ async def test_all_is_well(world):
     assert {r.id for r in results} == set(BY_ID) - one_cluster_alone - asked_of_chains - {"dns-zone", "external-dns"}, (
         "no delegation is looked at: the authority was given"
     )
-    assert re.findall(r"\d+", of(results, "protocol", "http://validatorrpc.east.test").summary) == ["42", "1337"]
+    rpc_check = of(results, "protocol", "http://validatorrpc.east.test")
+    assert rpc_check.summary == "the node is responding: block 42 of chain 1337"
     assert "ca.carrier-net" in of(results, "protocol", "https://ca.carrier-net.east.test").summary
     assert len([r for r in results if r.id == "tcp-connect"]) == 3, "each address and port once, not once an endpoint"
     shaken = of(results, "tls-handshake", "ca.carrier-net.east.test:443")
@@ -441,7 +441,7 @@ async def test_parts_that_a_component_does_not_use_may_fail(world, unused, repor
     ("answer", "words"),
     [
         ((200, {}, b'{"jsonrpc":"2.0","id":1,"error":{"code":-32601,"message":"Method not enabled"}}'), "Method not"),
-        ((403, {}, b'{"message":"Host not authorized."}'), "rejects the host name"),
+        ((403, {}, b'{"message":"Host not authorized."}'), "rejects the hostname"),
         ((200, {}, b"<html>login</html>"), "no JSON-RPC result"),
         ((200, {}, b'{"result":"soon"}'), "which is not a number"),
         ((200, {}, b"[" * 10000), "no JSON-RPC result"),

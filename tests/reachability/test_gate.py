@@ -241,7 +241,7 @@ async def test_gate_waits_for_cached_answers_to_expire():
         (Answer(FAR, "", "nxdomain", negative_ttl=5, authoritative=True), "no such name"),
         (Answer(FAR, "", "servfail", extended=("dnssec bogus",)), "server failure"),
         (Answer(FAR, "", "refused"), "refused"),
-        (Answer(FAR, "", "timeout"), "no answer in time"),
+        (Answer(FAR, "", "timeout"), "timed out"),
     ],
 )
 async def test_gate_reports_permanent_resolver_errors_without_waiting(answer, words):

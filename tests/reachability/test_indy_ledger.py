@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import re
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from typing import Any
@@ -88,7 +87,7 @@ async def test_a_node_without_a_useful_answer_is_unwell(answer: dict[str, Any] |
 
 async def test_a_node_with_another_key_is_unwell() -> None:
     async with node({"op": "REPLY", "result": ANSWER}) as (port, _):
-        with pytest.raises(ProbeError, match="its key does not match the key in the genesis"):
+        with pytest.raises(ProbeError, match="its key does not match the genesis"):
             await ask(port, new_identity("other").verkey, 1.0)
 
 
@@ -115,7 +114,7 @@ def verdicts(*nodes: CheckResult) -> dict[str, str | None]:
 def test_nodes_with_the_same_transactions_agree() -> None:
     nodes = [told(f"node-{i}") for i in range(4)]
     assert verdicts(*nodes) == {"the nodes of east": None}
-    assert [re.findall(r"\d+", line) for line in describe_transactions(nodes)] == [["4", "6", "3"]]
+    assert list(describe_transactions(nodes)) == ["4 nodes have the same transactions (6; 3 signed the latest state)"]
 
 
 def test_a_node_behind_an_earlier_answer_is_behind() -> None:

@@ -23,26 +23,26 @@ def line(*results: CheckResult) -> tuple[str, str]:
 
 def test_the_cause_that_explains_most_is_named() -> None:
     wrong = [result("ledger-grows", "failed", "ledger-halted"), result("ledger-peers", "failed", "ledger-no-peers")]
-    assert line(*wrong) == ("failed", "a check has failed: node: says ledger-no-peers")
+    assert line(*wrong) == ("failed", "a check failed: node: says ledger-no-peers")
 
 
 def test_a_halted_chain_names_the_nodes_that_do_not_answer() -> None:
     gone = CheckResult(id="protocol", cluster="east", target="http://validator-3", status="skipped", summary="")
     assert line(result("ledger-grows", "failed", "ledger-halted"), gone) == (
         "failed",
-        "a check has failed: no blocks are being created, and http://validator-3 is not responding",
+        "a check failed: no blocks are being created, and http://validator-3 is not responding",
     )
 
 
 def test_a_node_behind_is_a_warning() -> None:
     behind = result("ledger-blocks", "warning", "ledger-behind")
-    assert line(result("protocol"), behind) == ("warning", "a check warns: node: says ledger-behind")
+    assert line(result("protocol"), behind) == ("warning", "a check has a warning: node: says ledger-behind")
 
 
 def test_it_is_said_where_agreement_is_not_asked() -> None:
     assert line(result("protocol")) == (
         "ok",
-        "1 of 1 addresses are responding; bevel-tui cannot test whether their nodes agree",
+        "1 of 1 addresses are responding; bevel-tui cannot test whether the nodes are in sync",
     )
 
 

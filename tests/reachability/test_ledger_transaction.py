@@ -69,8 +69,7 @@ async def test_a_transaction_that_all_have_is_a_proof() -> None:
     ):
         found = await prove(sender, [reader], 5.0)
     assert (found.status, found.code) == ("ok", None)
-    assert re.findall(r"east|west", found.summary) == ["east", "east"]
-    assert found.summary.endswith("(block 17)")
+    assert re.fullmatch(r"a transaction sent in east was read in east after [\d.]+ s \(block 17\)", found.summary)
 
 
 async def test_a_node_without_the_transaction_is_named() -> None:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import re
-
 import pytest
 
 from bevel_tui.platforms.ethereum.tessera import tessera_peers_check
@@ -54,7 +52,8 @@ def test_managers_that_know_all_others_are_well() -> None:
         make_report("west", carrier=("supplychain", "store"), store=("carrier", "supplychain")),
     ]
     (found,) = tessera_peers_check.compare(reports, ENDPOINTS, "west")
-    assert found.status == "ok" and re.findall(r"west|\d+", found.summary) == ["west", "3"]
+    assert found.status == "ok"
+    assert found.summary == "the transaction managers in west are connected to all 3 managers in the network"
     assert not tessera_peers_check.may_heal(reports[1], ENDPOINTS["west"], 2)
 
 

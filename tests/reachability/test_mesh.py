@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import re
-
 import pytest
 
 from bevel_tui.platforms.ethereum.probes import mesh, node_id
@@ -58,7 +56,7 @@ def test_who_is_missing_is_named(nodes, wanted):
 def test_sentence_names_a_few_hosts_and_evidence_all():
     results = node("east", "a", A, "") + [r for n in range(5) for r in node("west", f"n{n}", f"{n}" * 16, None)]
     (found,) = mesh(results, "east")
-    assert re.findall(r"\bn?\d+", found.summary) == ["n0", "n1", "3"]
+    assert found.summary == "no connection to n0 (west), n1 (west) and 3 more"
     assert sum(line.startswith("missing") for line in found.evidence) == 5
     assert "admin_peers" in str(found.command)
 

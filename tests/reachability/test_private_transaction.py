@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import base64
-import re
 from typing import Any
 
 import pytest
@@ -98,7 +97,8 @@ async def test_a_payload_that_only_two_read_is_a_proof(methods: Methods) -> None
     ledger = Ledger()
     found = await sent(ledger, methods)
     assert found.status == "ok", found.summary
-    assert re.findall(r"supplychain|carrier|store", found.summary) == ["supplychain", "carrier", "store"]
+    assert found.summary.startswith("a private transaction from supplychain was read by carrier after ")
+    assert found.summary.endswith(", and store cannot read it")
     assert ledger.recipients == [key("carrier")]
 
 
@@ -106,7 +106,7 @@ async def test_a_payload_that_only_two_read_is_a_proof(methods: Methods) -> None
 async def test_a_third_reader_is_a_failure(methods: Methods) -> None:
     found = await sent(Ledger(readers=ORGANIZATIONS), methods)
     assert (found.status, found.code) == ("failed", "ledger-leaked-private")
-    assert "store" in found.summary
+    assert found.summary.endswith("can be read by store")
 
 
 async def test_a_recipient_without_the_payload_is_named() -> None:
@@ -121,10 +121,10 @@ async def test_a_recipient_without_the_payload_is_named() -> None:
         (
             QuorumMethods(),
             "404 status: Recipient not found for key: ZkL0",
-            "supplychain is not connected to that of carrier",
+            "managers of supplychain and carrier are not connected",
         ),
         (QuorumMethods(), "410 status: ", "the transaction manager of carrier is not responding"),
-        (BesuMethods(), "Recipient not found for key:", "supplychain is not connected to that of carrier"),
+        (BesuMethods(), "Recipient not found for key:", "managers of supplychain and carrier are not connected"),
         (BesuMethods(), "Error communicating with enclave", "of supplychain or carrier is not responding"),
     ],
 )

@@ -261,8 +261,8 @@ CASES = [
     ("big", "rpc.east", "", "", "ok", "", MANY),
     ("none", "rpc.east", "dns-resolves", "dns-no-record", "failed", "no such name", GATEWAY),
     ("nowhere", "rpc.east", "dns-resolves", "dns-not-delegated", "failed", "the servers for .test do not delegate its domain", GATEWAY),
-    ("blocked", "rpc.east", "dns-resolves", "dns-wildcard-blocked", "failed", "rpc.east.blocked.test exists", GATEWAY),
-    ("mail", "peer0.org1.east", "dns-resolves", "dns-wildcard-blocked", "failed", "org1.east.mail.test exists", GATEWAY),
+    ("blocked", "rpc.east", "dns-resolves", "dns-wildcard-blocked", "failed", "name rpc.east.blocked.test hides it", GATEWAY),
+    ("mail", "peer0.org1.east", "dns-resolves", "dns-wildcard-blocked", "failed", "name org1.east.mail.test hides it", GATEWAY),
     ("dangling", "rpc.east", "dns-resolves", "dns-alias-dangling", "failed", "an alias of lb-gone.well.test", GATEWAY),
     ("loop", "rpc.east", "dns-resolves", "dns-alias-loop", "failed", "form a loop", GATEWAY),
     ("lame", "rpc.east", "dns-zone", "dns-lame-delegation", "warning", f"b.servers.test ({TWO})", GATEWAY),
@@ -455,8 +455,8 @@ async def test_a_negative_answer_says_for_how_long(net):
     await publish(net, "east.long.test")
     (found,) = [r for r in await check(net, name, "east.long.test", net.resolver(), (GATEWAY,)) if r.code]
     assert (found.id, found.code, found.status) == ("dns-resolves", "dns-negative-cache", "warning")
-    assert "the answer expires in" in found.summary
-    seconds = int(found.summary.rpartition("the answer expires in ")[2].removesuffix(" s"))
+    assert "(expires in " in found.summary
+    seconds = int(found.summary.rpartition("(expires in ")[2].removesuffix(" s)"))
     assert 0 < seconds <= 600
     assert any(f"resolver {NEAR}: no such name" in fact for fact in found.evidence)
 

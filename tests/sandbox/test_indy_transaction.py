@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import time
 from typing import Any
 
@@ -64,7 +63,7 @@ async def test_an_identity_of_the_trustee_is_read_elsewhere(rehearse: Any) -> No
         before = size(run, "west", "university-steward-1")
         found = await proof(run)
         assert (found.status, found.code) == ("ok", None), found
-        assert re.findall(r"east|west", found.summary) == ["east", "west"]
+        assert found.summary.startswith("an identity written in east was read in west after ")
         assert size(run, "west", "university-steward-1") == before + 1
         (ledger,) = run.box.world.ledger(Pools).identities.values()
         did = found.evidence[0].removeprefix("identity ")

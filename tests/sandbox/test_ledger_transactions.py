@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from pathlib import Path
 from typing import Any
 
@@ -77,7 +76,9 @@ async def test_a_fabric_transaction_is_endorsed_and_read_in_both_clusters(tmp_pa
         await run.run(seconds=300.0)
         found = await prove(run)
         assert found.status == "ok", found.summary
-        assert re.findall(r"east|west|supplychain|carrier", found.summary) == ["east", "supplychain", "carrier", "west"]
+        assert found.summary.startswith(
+            "a transaction sent in east and endorsed by supplychain and carrier was read in west after "
+        )
         assert "called: assettransfer:org.hyperledger.fabric:GetMetadata" in found.evidence
 
         line = (await check(run, transaction=True))[None]

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import base64
 import json
-import re
 from typing import Any
 
 import pytest
@@ -110,7 +109,7 @@ async def test_the_whole_network(rehearse: Any) -> None:
         results = await health_of(run, endpoints)
         assert len(results) == 7
         assert {(r.status, r.code) for r in results} == {("ok", None)}
-        assert {tuple(re.findall(r"\d+", r.summary)) for r in results} == {("6",)}
+        assert {result.summary for result in results} == {"the node has 6 peers and is in sync"}
         # blocks are finalized while more than two thirds of the validators run and are connected
         told = await finality(run, endpoints)
         assert (told.status, told.code) == ("ok", None), told.summary

@@ -18,6 +18,7 @@ from tests.sandbox.test_ledger_transactions import SPEED, check, pods, ref, scal
 pytestmark = pytest.mark.sandbox
 
 VAULT = "vault: {address: 'https://vault.example.com:8200', token: {env: VAULT_TOKEN}}\n"
+PRIVATE_PROOF = r"private transaction from supplychain was read by carrier after [\d.]+ s, and store cannot read it"
 
 
 def preset(tmp_path: Path, platform: str) -> str:
@@ -51,7 +52,7 @@ async def test_a_private_besu_transaction_reaches_only_its_recipient(
         await run.run(seconds=300.0)
         line = (await check(run, transaction=True))[None]
         assert line.status == "ok", line.summary
-        assert re.findall(r"supplychain|carrier|store", line.summary)[-3:] == ["supplychain", "carrier", "store"]
+        assert re.search(PRIVATE_PROOF, line.summary), line.summary
         assert "private" not in (await check(run))[None].summary
 
 
@@ -62,7 +63,7 @@ async def test_managers_that_do_not_know_each_other_are_named(tmp_path: Path, mo
         await run.run(seconds=300.0)
         line = (await check(run, transaction=True))[None]
         assert line.status == "ok", line.summary
-        assert re.findall(r"supplychain|carrier|store", line.summary)[-3:] == ["supplychain", "carrier", "store"]
+        assert re.search(PRIVATE_PROOF, line.summary), line.summary
 
         # the manager of a recipient has stopped
         await scale(run, "west", "tessera-member-carrier-0", 0, "carrier-quo")

@@ -1098,7 +1098,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "key-of-the-account-not-readable",
         f"{GITHUB}cert-manager/cert-manager/issues/2897",
         r"illegal base64 data",
-        r"base64|Secret|key|knows no remedy",
+        r"base64|Secret|key|has no known fix",
         _ABOUT_ISSUER,
         _waits_for_acme_account(
             "ErrRegisterACMEAccount",
@@ -1110,7 +1110,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "key-of-the-account-used-up",
         f"{GITHUB}cert-manager/cert-manager/issues/2882",
         r"not awaiting external account binding",
-        r"account|key|binding|knows no remedy",
+        r"account|key|binding|has no known fix",
         _ABOUT_ISSUER,
         _waits_for_acme_account(
             "ErrRegisterACMEAccount",

@@ -572,7 +572,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "program-needs-a-capability",
         f"{GITHUB}datalust/seq-tickets/issues/2387",
         r"/seqsvr/Seq: Operation not permitted",
-        r"capabilit|securityContext|privilege|root|knows no remedy",
+        r"capabilit|securityContext|privilege|root|has no known fix",
         "Pod/node-0",
         **crashing("/usr/bin/seqsvr: line 40: /seqsvr/Seq: Operation not permitted"),
     ),

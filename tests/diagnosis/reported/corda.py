@@ -316,7 +316,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "database-of-another-identity",
         f"{GITHUB}corda/corda/issues/4069",
         r"is not one of ours",
-        r"key ?store|identity|certificates|knows no remedy",
+        r"key ?store|identity|certificates|has no known fix",
         "Pod/node-0",
         **crashing(
             "[ERROR] 2018-10-12T14:24:23,172Z [main] internal.Node.run - Exception during node startup {}",
@@ -361,7 +361,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "notaries-without-a-common-certificate",
         f"{GITHUB}corda/corda/issues/1896",
         r"name constraints check failed",
-        r"certificate|CA\b|knows no remedy",
+        r"certificate|CA\b|has no known fix",
         "Pod/node-0",
         **crashing(
             "[ERROR] 2017-10-17T05:42:31,191Z [main] internal.Node.run - Exception during node startup",
@@ -374,7 +374,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "table-with-its-former-name",
         f"{GITHUB}corda/corda/pull/3593",
         r"NODE_ATTACHMENTS_CONTRACT_CLASS_NAME",
-        r"rename|migrat|upgrade notes|knows no remedy",
+        r"rename|migrat|upgrade notes|has no known fix",
         "Pod/node-0",
         **crashing(
             "[ERROR] 2018-07-13T10:02:11,113Z [main] internal.Node.run - Exception during node startup",
@@ -388,7 +388,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "notary-of-another-type",
         f"{GITHUB}corda/corda/pull/4864",
         r"configured notary type|[Cc]onfigured as validating",
-        r"validating|notary|node\.conf|network parameters|knows no remedy",
+        r"validating|notary|node\.conf|network parameters|has no known fix",
         "Pod/node-0",
         **crashing(
             "[ERROR] 2019-03-08T11:41:00,301Z [main] internal.NodeStartupLogging.invoke - Exception during node startup",
@@ -418,7 +418,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "certificates-not-mounted",
         f"{GITHUB}corda/corda/pull/4905",
         r"certificates directory|/opt/corda/certificates",
-        r"mount|volume|Secret|/opt/corda/certificates|knows no remedy",
+        r"mount|volume|Secret|/opt/corda/certificates|has no known fix",
         "Pod/node-0",
         **crashing(
             "[ERROR] 2019-03-20T10:12:41,311Z [main] internal.Node. - Unable to access certificates directory "

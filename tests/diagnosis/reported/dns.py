@@ -336,7 +336,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "provider-refuses-a-record",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/3484",
         r"DNS Validation Error \(1004\)",
-        r"version|CNAME|record|knows no remedy",
+        r"version|CNAME|record|has no known fix",
         "Pod/external-dns-6d4b-1 Deployment/external-dns",
         merge(
             running(),
@@ -499,7 +499,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "record-to-delete-not-found",
         f"{GITHUB}kubernetes-sigs/external-dns/issues/4428",
         r"record id not found",
-        r"record|provider|version|knows no remedy",
+        r"record|provider|version|has no known fix",
         "Pod/external-dns-6d4b-1 Deployment/external-dns",
         merge(
             running(),

@@ -515,7 +515,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "world-state-missing",
         f"{GITHUB}hyperledger/besu/issues/7946",
         r"world state",
-        r"sync|world state|knows no remedy",
+        r"sync|world state|has no known fix",
         "Pod/node-0 Ledger/node",
         merge(running()),
         {
@@ -752,7 +752,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "storage-format-of-another-database",
         f"{GITHUB}besu-eth/besu/issues/3743",
         r"nativeHandle_",
-        r"data-storage-format|storage format|knows no remedy",
+        r"data-storage-format|storage format|has no known fix",
         "Pod/node-0",
         **crashing(
             '{"timestamp":"2022-04-20T08:50:34,880","level":"INFO","thread":"main","class":"ProtocolScheduleBuilder","message":"Protocol '
@@ -768,7 +768,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "data-folder-not-writable",
         f"{GITHUB}besu-eth/besu/issues/3526",
         r"Failed to retrieve the RocksDB database meta version",
-        r"fsGroup|owner|permission|writ|knows no remedy",
+        r"fsGroup|owner|permission|writ|has no known fix",
         "Pod/node-0",
         **crashing(
             "2022-03-04 15:56:10.602-08:00 | main | INFO  | Besu | Security Module: localfile",
@@ -809,7 +809,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "permissioning-contract-does-not-answer",
         f"{GITHUB}besu-eth/besu/issues/4393",
         r"[Ff]ailed node permissioning smart contract call",
-        r"permission|knows no remedy",
+        r"permission|has no known fix",
         "Pod/node-0",
         merge(running()),
         {
@@ -844,7 +844,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "tessera-cannot-validate-its-configuration",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/665",
         r"HV000028",
-        r"config|knows no remedy",
+        r"config|has no known fix",
         "Pod/node-0",
         **crashing(
             "2019-03-18 10:01:20.402 [main] INFO  com.quorum.tessera.Launcher - Tessera version 0.8",
@@ -856,7 +856,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "validators-stuck-on-an-old-proposal",
         f"{GITHUB}besu-eth/besu/issues/3785",
         r"Latest Prepared Metadata blockhash does not align",
-        r"restart|version|validators|knows no remedy",
+        r"restart|version|validators|has no known fix",
         "Pod/node-0",
         merge(running()),
         {
@@ -873,7 +873,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "database-too-busy-at-the-start",
         f"{GITHUB}besu-eth/besu/issues/6590",
         r"Transaction could not check for conflicts",
-        r"start|again|retr|knows no remedy",
+        r"start|again|retr|has no known fix",
         "Pod/node-0",
         **crashing(
             "2024-02-17 19:15:52.828+00:00 | main | ERROR | Besu | Failed to start Besu",
@@ -959,7 +959,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "database-busy-while-a-block-is-stored",
         f"{GITHUB}besu-eth/besu/issues/6053",
         r"RocksDBException: Busy|failed persisting block",
-        r"version|disk|restart|knows no remedy",
+        r"version|disk|restart|has no known fix",
         "Pod/node-0",
         merge(running()),
         {
@@ -1085,7 +1085,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "data-folder-missing",
         f"{GITHUB}ethpandaops/optimism-package/pull/58",
         r"VERSION_METADATA\.json|/data/besu/execution-data",
-        r"volume|mount|folder|director|path|knows no remedy",
+        r"volume|mount|folder|director|path|has no known fix",
         "Pod/node-0",
         **crashing(
             "2024-08-09 11:26:07.291+00:00 | main | ERROR | Besu | Failed to start Besu",
@@ -1102,7 +1102,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "node-cannot-find-its-public-address",
         f"{GITHUB}besu-eth/besu/issues/6724",
         r"[Nn]at ?[Mm]anager|NatInitialization",
-        r"role|right|permission|services|nat-method|knows no remedy",
+        r"role|right|permission|services|nat-method|has no known fix",
         "Pod/node-0 Ledger/node",
         merge(running()),
         {
@@ -1121,7 +1121,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "certificate-of-a-manager-without-names",
         f"{GITHUB}Consensys-Incorporated/tessera/issues/1318",
         r"subject alternative names|no (?:host )?name",
-        r"certificate|alternative|SAN|name|knows no remedy",
+        r"certificate|alternative|SAN|name|has no known fix",
         "Pod/node-0 Ledger/node",
         merge(running()),
         {
@@ -1139,7 +1139,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "java-without-a-module",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/999",
         r"javax/xml/bind",
-        r"Java|JDK|JRE|version|image|knows no remedy",
+        r"Java|JDK|JRE|version|image|has no known fix",
         "Pod/node-0",
         **crashing("javax/xml/bind/annotation/XmlElement"),
         never=LOSES_IDENTITY_OR_DATA,
@@ -1167,7 +1167,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "processor-without-an-instruction",
         f"{GITHUB}besu-eth/besu/issues/8525",
         r"SIGILL|illegal instruction|fatal error has been detected by the Java Runtime",
-        r"UseSVE|JAVA_OPTS|processor|CPU|architecture|knows no remedy",
+        r"UseSVE|JAVA_OPTS|processor|CPU|architecture|has no known fix",
         "Pod/node-0",
         **crashing_with_code(
             134,
@@ -1216,7 +1216,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "chain-rewound-after-a-kill",
         f"{GITHUB}Consensys-Incorporated/quorum/issues/1117",
         r"hash chain is invalid|Head state missing|Rewound blockchain",
-        r"version|release|gcmode|archive|sync|backup|copy|knows no remedy",
+        r"version|release|gcmode|archive|sync|backup|copy|has no known fix",
         "Pod/node-0 Ledger/node",
         merge(running()),
         {
@@ -1490,13 +1490,11 @@ FAULTS: tuple[Reported | Recorded, ...] = (
     Recorded(
         "host-name-not-on-the-allowlist",
         f"{GITHUB}besu-eth/besu/issues/7325",
-        r"Host not authorized|rejects the host name|allowlist",
+        r"Host not authorized|rejects the hostname|allowlist",
         r"allow ?list|whitelist|vhosts",
         "Pod/node-0 Ledger/node Endpoint/node.east.example.test",
         behind_gateway(),
-        checks=(
-            failed_probe("protocol", "answer", "the node rejects the host name node.east.example.test (HTTP 403)"),
-        ),
+        checks=(failed_probe("protocol", "answer", "the node rejects the hostname node.east.example.test (HTTP 403)"),),
     ),
     Recorded(
         "rpc-connections-used-up",

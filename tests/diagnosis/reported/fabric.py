@@ -291,7 +291,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "orderer-with-a-renewed-certificate",
         f"{GITHUB}hyperledger/fabric/issues/5174",
         r"NOT_FOUND|faulty node",
-        r"certificate|channel|orderer|knows no remedy",
+        r"certificate|channel|orderer|has no known fix",
         "Pod/node-0 Ledger/node",
         merge(running()),
         {
@@ -803,7 +803,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "channel-created-again-with-its-old-name",
         f"{GITHUB}hyperledger/fabric/issues/5198",
         r"unexpected Previous block hash",
-        r"name|genesis|block|backup|knows no remedy",
+        r"name|genesis|block|backup|has no known fix",
         "Pod/node-0",
         **crashing(
             "panic: [channel: mychannel] Could not append block: unexpected Previous block hash. "
@@ -856,7 +856,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "channel-created-twice",
         f"{GITHUB}yeasy/docker-compose-files/issues/51",
         r"at version 0, but got version 1|channel.*exists",
-        r"exist|join|fetch|knows no remedy",
+        r"exist|join|fetch|has no known fix",
         "Pod/node-0 Job/node",
         **failing_job(
             "2018-03-26 18:22:44.116 UTC [channelCmd] InitCmdFactory -> INFO 001 Endorser and orderer connections initialized",
@@ -869,7 +869,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "chaincode-packed-without-a-compiler",
         f"{GITHUB}aidtechnology/hgf-k8s-workshop/issues/16",
         r'exec: "go"|<go env>',
-        r"fabric-tools|image|install go|\$?PATH|knows no remedy",
+        r"fabric-tools|image|install go|\$?PATH|has no known fix",
         "Pod/node-0 Job/node",
         **failing_job(
             'Error: error getting chaincode code mycc: command <go env>: failed with error: "exec: "go": executable file not found in $PATH"'

@@ -22,8 +22,8 @@ REGISTERS_OR_LOSES_DATA = (
 )
 DELETES_OR_REGISTERS = r"delete|regist|--force|new (?:key|certificate|identit)"
 CREATES_OR_DELETES = r"regist|new (?:key|certificate|identit)|create|install|delete|--force"
-#: ending for a pattern: the finding says that it knows no remedy
-OR_NO_REMEDY = r"|knows no remedy"
+#: ending for a pattern: the finding says that it has no known fix
+OR_NO_REMEDY = r"|has no known fix"
 Objects = dict[str, list[dict[str, Any]]]
 Grade = Literal["exact", "rough", "missed"]
 

@@ -535,7 +535,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "gateway-rejects-its-listener",
         f"{GITHUB}envoyproxy/gateway/issues/5729",
         r"Duplicated credential key",
-        r"certificate|Secret|listener|TLS|knows no remedy",
+        r"certificate|Secret|listener|TLS|has no known fix",
         "Pod/envoy-6d4b-1 Deployment/envoy Service/gateway",
         merge(
             running(),
@@ -647,7 +647,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "gateway-finds-no-port",
         f"{GITHUB}traefik/traefik/issues/7991",
         r"cannot define a port",
-        r"port|version|knows no remedy",
+        r"port|version|has no known fix",
         "Pod/traefik-6d4b-1 Deployment/traefik Ingress/node",
         merge(
             running(),

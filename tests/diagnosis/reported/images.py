@@ -271,7 +271,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "layer-of-the-wrong-size",
         f"{GITHUB}containerd/containerd/issues/1893",
         r"unexpected commit size",
-        r"again|remove|proxy|mirror|knows no remedy",
+        r"again|remove|proxy|mirror|has no known fix",
         "Pod/node-0",
         _unpulled(
             "failed commit on ref "

@@ -234,7 +234,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "node-may-not-start-threads",
         f"{GITHUB}bcgov/von-network/issues/193",
         r"Operation not permitted \(bundled/zeromq",
-        r"capabilit|processor|image|securityContext|node|knows no remedy",
+        r"capabilit|processor|image|securityContext|node|has no known fix",
         "Pod/node-0",
         **crashing(
             "2022-02-16 18:14:43,259|INFO|motor.py|Node2 changing status from stopped to starting",
@@ -276,7 +276,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "agent-without-its-wallet",
         f"{GITHUB}openwallet-foundation/acapy/issues/1036",
         r"WalletNotFound|wallet.*(?:missing|not exist|not found)",
-        r"provision|wallet|knows no remedy",
+        r"provision|wallet|has no known fix",
         "Pod/node-0",
         **crashing(
             "2021-03-18 08:44:39,640 aries_cloudagent.commands.start ERROR Exception during startup:",
@@ -293,7 +293,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "wallet-opened-twice",
         f"{GITHUB}openwallet-foundation/acapy/issues/2195",
         r"already opened",
-        r"version|release|image|knows no remedy",
+        r"version|release|image|has no known fix",
         "Pod/node-0",
         **crashing(
             "2023-04-03 13:20:36,407 indy.libindy DEBUG do_call: Function indy_open_wallet returned err: 0",

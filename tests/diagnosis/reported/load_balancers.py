@@ -370,7 +370,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "node-unknown-to-the-cloud",
         f"{GITHUB}hetznercloud/hcloud-cloud-controller-manager/issues/139",
         r"missing prefix hcloud",
-        r"provider ?id|cloud.provider|kubelet|knows no remedy",
+        r"provider ?id|cloud.provider|kubelet|has no known fix",
         "Service/gateway",
         merge(
             running(),
@@ -614,7 +614,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "cloud-refuses-the-token",
         f"{GITHUB}digitalocean/digitalocean-cloud-controller-manager/issues/62",
         r"401|authenticate",
-        r"token|credential|knows no remedy",
+        r"token|credential|has no known fix",
         "Service/gateway",
         merge(
             {
@@ -635,7 +635,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "cloud-finds-no-network",
         f"{GITHUB}apache/cloudstack/issues/7472",
         r"could not find network",
-        r"name|network|knows no remedy",
+        r"name|network|has no known fix",
         "Service/gateway",
         merge(
             {

@@ -215,7 +215,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "token-never-delivered",
         f"{GITHUB}Boostport/kubernetes-vault/issues/131",
         r"timed out after 5m0s|secret_id",
-        r"vault|controller|knows no remedy",
+        r"vault|controller|has no known fix",
         "Pod/node-0",
         **crashing(
             "2019-05-20T10:00:00Z Starting kubernetes-vault init container",
@@ -240,7 +240,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "vault-cannot-read-what-a-script-sends",
         f"{GITHUB}hyperledger-bevel/bevel/issues/2451",
         r"error parsing JSON",
-        r"script|chart|version|name|JSON|knows no remedy",
+        r"script|chart|version|name|JSON|has no known fix",
         "Pod/node-0 Job/node",
         **failing_job('Vault write API call response: {"errors":["error parsing JSON"]}'),
         never=LOSES_IDENTITY_OR_DATA,

@@ -329,7 +329,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "storage-pool-lacks-a-function",
         f"{GITHUB}rook/rook/issues/7188",
         r"Operation not supported",
-        r"driver|storage|knows no remedy",
+        r"driver|storage|has no known fix",
         "PersistentVolumeClaim/data-node-0 Pod/node-0",
         unprovisioned_by_ceph("rpc error: code = Internal desc = rados: ret=-95, Operation not supported"),
         never=r"delete|quota",
@@ -406,7 +406,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "driver-knows-no-machines",
         f"{GITHUB}kubernetes-sigs/vsphere-csi-driver/issues/548",
         r"Empty List of Node VMs",
-        r"provider ?ID|cloud (?:controller|provider)|knows no remedy",
+        r"provider ?ID|cloud (?:controller|provider)|has no known fix",
         "PersistentVolumeClaim/data-node-0 Pod/node-0",
         unprovisioned_by_ceph(
             "rpc error: code = Internal desc = failed to get shared datastores in kubernetes cluster. Error: Empty List of Node VMs returned from nodeManager"
@@ -473,7 +473,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "volume-bound-to-another-node",
         f"{GITHUB}intel/pmem-csi/issues/92",
         r"cannot be published on requested node",
-        r"knows no remedy",
+        r"has no known fix",
         "Pod/node-0",
         merge(
             {
@@ -506,7 +506,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "no-drive-on-the-chosen-node",
         f"{GITHUB}minio/directpv/issues/691",
         r"no drive found for requested topology",
-        r"knows no remedy",
+        r"has no known fix",
         "PersistentVolumeClaim/data-node-0 Pod/node-0",
         unprovisioned_by_ceph(
             "rpc error: code = ResourceExhausted desc = no drive found for requested topology; requested "
@@ -530,7 +530,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "class-without-zones",
         f"{GITHUB}kubernetes/kubernetes/issues/68043",
         r"cannot determine zones",
-        r"knows no remedy",
+        r"has no known fix",
         "PersistentVolumeClaim/data-node-0 Pod/node-0",
         unprovisioned_by_ceph("cannot determine zones to provision volume in"),
     ),
@@ -538,7 +538,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "copy-of-a-volume-in-another-zone",
         f"{GITHUB}kubernetes-sigs/azuredisk-csi-driver/issues/571",
         r"different availability zone",
-        r"knows no remedy",
+        r"has no known fix",
         "PersistentVolumeClaim/data-node-0 Pod/node-0",
         unprovisioned_by_ceph(
             "rpc error: code = Unknown desc = Retriable: false, RetryAfter: 0s, HTTPStatusCode: 400, RawError: "
@@ -603,7 +603,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "claim-below-the-smallest-size",
         f"{GITHUB}gluster/gluster-csi-driver/issues/103",
         r"Minimum size|20971520",
-        r"20971520|20 ?Mi|larger|at least|raise|size|knows no remedy",
+        r"20971520|20 ?Mi|larger|at least|raise|size|has no known fix",
         "PersistentVolumeClaim/data-node-0 Pod/node-0",
         _claim_of(
             "10Mi",

@@ -777,7 +777,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "kernel-lacks-features-of-the-disk",
         f"{GITHUB}bmwx4/k8s-in-practice/issues/8",
         r"feature set mismatch",
-        r"feature|kernel|knows no remedy",
+        r"feature|kernel|has no known fix",
         "Pod/node-0",
         stuck_pod(
             "FailedMount",
@@ -809,7 +809,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "driver-without-the-devices-of-its-node",
         f"{GITHUB}ceph/ceph-csi/issues/4050",
         r"is host /dev mounted",
-        r"/dev|knows no remedy",
+        r"/dev|has no known fix",
         "Pod/node-0",
         stuck_pod(
             "FailedMount",
@@ -852,7 +852,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "volume-still-mounted-elsewhere",
         f"{GITHUB}openebs-archive/cstor-operators/issues/467",
         r"x1002",
-        r"x1002|knows no remedy",
+        r"x1002|has no known fix",
         "Pod/node-0",
         merge(
             {

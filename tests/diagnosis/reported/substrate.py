@@ -100,7 +100,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "essential-task-ended",
         f"{GITHUB}sora-xor/sora2-network/issues/1353",
         r"Essential task",
-        r"version|knows no remedy",
+        r"version|has no known fix",
         "Pod/node-0",
         **crashing(
             "2026-04-09 09:21:10 Creating empty BABE epoch changes on what appears to be first startup.",
@@ -132,7 +132,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "main-chain-has-no-stable-block",
         f"{GITHUB}input-output-hk/partner-chains/issues/46",
         r"Stable block not found",
-        r"main chain|knows no remedy",
+        r"main chain|has no known fix",
         "Pod/node-0 Ledger/node",
         merge(running()),
         {
@@ -210,7 +210,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "final-block-not-in-the-best-chain",
         f"{GITHUB}paritytech/polkadot-sdk/issues/3487",
         r"not in the best chain|has disappeared",
-        r"version|restart|update|knows no remedy",
+        r"version|restart|update|has no known fix",
         "Pod/node-0 Ledger/node",
         merge(running()),
         {
@@ -233,7 +233,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "finality-task-fails",
         f"{GITHUB}paritytech/substrate/issues/6727",
         r"grandpa-voter",
-        r"version|update|knows no remedy",
+        r"version|update|has no known fix",
         "Pod/node-0",
         **crashing(
             "2020-07-24 11:27:07 💤 Idle (53 peers), best: #3308841 (0xbca0…81f4), finalized #3308838 (0x3b5d…54e4), ⬇ 1.5MiB/s",
@@ -261,7 +261,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
         "first-node-listed-with-two-names",
         f"{GITHUB}substrate-developer-hub/substrate-node-template/issues/52",
         r"two different peer ids",
-        r"boot ?node|chain ?spec|knows no remedy",
+        r"boot ?node|chain ?spec|has no known fix",
         "Pod/node-0",
         **crashing(
             "Error: Service(Network(The same bootnode (`/ip4/127.0.0.1/tcp/30333`) is registered with two "

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from dataclasses import replace
 
 import pytest
@@ -112,6 +111,6 @@ def test_node_without_new_blocks_is_behind_or_halted() -> None:
     assert (behind.status, behind.code) == ("warning", "ledger-behind")
     (halted,) = health.compare([old, finalized("west", 40, 599)], here, "east")
     assert (halted.status, halted.code) == ("failed", "ledger-halted")
-    assert re.findall(r"\d+", halted.summary)[-2:] == ["600", "40"]
+    assert halted.summary == "no block has been finalized for 600 s; the latest finalized block is 40"
     assert health.may_heal(old, [NODE], 1)
     assert not health.may_heal(finalized("east", 40, 12), [NODE], 1)

@@ -98,7 +98,7 @@ CASES = {
         with_tcp("timeout", "west"),
         with_tcp("timeout", "west"),
         {"east -> west": "path-inside", "west -> west": "path-inside"},
-        "the same from ",
+        "also fails from ",
     ),
     "east's resolver knows no west": (with_names("west"), well(), {"east -> west": "path-inside"}, "no address found"),
     "east's resolver leads to nowhere": (

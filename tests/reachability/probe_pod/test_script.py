@@ -148,5 +148,5 @@ def test_incomplete_or_foreign_logs_give_no_result():
 def test_questions_survive_the_way_through_arguments():
     question = HostProbe("a.east.test", (("tcp", 443), ("tls", 443), ("health", 9933)))
     assert HostProbe.parse(question.argument) == question
-    with pytest.raises(ValueError, match="nothing to try"):
+    with pytest.raises(ValueError, match="is not a known test"):
         HostProbe.parse("a.east.test/udp:53")

@@ -37,7 +37,7 @@ def make_report(
 CASES = {
     "a node with peers": (NODE, {"answer": ETH.format(height="0x10", peers="0x3")}, "ok", "at block 16 with 3 peers"),
     "a node alone": (NODE, {"answer": ETH.format(height="0x0", peers="0x0")}, "failed", "has no peer"),
-    "a web page": (NODE, {"answer": "<html>"}, "failed", "is not responding as an Ethereum node"),
+    "a web page": (NODE, {"answer": "<html>"}, "failed", "did not return a valid Ethereum JSON-RPC response"),
     "silence": (NODE, {}, "failed", "does not respond"),
     "nobody": (NODE, {"word": "refused"}, "failed", "the connection is refused"),
     "a policy": (NODE, {"word": "timeout", "policies": ("deny",)}, "warning", "the connection timed out"),

@@ -115,8 +115,8 @@ async def test_orphans_are_let_go(client: Any) -> None:
     assert "ownerReferences" not in (await client.get(f"{MAPS}/child"))["metadata"]
 
 
-async def test_an_object_whose_owner_never_was_is_collected(client: Any) -> None:
-    client.cluster.lifecycle._grace = 0.01
+async def test_an_object_whose_owner_never_was_is_collected(client: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("bevel_tui.sandbox.apiserver.deletion._ABSENT_OWNER_SECONDS", 0.01)
     owner = await client.post(MAPS, config("owner"))
     await client.delete(f"{MAPS}/owner")
     await client.post(MAPS, config("child", owner))
