@@ -72,7 +72,7 @@ async def test_releases_of_argo_cd_stay_with_it(tmp_path: Path) -> None:
         assert "member-supplychain-1" in removed
         assert not removed.keys() & {"genesis", "validator-1", "validator-2", "validator-3", "validator-4"}
         (warning,) = warnings
-        assert "Argo CD applies 5 releases in east/supplychain-bes. bevel-tui does not remove such releases." in warning
+        assert "Argo CD manages 5 releases in east/supplychain-bes. bevel-tui does not remove such releases." in warning
         assert "argocd app delete supplychain-bes-genesis supplychain-bes-validator-1 " in warning
         gone = changed(before, await versions(somebody))
         assert not [name for name in gone if "validator" in name or "genesis" in name], gone

@@ -42,7 +42,7 @@ async def test_two_clusters_with_vault_get_routes_and_grow(tmp_path: Path, monke
             "east/supplychain-ns/notary-p2p",
             "west/manufacturer-ns/manufacturer-p2p",
         }
-        assert "Bevel's chart has no route" in missing[0].cause
+        assert "Bevel's chart does not route the p2p port" in missing[0].cause
         assert await operator.deploy() == {"notary-p2p": "install", "manufacturer-p2p": "install"}
         await _grow(operator, "west", "init", "node-broker-1", "node-broker-1-p2p")
 

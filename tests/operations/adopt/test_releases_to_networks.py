@@ -103,7 +103,7 @@ def test_namespace_ports_and_gateway_are_taken_from_the_cluster() -> None:
 
 
 @pytest.mark.parametrize(
-    ("gateways", "why"), [((), "no Service for ambassador was recognised"), (None, "Services cannot be read")]
+    ("gateways", "why"), [((), "no ambassador Service was found"), (None, "Services cannot be read")]
 )
 def test_a_gateway_that_is_not_found_is_told(gateways: Any, why: str) -> None:
     told = dict(behind(gateways).unknown)
@@ -216,8 +216,9 @@ def test_half_deployed_chain_says_how_many_validators_are_missing() -> None:
     genesis = {"config": {"chainId": 1, "qbft": {}}, "extraData": extra_data("qbft", ["ab" * 20] * 4)}
     maps = {"besu-genesis": {"genesis.json": json.dumps(genesis)}}
     unknown = dict(describe([found(replace(place, config_maps=maps))]).unknown)
-    assert re.findall(r"\d+", unknown["organizations[0].besu.validators"]) == ["2", "4", "3"], (
-        "installed, listed, needed"
+    assert unknown["organizations[0].besu.validators"] == (
+        "2 of the 4 validators in the genesis are installed; "
+        "unless the others were voted out, the chain needs 3 to create blocks"
     )
 
 

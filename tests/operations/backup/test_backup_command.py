@@ -91,7 +91,8 @@ async def test_a_lost_organization_comes_back_into_a_changed_network(running: Ru
 
         code, listed, told = await backup(running, tmp_path / "new")
         assert code == 1 and "carrier-bes" in told and "bevel-tui restore FILE" in told
-        assert "of supplychain" in listed and len(saved(tmp_path / "new")) == 1
+        assert "objects from supplychain" in listed
+        assert len(saved(tmp_path / "new")) == 1
 
         (tmp_path / "key").write_text(str(KEY))
         file = next(name for name, names in saved(tmp_path / "old").items() if MEMBER_KEYS.name in names)

@@ -94,9 +94,8 @@ async def test_restored_organization_joins_its_channel_and_chaincode_again(tmp_p
         last = events[-1]
         assert isinstance(last, RunFinished) and last.exit_code == 0, last
         for name in ("orderer1", "orderer2", "orderer3"):
-            assert f"is restarting {name} so that no leader expects the blocks that orderer-carrier-1 lost" in texts(
-                events
-            )
+            reason = "so that the Raft leader no longer expects the blocks that orderer-carrier-1 lost"
+            assert f"Restarting {name} {reason}" in texts(events)
         again = await deploy(wanted, kubeconfig)
         assert not [event for event in again if isinstance(event, ReleaseApplied)]
 
@@ -106,8 +105,8 @@ async def test_restored_organization_joins_its_channel_and_chaincode_again(tmp_p
         last = events[-1]
         assert isinstance(last, RunFinished) and last.exit_code == 0, last
         for job in ("channel-create-allchannel", "joinchannel-peer0-allchannel"):
-            assert f"Job carrier-net/{job} is running again" in texts(events)
-        assert "is running again" not in texts(await deploy(wanted, kubeconfig))
+            assert f"Rerunning Job carrier-net/{job} because the volume" in texts(events)
+        assert "Rerunning Job" not in texts(await deploy(wanted, kubeconfig))
 
         # most orderers return without the channel's blocks, which carrier's peer has
         await lose(wanted, 0, kubeconfig)
@@ -132,4 +131,4 @@ async def test_orderer_returns_with_an_older_copy_of_its_volume(tmp_path):
         await api.restore_volumes(backup, "bevel-west", tmp_path, [str(KEY).encode()], kubeconfig=kubeconfig)
         events = await deploy(wanted, kubeconfig)
     assert events[-1].exit_code == 0, texts(events)
-    assert "no leader expects the blocks that orderer-carrier-1 lost" in texts(events)
+    assert "the Raft leader no longer expects the blocks that orderer-carrier-1 lost" in texts(events)

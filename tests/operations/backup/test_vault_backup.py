@@ -34,10 +34,13 @@ KEYS = {"ca": {"cert": "PEM", "key": "PEM"}, "users/admin-msp": {"keystore": "PE
 class StandIn:
     """The part of the kv-v2 engine's HTTP API that is used."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, is_sealed: bool) -> None:
+        self.is_sealed = is_sealed
         self.secrets: dict[str, Any] = {}
 
     async def answer(self, request: web.Request) -> web.Response:
+        if self.is_sealed:
+            return web.json_response({"errors": ["Vault is sealed"]}, status=503)
         if request.headers.get("X-Vault-Token") != TOKEN:
             return web.json_response({"errors": ["permission denied"]}, status=403)
         kind, _, path = request.match_info["path"].partition("/")
@@ -53,9 +56,9 @@ class StandIn:
 
 
 @contextlib.asynccontextmanager
-async def stand_in(tls: ssl.SSLContext | None = None) -> AsyncIterator[str]:
+async def stand_in(tls: ssl.SSLContext | None = None, *, is_sealed: bool = False) -> AsyncIterator[str]:
     app = web.Application()
-    app.router.add_route("*", "/v1/secretsv2/{path:.*}", StandIn().answer)
+    app.router.add_route("*", "/v1/secretsv2/{path:.*}", StandIn(is_sealed=is_sealed).answer)
     runner = web.AppRunner(app)
     await runner.setup()
     await web.TCPSite(runner, "127.0.0.1", 0, ssl_context=tls).start()
@@ -126,11 +129,20 @@ async def test_a_refused_token_is_told_and_not_shown(address: str, monkeypatch: 
     wanted = with_vault(address)
     with pytest.raises(BevelError) as refused:
         await vault_secrets.read(wanted, wanted.organizations[0])
-    assert (
-        "403" in refused.value.message
-        and "vault.token" in str(refused.value.remedy)
-        and "wrong-token" not in str(refused.value)
-    )
+    assert refused.value.message.endswith(" rejected the token in the preset (HTTP 403).")
+    assert "vault.token" in str(refused.value.remedy)
+    assert "wrong-token" not in str(refused.value)
+
+
+async def test_sealed_vault_is_reported_as_unavailable(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("VAULT_TOKEN", TOKEN)
+    async with stand_in(is_sealed=True) as address:
+        wanted = with_vault(address)
+        with pytest.raises(BevelError) as refused:
+            await vault_secrets.read(wanted, wanted.organizations[0])
+    assert refused.value.code is Code.STEP_FAILED
+    assert refused.value.message.endswith(" is unavailable (HTTP 503).")
+    assert refused.value.remedy == "Run `vault status` to check whether Vault is sealed, then try again."
 
 
 async def test_another_address_or_none_can_be_named(address: str) -> None:

@@ -184,14 +184,14 @@ async def scale(client: KubeClient, name: str, replicas: int) -> None:
 async def test_stopped_orderer_is_saved_and_the_quorum_keeps_running(
     running: RunningSandbox, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(node_stops, "PATIENCE", 0.0)
+    monkeypatch.setattr(node_stops, "TIMEOUT_SECONDS", 0.0)
     stopped = ObjectRef("apps/v1", "StatefulSet", "fabric-orderernode-orderer2", SPACE)
     async with await KubeClient.connect(CONTEXT, str(running.kubeconfig)) as client:
         await scale(client, stopped.name, 0)
         try:
             backup, said = await save(running, tmp_path, "orderer2")
             assert [volume.name for volume in backup.volumes] == [f"datadir-{stopped.name}-0"]
-            assert said == ["orderer2: copying its volumes; it stays stopped"]
+            assert said == ["orderer2: copying volumes; the node stays stopped"]
             assert (await client.get(stopped))["spec"]["replicas"] == 0
             with pytest.raises(BevelError, match="needs a quorum of 2 of 3 orderers"):
                 await save(running, tmp_path / "second", "orderer1")
@@ -286,7 +286,7 @@ async def test_a_node_that_another_program_starts_is_not_copied(running: Running
         await client.patch(node, {"metadata": {"annotations": {TRACKING: "ledger:apps/StatefulSet:x"}}})
         healing = asyncio.create_task(heal())
         try:
-            with pytest.raises(BevelError, match="Another program started pod") as refused:
+            with pytest.raises(BevelError, match="Something else started pod") as refused:
                 await save(running, tmp_path / "backups", "supplychain-ca")
         finally:
             await ended(healing)
@@ -416,4 +416,4 @@ async def test_the_commands_keep_and_find_the_files(running: RunningSandbox, tmp
     assert code == 0 and len(files) == 2 and all(f"{file}: " in listed for file in files), told
     code, listed, told = await bevel_tui(running, "restore", str(files[0]), "--key", str(tmp_path / "key"))
     assert code == 0 and "0 of 1 volumes were created" in listed, told
-    assert "keeps its content, which differs from the backup" in told
+    assert "is left unchanged, so its data differs from the backup" in told

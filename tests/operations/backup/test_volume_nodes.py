@@ -87,7 +87,7 @@ def test_stopped_network_has_the_claims_and_copying_pods_of_the_running_one(plat
         ({**BOUND, "status": {"phase": "Lost"}}, "PersistentVolumeClaim default/state is not bound to a volume."),
         (
             {**BOUND, "metadata": {"labels": {UNFINISHED: "unfinished"}}},
-            "PersistentVolumeClaim default/state was not filled completely by an interrupted restore.",
+            "PersistentVolumeClaim default/state is incomplete because a restore was interrupted.",
         ),
     ],
 )

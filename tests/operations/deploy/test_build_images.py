@@ -119,7 +119,7 @@ def test_indexes_reach_the_package_also_from_a_record(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("files", "words"),
     [
-        ({}, "no such folder"),
+        ({}, "the folder does not exist"),
         ({"README.md": ""}, "go.mod"),
         ({**GO, "main.go": "package main\nfunc main() { shim.Start(x) }"}, "ChaincodeServer"),
         ({**GO, "main.go": "package assets\n"}, "main_directory"),

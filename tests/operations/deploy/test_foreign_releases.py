@@ -73,7 +73,7 @@ async def test_gateway_of_another_program_is_refused_before_any_change(world: An
 @pytest.mark.parametrize(
     ("marks", "program"),
     [
-        ({}, "another program"),
+        ({}, "another tool"),
         ({"annotations": {"argocd.argoproj.io/tracking-id": "edge:/Service:gateway-ns/gateway"}}, "Argo CD"),
         ({"labels": {"kustomize.toolkit.fluxcd.io/name": "edge"}}, "Flux"),
         (

@@ -183,8 +183,11 @@ async def assert_option_need_not_be_repeated(preset: Any, options: RunOptions) -
 
     document = preset.model_dump(mode="json", by_alias=True, exclude_none=True)
     document["organizations"][-1]["besu"]["members"] += 1
-    changes = await api.changes(parse(json.dumps(document)), options)
-    assert [change.step for change in changes if "replace the gateway's pods" in change.cause] == ["west/gateway"]
+    preview = await api.preview(parse(json.dumps(document)), options)
+    assert [change.step for change in preview.changes if change.step.endswith("/gateway")] == ["west/gateway"]
+    assert [str(effect) for effect in preview.effects if effect.code == "gateway-changes"] == [
+        "the gateway in cluster west is updated; open connections may drop"
+    ]
 
 
 @pytest.mark.parametrize(

@@ -48,7 +48,7 @@ def test_one_refusal_names_lost_organizations_and_destructive_changes() -> None:
         (lost(facts=Fact.IN_LEDGER), "remove beta from the preset, deploy, and add it again"),
         (lost(facts=Fact.IN_VAULT | Fact.IN_LEDGER), "still in Vault"),
         (lost("replace-key", name="member-1"), "--allow-destructive member-1"),
-        (lost("replace-key", name=GENESIS), "that node cannot start again"),
+        (lost("replace-key", name=GENESIS), "That node cannot restart"),
         (lost("replace-key", name=GENESIS, facts=Fact.LISTED), "Then give beta a different `name` in the preset"),
         (lost("replace-key", facts=Fact.IN_LEDGER), "remove beta from the preset, deploy, and add it again"),
     ],

@@ -62,8 +62,8 @@ async def test_a_stop_waits_for_another_members_voter(document, own_id, foreign_
         assert [report async for report in stops.wait_for_turn(node)] == []
 
         await scale(clusters["west"], foreign_ref, 0)
-        with monkeypatch.context() as impatient, pytest.raises(BevelError, match="of carrier is down"):
-            impatient.setattr(node_stops, "PATIENCE", 0.0)
+        with monkeypatch.context() as impatient, pytest.raises(BevelError, match=r"carrier/\S+ is down"):
+            impatient.setattr(node_stops, "TIMEOUT_SECONDS", 0.0)
             await anext(stops.wait_for_turn(node))
 
         reports = stops.wait_for_turn(node)
@@ -89,7 +89,7 @@ async def test_a_broken_leaving_peer_holds_back_no_other_peer(tmp_path, monkeypa
         )
         await close_connections(clusters.values())
 
-        monkeypatch.setattr(node_stops, "PATIENCE", 0.0)
+        monkeypatch.setattr(node_stops, "TIMEOUT_SECONDS", 0.0)
         events = [event async for event in api.deploy(after, replace(options, allow_destructive=("peer1",)))]
     assert events[-1].exit_code == 0, events[-1]
     assert "east/supplychain-net/peer0" in [e.step for e in events if e.type == "step-finished" and e.outcome == "ok"]
@@ -109,7 +109,7 @@ async def test_a_members_broken_validator_changes_before_the_founders(tmp_path, 
         )
         await close_connections(clusters.values())
 
-        monkeypatch.setattr(node_stops, "PATIENCE", 20.0)
+        monkeypatch.setattr(node_stops, "TIMEOUT_SECONDS", 20.0)
         events = [event async for event in api.deploy(after, options)]
     assert events[-1].exit_code == 0
     finished = [e.step for e in events if e.type == "step-finished" and e.outcome == "ok"]

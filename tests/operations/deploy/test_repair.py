@@ -226,7 +226,7 @@ async def test_missing_release_record_is_repaired_in_the_same_run(world: Any) ->
     told = [e for e in events if e.type == "release-applied" and e.release == "validator-1"]
     assert [e.action for e in told] == ["repair"]
     (notice,) = [e.text for e in events if e.type == "notice" and "could not record it" in e.text]
-    assert "alpha/validator-1 is repaired" in notice
+    assert notice.startswith("Repairing release alpha/validator-1: ")
     quiet = len(world.writes())
     assert (await world.run())[-1].exit_code == 0
     assert len(world.writes()) == quiet

@@ -20,11 +20,13 @@ from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.read_answers import start_observation
 from bevel_tui.clusters.state import inventory
 from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.operations.deploy.plan_diff import preview_deployment
 from bevel_tui.plan.decide.lost_keys import is_deployed
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import EVENTS
 from bevel_tui.records.labels import DIGEST
 from bevel_tui.records.steps import Expected, ObjectRef, ReleaseStep
+from bevel_tui.views.effects import list_effect_lines
 from bevel_tui.views.run_parts import refused
 from tests.faults.catalogue import fault
 
@@ -195,12 +197,18 @@ async def test_after_the_cause_is_mended_the_same_command_finishes(world: Any) -
     assert world.helm.verbs()[done] == ("upgrade", "east/alpha/genesis")
     assert ("delete", "Job", "genesis-init") in world.clusters["east"].writes
     notices = [n.text for n in of(events, "notice")]
-    assert any("repaired" in text for text in notices)
+    assert any(text.startswith("Repairing release alpha/genesis: ") for text in notices)
 
 
 async def test_next_run_replaces_a_pod_that_only_waits(world: Any) -> None:
+    """The preview warns about the node beforehand, although its release is unchanged."""
     east = world.clusters["east"]
+    world.plan = world.plan.changed("east/alpha/validator-1", organization="alpha")
     await world.run()
+    healthy = await preview_deployment(world.network, world.plan, parts=world.parts)
+    assert healthy.unready_nodes == ()
+    assert list_effect_lines(healthy) == ["• nothing would change"]
+
     node = next(key for key in east.objects if key[1] == "StatefulSet")
     east.status(*node[1:], readyReplicas=0)
     waits = {"waiting": {"reason": "ImagePullBackOff", "message": "Back-off pulling image"}}
@@ -210,6 +218,14 @@ async def test_next_run_replaces_a_pod_that_only_waits(world: Any) -> None:
         containers = [{"name": str(number), "state": state} for number, state in enumerate(states)]
         status = {"phase": "Pending", "containerStatuses": containers}
         east.put({"apiVersion": "v1", "kind": "Pod", "metadata": meta, "status": status})
+    failing = await preview_deployment(world.network, world.plan, parts=world.parts)
+    assert failing.changes == ()
+    assert failing.unready_nodes == ("alpha/validator-1",)
+    assert list_effect_lines(failing) == [
+        "! alpha/validator-1 is not ready; deploy restarts failing pods and waits for them",
+        "• nothing would change",
+    ]
+
     run = asyncio.create_task(world.run())
     await asyncio.sleep(60)
     assert ("delete", "Pod", "waits") in east.writes
@@ -265,7 +281,7 @@ async def test_upgrade_replaces_a_job_whose_template_changes(world: Any) -> None
     events = await world.run()
     assert events[-1].exit_code == 0, events[-1].error
     assert ("delete", "Job", "genesis-init") in world.clusters["east"].writes
-    assert any("creates Job" in n.text for n in of(events, "notice"))
+    assert any(n.text.startswith("Recreating Job alpha/genesis-init because ") for n in of(events, "notice"))
 
 
 async def test_unset_secrets_are_told_at_once_before_anything_happens(world: Any, monkeypatch: Any) -> None:

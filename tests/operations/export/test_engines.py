@@ -39,12 +39,16 @@ SCHEMAS = {
 BUILT_IN = {"Namespace"}
 
 
-def secretive(name: str) -> Network:
+def secretive(name: str, password_file: str = "/run/pw") -> Network:
     """A preset with everything in it that needs a secret, as far as its platform has it."""
     network = load(name)
     document = network.model_dump(mode="json", by_alias=True, exclude_defaults=True)
     document["vault"] = {"address": "https://vault.example.com:8200", "token": {"env": "MY_TOKEN"}}
-    document["registry"] = {"server": "r.example.com", "username": {"env": "MY_USER"}, "password": {"file": "/run/pw"}}
+    document["registry"] = {
+        "server": "r.example.com",
+        "username": {"env": "MY_USER"},
+        "password": {"file": password_file},
+    }
     if network.platform.type in ("besu", "quorum"):
         document["platform"]["account_password"] = {"env": "MY_PASSWORD"}
     if network.platform.type.startswith("corda"):
@@ -166,11 +170,11 @@ def test_order(name: str) -> None:
 
 
 class ReadmeFollower:
-    """Who follows README.md to the letter: what stands under "Held back", and no sooner."""
+    """Who follows README.md to the letter: what stands under "Releases on hold", and no sooner."""
 
     def __init__(self, readme: str) -> None:
         self.held: dict[str, list[str]] = {}
-        for line in readme.partition("\n## Held back\n")[2].splitlines():
+        for line in readme.partition("\n## Releases on hold\n")[2].splitlines():
             if row := re.fullmatch(r"1\. \*\*(.+)\*\*, when (.+)", line):
                 self.held[row[1]] = row[2].split(", ")
 
@@ -179,7 +183,7 @@ class ReadmeFollower:
         return all(
             reason.removesuffix(" is ready") in ready
             or reason.startswith("Secret `")
-            or reason.partition("` was run")[0].lstrip("`") in scripts
+            or reason.partition("` has been run")[0].lstrip("`") in scripts
             for reason in self.held[release]
         )
 
@@ -336,6 +340,35 @@ def test_the_proposed_command_makes_the_secret_that_flux_reads() -> None:
     assert STRANGE in json.dumps(json.loads(text), ensure_ascii=False).replace('\\"', '"').replace("\\\\", "\\")
 
 
+@pytest.mark.skipif(shutil.which("jq") is None, reason="the proposed commands need jq")
+def test_registry_password_reaches_jq_only_through_its_environment(tmp_path: Path) -> None:
+    """Every user of a machine can read the arguments of a process."""
+    password = f"canary {STRANGE}"
+    password_file = tmp_path / "password"
+    password_file.write_text(password)
+    network = secretive("besu-one-cluster", password_file=str(password_file))
+    commands = prerequisites.list_commands(ExportPlan(network, build(network)))
+    command = next(line for line in commands if ".dockerconfigjson" in line)
+    jq_command, _, kubectl_command = command.partition(" | kubectl ")
+    recording_jq = 'jq() { printf "%s\\n" "$@" > arguments; env > environment; command jq "$@"; }'
+
+    result = subprocess.run(
+        ["bash", "-c", f"{recording_jq}; {jq_command}"],
+        cwd=tmp_path,
+        env={"PATH": os.environ["PATH"], "MY_USER": "ann"},
+        capture_output=True,
+        check=True,
+    )
+
+    assert "canary" not in (tmp_path / "arguments").read_text()
+    assert f"word={password}" in (tmp_path / "environment").read_text().splitlines()
+    assert kubectl_command.endswith(" --from-file=.dockerconfigjson=/dev/stdin")
+    assert "$" not in kubectl_command
+    auth = base64.b64encode(f"ann:{password}".encode()).decode()
+    login = {"username": "ann", "password": password, "auth": auth}
+    assert json.loads(result.stdout) == {"auths": {"r.example.com": login}}
+
+
 def test_external_secrets_carry_what_they_can() -> None:
     """Corda Enterprise hands Secrets to Secrets: one side pushes, the other pulls, and nothing is left to a person."""
     network = load("corda-enterprise-two-clusters")
@@ -362,7 +395,10 @@ def test_gateways_and_their_records_come_before_the_rest() -> None:
     }.items():
         files = render_texts(network, plan, ExportTarget(engine))
         readme = files["README.md"]
-        places = [readme.index(words) for words in (first, "bevel-tui dns --preset", "## The rest", "bevel-tui check")]
+        places = [
+            readme.index(words)
+            for words in (first, "bevel-tui dns --preset", "## Remaining releases", "bevel-tui check")
+        ]
         assert places == sorted(places)
         named = re.findall(r" -f (\S+\.yaml)", readme)
         assert set(named) <= set(files)

@@ -61,7 +61,7 @@ async def test_network_with_a_token_serves_screens_and_client(tmp_path):
             await wait_for_text(pilot, "assets ReadAsset <string id>")
             pilot.app.focused.value = "assets CreateAsset a1 'dark blue' 5"
             await pilot.press("enter")
-            await wait_for_text(pilot, "Sent in east", "✓ west 1/1")
+            await wait_for_text(pilot, "Sent via east", "✓ west 1/1")
             assert "bevel-tui contract invoke assets CreateAsset a1 'dark blue' 5" in picture(pilot.app)
             await wait_for_text(pilot, "assets: CreateAsset")
 

@@ -38,4 +38,5 @@ async def test_four_validators_on_three_nodes_risk_the_ledger(tmp_path):
                 await client.patch(stateful_set, {"spec": {"replicas": 0}})
             while not evaluate(1).objection:
                 await asyncio.sleep(0.2)
-            assert "validator-4 of one is down" in evaluate(1).objection and evaluate(4) == Restart()
+            assert "one/validator-4 is down" in evaluate(1).objection
+            assert evaluate(4) == Restart()

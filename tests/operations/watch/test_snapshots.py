@@ -96,7 +96,7 @@ async def test_a_cluster_that_swallows_connections_is_called_unreachable(
         await asyncio.Event().wait()
         raise AssertionError
 
-    monkeypatch.setattr(cluster_feed, "_PATIENCE", 0.2)
+    monkeypatch.setattr(cluster_feed, "_CONNECT_TIMEOUT_SECONDS", 0.2)
     path = tmp_path / "kubeconfig"
     cluster = {"name": "far", "cluster": {"server": "https://192.0.2.1:6443"}}
     context = {"name": "far", "context": {"cluster": "far", "user": "u"}}

@@ -285,7 +285,7 @@ async def test_presets_that_differ_are_told(world: Any) -> None:
 
 async def test_who_needs_nothing_is_told_so(world: Any) -> None:
     west(world)
-    with pytest.raises(BevelError, match="alpha needs nothing from you"):
+    with pytest.raises(BevelError, match="alpha needs no material from you"):
         await make_bundle(world.network, world.plan, ["alpha"], parts=world.parts)
     with pytest.raises(BevelError, match="You deploy beta yourself"):
         await make_bundle(world.network, world.plan, ["beta"], parts=world.parts)
