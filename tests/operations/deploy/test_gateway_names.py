@@ -95,7 +95,7 @@ def test_names_are_checked_for_the_longest_address() -> None:
     ("addresses", "words"),
     [
         (["127.0.0.1"], "only from this machine"),
-        (["lb-1.elb.amazonaws.com"], "only a host name"),
+        (["lb-1.elb.amazonaws.com"], "only a hostname"),
         (["2001:db8::1"], "no IPv4 address"),
     ],
 )
