@@ -96,7 +96,7 @@ def test_one_member_of_a_json_value_goes_as_json() -> None:
     keys = source("Secret", value=b64(json.dumps({"did": "V4SGRU86Z58d6TV7PBUe6f", "other": 1})))
     assert extract(handoff("Secret", key="value", member="did"), keys).content == b'"V4SGRU86Z58d6TV7PBUe6f"'
     for value in ('{"other": 1}', "[]", "no JSON"):
-        with pytest.raises(BevelError, match="has no member did"):
+        with pytest.raises(BevelError, match="has no field did"):
             extract(handoff("Secret", key="value", member="did"), source("Secret", value=b64(value)))
     with pytest.raises(BevelError, match="looks like"):
         nested = source("Secret", value=b64(json.dumps({"did": b64(PEM)})))

@@ -129,8 +129,8 @@ async def test_what_real_controllers_refuse_is_told(
     start_planes: Callable[..., list[Plane]], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     if not RECORD:  # whoever records waits as long as these are legal
-        monkeypatch.setattr(ground, "_WEBHOOK", 0.0)
-        monkeypatch.setattr(ground, "_TERMINATING", 0.0)
+        monkeypatch.setattr(ground, "_WEBHOOK_GRACE_SECONDS", 0.0)
+        monkeypatch.setattr(ground, "_TERMINATING_GRACE_SECONDS", 0.0)
     (plane,) = start_planes("diagnosed")
     kubeconfig = str(write_kubeconfig(tmp_path / "kubeconfig", [plane]))
     async with await KubeClient.connect("diagnosed", kubeconfig) as client:

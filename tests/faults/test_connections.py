@@ -93,7 +93,7 @@ async def test_a_line_that_hangs_from_the_start(scene: Scene, tmp_path: Path, mo
         code, reasons = ended(await scene.deploy())
         assert code == 3
         assert "bevel-west" in reasons
-        assert "no response in time" in reasons
+        assert "the server did not respond in time" in reasons
         assert scene.writes("east") == before
 
 

@@ -28,4 +28,4 @@ async def test_peers_connect_though_records_come_late(scene: Scene) -> None:
     assert ended(events)[0] == 0, ended(events)
     ledger = scene.ledger
     assert {len(ledger.peers(node)) for node in ledger.nodes()} == {5}
-    assert not [e for e in events if e.type == "notice" and "could not check" in e.text]
+    assert not [e for e in events if e.type == "notice" and "could not check" in e.text.lower()]

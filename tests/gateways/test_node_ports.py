@@ -153,7 +153,7 @@ def test_network_that_installed_a_shared_gateway_decides():
     balancer, node_ports = make_network("haproxy"), make_network("haproxy", NODE_PORTS)
     assert compare(node_ports, node_ports, "other") == []
     assert compare(node_ports, balancer, "n") == ["gateway-settings-differ"]
-    with pytest.raises(BevelError, match="follows network other"):
+    with pytest.raises(BevelError, match="is managed by network other"):
         compare(node_ports, balancer, "other")
     with pytest.raises(BevelError, match="ledger of network other contains the address"):
         compare(node_ports, make_network("haproxy", {"domain": "192-0-2-1.sslip.io"}), "n")
@@ -201,7 +201,7 @@ def test_remedies_name_the_forwarding_and_the_field():
 
     closed = make_remedies(NODE_PORTS, ADDRESS).probe("timeout", endpoint("peer.east.example.com", 443))
     assert closed.startswith(
-        f"Check that {ADDRESS} forwards port 443 to port 30443 of the nodes that run a gateway pod"
+        f"Check that {ADDRESS} forwards port 443 to port 30443 on the nodes that run a gateway pod"
     )
     assert "clusters[].gateway_address" in make_remedies({}, "192.168.1.240").replace("a.east.example.com", [ADDRESS])
     assert make_remedies({}, "192.0.2.1").replace("a.east.example.com", [ADDRESS]).startswith("Replace the record")

@@ -80,7 +80,7 @@ def test_advised_listeners_leave_the_owners_sites_alone(hostname):
     sites = {**SITES, **({"hostname": hostname} if hostname else {})}
     shop = make_route("HTTPRoute", ["shop.east.example.test"])
     (problem,) = evaluate("fabric", make_gateway(WEB, sites), shop)
-    assert "Gateway of its own" in problem.remedy
+    assert "Consider a dedicated Gateway for this network." in problem.remedy
     assert {(change["op"], change["path"]) for change in read_patch(problem)} == {("add", "/spec/listeners/-")}
     completed = make_gateway(WEB, sites, *(change["value"] for change in read_patch(problem)))
     assert evaluate("fabric", completed, shop) == []

@@ -27,7 +27,7 @@ def test_only_nodes_with_too_many_pods_are_fatal():
 
 def test_a_loss_names_its_host_and_what_stops():
     (ledger,) = [service for service in list_services(network(besu(1))) if service.kind == "consensus"]
-    assert str(FatalLoss(Host("east", "a"), (ledger,))) == "the loss of node a in cluster east stops the ledger"
+    assert str(FatalLoss(Host("east", "a"), (ledger,))) == "losing node a in cluster east would stop the ledger"
 
 
 def test_down_voters_count_as_lost_and_unseen_ones_not():
@@ -41,7 +41,7 @@ def describe(document):
 
 
 def test_a_plan_names_single_nodes_and_needed_hosts():
-    assert describe(besu(1)) == ["the loss of validator-1 of supplychain stops the ledger"]
-    assert describe(besu(4)) == ["with fewer than 4 Kubernetes nodes in cluster east, the loss of one stops the ledger"]
-    assert describe(fabric(2, 1))[0] == "the loss of peer0 of b stops chaincode assets on channel allchannel"
-    assert "cc-assets of a or cc-assets of b" in describe(change(fabric(2, 2), ("pods.size", "small")))[0]
+    assert describe(besu(1)) == ["losing supplychain/validator-1 would stop the ledger"]
+    assert describe(besu(4)) == ["with fewer than 4 Kubernetes nodes in cluster east, losing one would stop the ledger"]
+    assert describe(fabric(2, 1))[0] == "losing b/peer0 would stop chaincode assets on channel allchannel"
+    assert "a/cc-assets or b/cc-assets" in describe(change(fabric(2, 2), ("pods.size", "small")))[0]

@@ -128,9 +128,9 @@ def test_documents_that_are_no_mapping(text: str) -> None:
     ("path", "value", "expected"),
     [
         ("platfrom", 1, ": unknown key `platfrom`; did you mean `platform`?"),
-        ("clusters.0.colour", 1, "unknown key `colour`; known here: context, dns, domain"),
+        ("clusters.0.colour", 1, "unknown key `colour`; choose from: context, dns, domain"),
         ("organizations.0.validators", 4, "unknown key `validators` here; it belongs under `besu:`"),
-        ("platform.channels", [], "`channels` is a setting of fabric, not of besu"),
+        ("platform.channels", [], "`channels` is a setting for fabric, not for besu"),
         ("clusters.0.existingGateway", {}, "did you mean `existing_gateway`?"),
         ("name", 5, 'name (line 3): must be a string, not the number 5; put it in quotes: "5"'),
         (
@@ -159,7 +159,7 @@ def test_documents_that_are_no_mapping(text: str) -> None:
         ("gateway", ..., "`gateway` is missing: The gateway in each cluster"),
         ("gateway.p2p_ports", "15010", "must be a range of ports such as 15010-15050"),
         ("clusters", [], "must have at least 1 entry"),
-        ("clusters", {"a": 1}, "must be a list (lines beginning with `- `), not a mapping"),
+        ("clusters", {"a": 1}, "must be a list (lines starting with `- `), not a mapping"),
         ("clusters.0", "east", "clusters[0] (line 9): must be a mapping"),
         ("clusters.0.domain", "*.east", "must be a DNS name with at least two lower-case labels"),
         ("clusters.0.storage", None, "is empty"),
@@ -169,7 +169,7 @@ def test_documents_that_are_no_mapping(text: str) -> None:
         ("probe", {"timeout": "5s"}, "must be a number, not a string"),
         ("probe", {"timeout": float("nan")}, "must be"),
         ("charts", {"ledger": {}}, "exactly one of path, repository and oci must be specified"),
-        ("charts", {"ledger": {"oci": "https://x"}}, "must be a URL that begins with oci://"),
+        ("charts", {"ledger": {"oci": "https://x"}}, "must be a URL that starts with oci://"),
         ("placement", {"node_selector": {"disk": 1}}, "placement.node_selector.disk"),
     ],
 )

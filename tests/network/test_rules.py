@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from pathlib import Path
 from typing import Any
 
@@ -741,10 +740,8 @@ def test_substring_trap_says_who_loses_whom() -> None:
     two = network(change(BESU, ("organizations.2", organization("carrier-1", "west", besu={}))))
     (problem,) = problems(two)
     assert (problem.code, problem.path) == ("substring-trap", ("organizations", 1, "name"))
-    assert re.findall(r"(member-\S+) of ([\w-]+)", problem.message) == [
-        ("member-carrier-1", "carrier"),
-        ("member-carrier-1-1", "carrier-1"),
-    ]
+    assert problem.message.startswith("the name of carrier/member-carrier-1 appears ")
+    assert problem.message.endswith("so they would also remove carrier-1/member-carrier-1-1; choose another name")
 
 
 def test_default_nodes_are_judged_where_the_preset_says_nothing() -> None:

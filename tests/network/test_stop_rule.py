@@ -70,7 +70,7 @@ def test_the_objection_names_the_quorum_and_missing_nodes():
     nodes = list_ledger_nodes(network(BESU))
     states = {**dict.fromkeys(nodes, "working"), nodes[3]: "down"}
     assert str(find_quorum_shortfall(list_services(network(BESU)), nodes[0], states)) == (
-        "the ledger needs a quorum of 3 of 4 validators, and validator-4 of supplychain is down"
+        "the ledger needs a quorum of 3 of 4 validators, and supplychain/validator-4 is down"
     )
 
 
@@ -81,14 +81,14 @@ def test_one_of_two_orderers_stops_unless_the_other_is_down():
 
 
 def test_peers_stop_as_the_endorsement_policy_permits():
-    assert evaluate(fabric(2, 2), "peer0 of a", down=["peer0 of b"]) is None
-    assert evaluate(fabric(2, 2), "peer0 of a", down=["peer1 of a"]) == "endorsement"
-    assert evaluate(fabric(2, 1), "peer0 of a", unknown=["peer0 of b"]) is None
-    assert evaluate(fabric(1, 1, 1), "peer0 of a") is None
-    assert evaluate(fabric(1, 1, 1), "peer0 of a", down=["cc-assets of c"]) == "endorsement"
+    assert evaluate(fabric(2, 2), "a/peer0", down=["b/peer0"]) is None
+    assert evaluate(fabric(2, 2), "a/peer0", down=["a/peer1"]) == "endorsement"
+    assert evaluate(fabric(2, 1), "a/peer0", unknown=["b/peer0"]) is None
+    assert evaluate(fabric(1, 1, 1), "a/peer0") is None
+    assert evaluate(fabric(1, 1, 1), "a/peer0", down=["c/cc-assets"]) == "endorsement"
     anyone = "OR('aMSP.peer','bMSP.peer','cMSP.peer')"
-    assert evaluate(fabric(1, 1, 1, policy=anyone), "peer0 of a", down=["peer0 of c"]) is None
-    assert evaluate(fabric(2, 1, 1, policy=anyone), "peer0 of a", down=["peer1 of a"]) == "access"
+    assert evaluate(fabric(1, 1, 1, policy=anyone), "a/peer0", down=["c/peer0"]) is None
+    assert evaluate(fabric(2, 1, 1, policy=anyone), "a/peer0", down=["a/peer1"]) == "access"
 
 
 @pytest.mark.parametrize(
@@ -97,10 +97,10 @@ def test_peers_stop_as_the_endorsement_policy_permits():
         (BESU, "validator-1", []),
         (besu(1), "validator-1", ["the ledger"]),
         (fabric(2, orderers=2), "orderer2", ["channel allchannel"]),
-        (fabric(2, 1), "peer0 of a", []),
-        (fabric(2, 1), "peer0 of b", ["chaincode assets on channel allchannel"]),
-        (fabric(1, 1, 1), "peer0 of b", []),
-        (fabric(1, 1), "cc-assets of b", []),
+        (fabric(2, 1), "a/peer0", []),
+        (fabric(2, 1), "b/peer0", ["chaincode assets on channel allchannel"]),
+        (fabric(1, 1, 1), "b/peer0", []),
+        (fabric(1, 1), "b/cc-assets", []),
         (CORDA, "notary-supplychain-1", ["notarization by notary-supplychain-1"]),
         (ENTERPRISE, "notary-supplychain-1", ["notarization by notary-supplychain-1"]),
     ],
@@ -117,9 +117,9 @@ def list_lanes(document):
 
 
 def test_nodes_that_weaken_one_quorum_share_a_lane():
-    orderers = ["orderer1 of a", "orderer2 of a", "orderer3 of a"]
-    assert list_lanes(fabric(2, 2)) == [orderers, ["peer0 of a", "peer1 of a"], ["peer0 of b", "peer1 of b"]]
-    assert list_lanes(fabric(2, 1, 1)) == [orderers, ["peer0 of a", "peer1 of a"], ["peer0 of b", "peer0 of c"]]
+    orderers = ["a/orderer1", "a/orderer2", "a/orderer3"]
+    assert list_lanes(fabric(2, 2)) == [orderers, ["a/peer0", "a/peer1"], ["b/peer0", "b/peer1"]]
+    assert list_lanes(fabric(2, 1, 1)) == [orderers, ["a/peer0", "a/peer1"], ["b/peer0", "c/peer0"]]
 
 
 def test_down_nodes_are_first_and_leaders_last():

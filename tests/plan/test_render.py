@@ -150,7 +150,7 @@ def test_text_shows_what_a_reviewer_asks_for(besu: Plan) -> None:
         "Organization store (by store's owner)",
         "validator-1  (besu-node 1.1.0 in supplychain-bes)",
         "after: genesis, supplychain-bes/secret/bevel-account-password,",
-        "handed in: files/bootnodes.json, files/genesis.json",
+        "receives: files/bootnodes.json, files/genesis.json",
         "address of Service default/edge-stack",
         "ports: 80, 443, 15011-15015",
         "external-dns creates the",
@@ -174,7 +174,7 @@ def test_text_says_the_notes() -> None:
 def test_dns_modes_are_told_apart(fabric: Plan) -> None:
     shown = " ".join(text(fabric).split())
     assert "*.east.example.com -> this gateway: bevel-tui sends the records to your DNS server" in shown
-    assert "*.west.example.com -> this gateway: not waited for" in shown
+    assert "*.west.example.com -> this gateway: the run does not wait for the records" in shown
 
 
 # ---------------------------------------------------------------- Mermaid

@@ -16,8 +16,9 @@ from bevel_tui.plan.decide.effects.step_effects import list_step_effects
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from tests.laws.world import World
 
-IN_TURN, TOGETHER = "restart in turn", "may restart at the same time"
-BY_ORGANIZATION = "restart in turn within each organization"
+IN_TURN = "restart one at a time"
+TOGETHER = "may restart at the same time"
+BY_ORGANIZATION = "restart one at a time per organization"
 
 
 def make_network(ledger, *organizations, **fields):

@@ -277,12 +277,13 @@ def test_another_platforms_network_is_refused() -> None:
         releases(besu())
 
 
+MISSED_BLOCKS = "prevents its peer from fetching blocks that it missed"
 #: digests (chart "chart") of releases as version 0.1.0 planned them for tests/plan/cases/fabric-two-clusters-haproxy.yaml
 FORMER = {
     "east/supplychain-net/orderer1": ("2353ee824e5b78bcdbb60e47cd16ee437b6a8302", "without a port"),
     "east/supplychain-net/orderer2": ("315c704f938e108108c2c1365c0f7ed851bf54e0", ""),
-    "east/supplychain-net/peer0": ("49906d0b3182083eeaf051a9f571c948577a763f", "download blocks that it missed"),
-    "west/carrier-net/peer0": ("4f269d258885566abdf756dfc754a3a1ab2dfed8", "download blocks that it missed"),
+    "east/supplychain-net/peer0": ("49906d0b3182083eeaf051a9f571c948577a763f", MISSED_BLOCKS),
+    "west/carrier-net/peer0": ("4f269d258885566abdf756dfc754a3a1ab2dfed8", MISSED_BLOCKS),
 }
 
 

@@ -89,8 +89,8 @@ def test_blocks_tell_who_did_what(run: Any) -> None:
     assert move.details["arguments"] == ("bike", "car", "1")
     assert move.details["keys written"] == ("assets/bike", "assets/car")
     assert move.details["endorsed by"] == (
-        "peer0.supplychain-net of supplychain",
-        "peer0.carrier-net of carrier",
+        "peer0.supplychain-net (supplychain)",
+        "peer0.carrier-net (carrier)",
     )
     assert (move.valid, conflict.valid, conflict.status) == (True, False, "MVCC_READ_CONFLICT")
     (change,) = update.transactions

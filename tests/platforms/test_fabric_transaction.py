@@ -80,8 +80,9 @@ def invoked(calls: list[str]) -> str:
 def test_a_chaincode_of_the_contract_api_tells_its_metadata(tmp_path: Path) -> None:
     found, calls = send(tmp_path)
     assert found.status == "ok"
-    assert re.findall("east|supplychain|carrier", found.summary) == ["east", "supplychain", "carrier", "east"]
-    assert found.summary.endswith("(block 394)")
+    assert re.sub(r"after [\d.]+ s", "after N s", found.summary) == (
+        "a transaction sent in east and endorsed by supplychain and carrier was read in east after N s (block 394)"
+    )
     assert "called: assettransfer:org.hyperledger.fabric:GetMetadata" in found.evidence
     assert invoked(calls).count("--peerAddresses") == 2
 

@@ -256,7 +256,7 @@ def test_an_installed_node_is_upgraded_only_with_a_reason() -> None:
     forms = [("ethereum-stop-signal" in form.patches, form.correction) for form in plain.earlier]
     assert forms == [(True, ""), (False, "")]
     assert large.earlier[-1].values["node"]["quorum"]["networkId"] == 1_200_000
-    assert "exponent" in large.earlier[-1].correction
+    assert "a large number is passed in scientific notation" in large.earlier[-1].correction
     assert "quorum-tessera-tables" not in tessera.earlier[-1].patches
     assert "private transactions" in tessera.earlier[-1].correction
 

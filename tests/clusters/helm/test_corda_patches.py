@@ -77,9 +77,17 @@ def test_pods_without_an_account_are_placed_too() -> None:
     [
         (chart_parts.CERTIFICATE_DAYS, {CERTS: COMMAND.format("a")}, "1 times in its templates, not 3"),
         (chart_parts.CERTIFICATE_DAYS, {}, "0 times"),
-        (chart_parts.HOOK_PULL_SECRET, {"templates/hooks-pre-install.yaml": POD}, "no hook without a pull secret"),
-        (chart_parts.ADVERTISED_PORT, {"files/node.conf": CONF.replace("443", "10002")}, "0 advertised addresses"),
-        (chart_parts.ADVERTISED_PORT, {"files/node.conf": CONF + CONF}, "2 advertised addresses"),
+        (
+            chart_parts.HOOK_PULL_SECRET,
+            {"templates/hooks-pre-install.yaml": POD},
+            "no hook that is missing a pull secret",
+        ),
+        (
+            chart_parts.ADVERTISED_PORT,
+            {"files/node.conf": CONF.replace("443", "10002")},
+            "one advertised address .*, found 0",
+        ),
+        (chart_parts.ADVERTISED_PORT, {"files/node.conf": CONF + CONF}, "one advertised address .*, found 2"),
     ],
 )
 def test_another_chart_is_refused(name: str, files: dict[str, str], words: str) -> None:

@@ -45,7 +45,7 @@ REFUSED = {
     "truth value as number": (text(f"{SERVER}, insecure-skip-tls-verify: 0"), "is not a boolean"),
     "token as number": (text(user="token: 123"), "token of users entry 'u' is not a string"),
     "name twice": (text().replace("users: [", "users: [{name: u, user: {}}, "), "two entries named 'u' in users"),
-    "another kind": (text(head="apiVersion: v1\nkind: Pod\n"), "contains the kind Pod [(]v1[)]"),
+    "another kind": (text(head="apiVersion: v1\nkind: Pod\n"), "its kind is Pod [(]v1[)]"),
     "tab": (text().replace("clusters:", "\tclusters:"), "line 3, column 1.*indented with a tab"),
     "password and token": (text(user="token: t, username: a, password: b"), "only one is allowed"),
     "old exec version": (text(user=EXEC.replace("/v1,", "/v1alpha1,") + "}"), "v1alpha1, which kubectl and Helm"),

@@ -179,7 +179,7 @@ async def test_later_starts_tell_of_lost_memory_and_pruned_containers(machine: M
     assert reports[0].startswith("warning:") and "west" in reports[0] and "east" not in reports[0]
     with machine.edit() as state:
         state["info"]["docker"]["MemTotal"] = 2 << 30
-    with pytest.raises(BevelError, match="no room"):
+    with pytest.raises(BevelError, match="insufficient resources for the local clusters"):
         await start()
 
 

@@ -25,7 +25,8 @@ def test_every_platform_and_gateway_is_told_of() -> None:
 
 
 def test_only_versions_in_the_manuals_trials_count_as_tried():
-    trials = (Path(__file__).parents[3] / "docs" / "limits.md").read_text().partition("## Not tried")[0]
+    limits = (Path(__file__).parents[3] / "docs" / "limits.md").read_text()
+    trials = limits[: limits.index("## Not tried")]
     for name, record in PLATFORMS.items():
         assert (name in TESTED_VERSIONS) == record.tried_on.startswith("real")
         assert all(version in trials for version in TESTED_VERSIONS.get(name, ()))

@@ -30,7 +30,7 @@ STEP = ReleaseStep(
     expects=(Expected(NODE),),
 )  # fmt: skip
 RESTARTS = "• the pods of StatefulSet org/node in east restart"
-LOSES_PEERS = "! a manual change of StatefulSet org/node in east is lost: containers[node].env[PEERS] was set to 40"
+LOSES_PEERS = "! a manual change to StatefulSet org/node in east is lost: containers[node].env[PEERS] was set to 40"
 
 
 def stateful_set(size="1Gi", annotations=None, **variables):
