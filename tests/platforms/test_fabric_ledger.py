@@ -181,9 +181,9 @@ def test_one_pod_reads_all_channels_of_an_organization() -> None:
     (group,) = group_channels(VIEW, ["east", "west"])
     assert [organization.name for organization in group.readers] == ["supplychain", "carrier"]
     assert [group_channels(VIEW, ["west"])[0].readers[0].name] == ["carrier"]
-    with pytest.raises(PodUnavailable, match="no organization in the channels"):
+    with pytest.raises(PodUnavailable, match="no member of the channels has an administrator"):
         group_channels(VIEW, [])
-    with pytest.raises(PodUnavailable, match="channel other"):
+    with pytest.raises(PodUnavailable, match="no member of channel other has an administrator"):
         group_channels(VIEW, ["east"], "other")
 
 

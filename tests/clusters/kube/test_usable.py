@@ -53,7 +53,7 @@ REFUSED = {
         text(user=EXEC.replace(", interactiveMode: Never", "}")),
         "does not specify interactiveMode",
     ),
-    "exec with an odd mode": (text(user=EXEC.replace("Never", "never") + "}"), "interactiveMode 'never'"),
+    "exec with an odd mode": (text(user=EXEC.replace("Never", "never") + "}"), "invalid interactiveMode, 'never'"),
     "exec without a command": (text(user=EXEC.replace("command: /bin/cat, ", "") + "}"), "does not specify command"),
     "exec arguments as text": (text(user=EXEC + ", args: x}"), "exec.args of users entry 'u' is not a list"),
     "login removed, Google": (text(user="auth-provider: {name: gcp}"), "auth-provider gcp, which"),
