@@ -86,7 +86,7 @@ async def test_the_gateways_address_is_an_ipv4_one() -> None:
 
 
 @pytest.mark.parametrize(
-    ("ingress", "words"), [([], "has none"), ([{"hostname": "lb.example"}], r"has only lb\.example")]
+    ("ingress", "words"), [([], "has none"), ([{"hostname": "lb.example"}], r"only has lb\.example")]
 )
 async def test_gateway_without_an_address_gives_an_error_with_remedy(ingress: list[Any], words: str) -> None:
     with pytest.raises(BevelError, match=words) as caught:

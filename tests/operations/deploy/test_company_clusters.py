@@ -206,10 +206,13 @@ def test_eks_without_nodes_is_judged_before_the_first_change(server, fields, cod
     assert [problem.code for problem in judge_empty_cluster(server, **fields)] == codes
 
 
-@pytest.mark.parametrize(("groups", "scheme"), [((), "public"), (("elbv2.k8s.aws",), "internal")])
-def test_warning_names_the_scheme_of_the_clusters_controller(groups, scheme):
+@pytest.mark.parametrize(
+    ("groups", "outcome"), [((), "will make it public"), (("elbv2.k8s.aws",), "makes it internal by default")]
+)
+def test_warning_names_the_scheme_of_the_clusters_controller(groups, outcome):
     server = ApiServer(EKS.version, groups=frozenset(groups))
     (problem,) = judge_empty_cluster(server)
-    assert f"will be {scheme}" in problem.cause and problem.severity == "warning"
+    assert outcome in problem.cause
+    assert problem.severity == "warning"
     fields_for_internal = yaml.safe_load(problem.remedy.split("`")[3])
     assert judge_empty_cluster(server, **fields_for_internal) == []

@@ -266,7 +266,7 @@ async def test_bundles_add_to_one_another_and_the_later_one_counts(world: Any) -
     other = Item.of(GENESIS, ObjectRef("v1", "ConfigMap", "besu-genesis", "alpha"), {"content": b"another"})
     later = bundle.created.replace(year=bundle.created.year + 1)
     await taken(world, bundle)
-    with pytest.raises(BevelError, match="another ledger"):
+    with pytest.raises(BevelError, match="genesis of a different ledger"):
         await taken(world, resealed(bundle, created=later, items=(other,)))
     consent = RunOptions(allow_destructive=("genesis",))
     await taken(world, resealed(bundle, created=later, items=(other,)), options=consent)
