@@ -104,6 +104,8 @@ class ClusterFeed:
         self._changed = changed
         self._inventory = inventory
         self._objects: dict[str, dict[tuple[str, str], Object]] = {}
+        #: The kinds whose first list is incomplete. Snapshots omit them, or their objects would seem to be missing.
+        self._unlisted: set[str] = set()
         self._tuples: dict[str, tuple[Object, ...]] = {}
         #: the kinds that the user may not read, with the namespace (None for cluster-wide) and the server's message
         self._refused: dict[WatchedKind, tuple[str | None, str]] = {}
@@ -140,7 +142,7 @@ class ClusterFeed:
 
     def _build_snapshot(self, cluster_time: float) -> ClusterSnapshot:
         for kind, objects in self._objects.items():
-            if kind not in self._tuples:
+            if kind not in self._tuples and kind not in self._unlisted:
                 self._tuples[kind] = tuple(objects.values())
         return ClusterSnapshot(
             self.name,
@@ -378,6 +380,8 @@ class ClusterFeed:
     async def _watch_objects(
         self, client: KubeClient, watched: WatchedKind, place: str | None, synced: asyncio.Event
     ) -> None:
+        if watched.kind not in self._objects:
+            self._unlisted.add(watched.kind)
         objects = self._objects.setdefault(watched.kind, {})
         #: any keys left when the list completes were deleted while the watch was interrupted
         missing = {key for key in objects if place in {None, key[0]}}
@@ -386,6 +390,7 @@ class ClusterFeed:
             if change == "SYNCED":
                 while missing:
                     objects.pop(missing.pop(), None)
+                self._unlisted.discard(watched.kind)
                 self._tuples.pop(watched.kind, None)
                 synced.set()
                 self._report_change()

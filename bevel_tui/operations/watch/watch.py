@@ -217,13 +217,13 @@ class Watching:
         async with limit_time(within):
             await gather_or_stop(*(feed.relist_objects() for feed in self._list_shown_feeds()))
 
-    async def snapshots(self, *, wait_timeout: float = TIMEOUT_SECONDS) -> AsyncGenerator[Snapshot, None]:
-        """Yield snapshots indefinitely. Before the first one, wait up to `wait_timeout` seconds for slow clusters.
+    async def snapshots(self, *, patience: float = TIMEOUT_SECONDS) -> AsyncGenerator[Snapshot, None]:
+        """Yield snapshots indefinitely. Before the first one, wait up to `patience` seconds for slow clusters.
 
         Raises BevelError if `refuse_conflicts` does.
         """
-        async with limit_time(wait_timeout):  # this limit also applies during a login
-            await self.settled(wait_timeout)
+        async with limit_time(patience):  # this limit also applies during a login
+            await self.settled(patience)
         last: Snapshot | None = None
         while True:
             self._changed.clear()
@@ -672,7 +672,7 @@ async def _read_once(
 
 async def _show_partial_snapshots(watching: Watching, show: Callable[[Snapshot], None] | None) -> None:
     if show is not None:
-        async for snapshot in watching.snapshots(wait_timeout=0.5):
+        async for snapshot in watching.snapshots(patience=0.5):
             show(snapshot)
 
 

@@ -292,7 +292,7 @@ def _explain_error(exc: yaml.MarkedYAMLError, lines: list[str], innermost: int) 
         return f"does not close the quotation mark opened on line {opened.line + 1}"
     if "flow" in context and opened:
         bracket = innermost if "flow node" in context else opened.line + 1  # for a node, libyaml reports the end
-        return f"does not close the bracket opened on line {bracket}, or has an error after it"
+        return f"has an unclosed bracket opened on line {bracket}, or an error inside the brackets"
     if "cannot start any token" in problem:
         return "has a string that starts with a special character (such as @ or `); put it in quotes"
     if "block mapping" in context or "block collection" in context:

@@ -168,7 +168,7 @@ def _evaluate_ready_node(state: NodeState, health: Health) -> Condition:
         return Condition("warning", "isolated", f"its cluster has no connection to {' and '.join(others)}")
     if any(figures.has_leader is False for figures in state.figures):
         return Condition("warning", "no leader")
-    return Condition("ok", "healthy") if state.is_working else Condition("ok", "running", "its process was not queried")
+    return Condition("ok", "healthy") if state.is_working else Condition("ok", "running", "not checked yet")
 
 
 def _evaluate_link(broken: BrokenLink) -> str:
