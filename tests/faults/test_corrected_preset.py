@@ -24,7 +24,8 @@ async def test_a_corrected_image_reaches_the_pod_that_never_started(scene: Scene
 
     events = await scene.deploy(network=with_version(scene, "23.10.2"))
     assert ended(events)[0] == 0, ended(events)
-    deleted = [e.text for e in events if e.type == "notice" and "it uses an outdated template" in e.text]
+    notices = [event.text for event in events if event.type == "notice"]
+    deleted = [text for text in notices if text.startswith("Deleted pod ") and "it used an outdated template" in text]
     assert deleted
     assert len(set(deleted)) == len(deleted), "each pod once"
 

@@ -71,7 +71,7 @@ CLUSTER = {"cluster": "east", "now": 1}
         ({"taken": 1, "clusters": [{**CLUSTER, "memo": {}}]}, "clusters.0.memo: "),
         ({"taken": 1, "clusters": [{**CLUSTER, "access": {"state": "hm"}}]}, "clusters.0.access.state: "),
         ({"taken": 1, "checks": [{"id": "dns"}]}, "checks.0.cluster: "),
-        ({"taken": 1, "version": 2}, "version 2 is not 1"),
+        ({"taken": 1, "version": 2}, "its version is 2, not 1"),
     ],
 )
 def test_what_does_not_fit_is_named_by_its_path(tmp_path: Path, tree: dict[str, Any], where: str) -> None:
