@@ -23,6 +23,7 @@ from typing import Any
 from rich.console import Console
 from textual.app import App
 from textual.pilot import Pilot
+from textual.widgets import Log
 
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.text_width import measure
@@ -75,6 +76,11 @@ def picture(app: App[Any]) -> str:
     """What the terminal shows, as lines without trailing blanks, screens below dialogs included."""
     lines = _printed(app).export_text(styles=False).splitlines()
     return "\n".join(line.rstrip() for line in lines[: app.size.height]) + "\n"
+
+
+def read_log(log: Log) -> list[str]:
+    """The lines of a log, without the empty one that `Log.write` leaves after the last line break."""
+    return list(log.lines[: log.line_count])
 
 
 def is_too_wide(box: Lines) -> bool:

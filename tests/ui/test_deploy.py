@@ -127,7 +127,7 @@ def building() -> list[ev.AnyEvent]:
 
 #: what happened until now, by the name of its snapshot
 STATES: dict[str, Callable[[], list[ev.AnyEvent]]] = {
-    "connecting": lambda: [ev.Notice(time=T0, text="bevel-tui uses placeholder charts.")],
+    "connecting": lambda: [ev.Notice(time=T0, text="Using placeholder charts.")],
     "running": lambda: until(recording("besu-haproxy"), "release-applied", 8),
     "paused": paused,
     "dns": lambda: story("healthy_start"),
@@ -217,11 +217,12 @@ async def test_a_part_of_the_drawing_opens_its_steps(size, snapshot):
 
 async def test_pause_retry_and_time_reach_the_run():
     async with Shown(held(), (120, 40)) as shown:
+        assert "ACTION NEEDED" in shown.text
         await shown.press("t")
         orders = [(order.what, order.step) for order in await ordered(shown)]
         assert orders == [("retry", f"east/{ORG}/validator-1")]
         await shown.tell(ev.StepRequeued(time=T0 + 50, step=f"east/{ORG}/validator-1", cluster="east"), ev.RunHeld(time=T0 + 50))  # fmt: skip
-        assert "needs you" not in shown.text
+        assert "ACTION NEEDED" not in shown.text
         assert not shown.screen.check_action("retry", ())
         await shown.press("p")
         await shown.press("p")
@@ -246,7 +247,7 @@ async def test_running_step_with_a_timeout_gets_more_time():
         step = shown.screen.query_one(RunTree).chosen.step
         assert step.state == "running" and step.budget
         await shown.press("x")
-        assert f"More time for step {step.label}" in shown.text
+        assert f"Extend the time limit for step {step.label}" in shown.text
         await shown.press("1")
         order = (await ordered(shown))[-1]
         assert (order.step, order.seconds) == (step.id, 900)
@@ -374,7 +375,9 @@ async def test_with_tokens_the_last_screen_offers_connect():
 
 
 async def test_a_failed_ledger_alone_is_shown_as_the_cause():
-    line = CheckResult(id="ledger-works", cluster="east", target="n", status="failed", summary="makes no blocks")
+    line = CheckResult(
+        id="ledger-works", cluster="east", target="n", status="failed", summary="is not producing blocks"
+    )
     async with Shown(blocked(line), (80, 24)) as shown:
         assert line.summary in shown.text
 

@@ -40,7 +40,7 @@ def edit_running_network(monkeypatch, folder, preset="besu-haproxy"):
     async def preview(wanted, _options):
         if getattr(wanted.platform, "block_period", None) == getattr(network.platform, "block_period", None):
             return Preview()
-        restarts = make_effect("nodes-restart", "validator", "4 validators of supplychain restart in turn")
+        restarts = make_effect("nodes-restart", "validator", "4 validators of supplychain restart one at a time")
         return Preview((restarts,), (Change("east/supplychain-bes/validator-1", "upgrade", "its values differ"),))
 
     monkeypatch.setattr(api, "preview", preview)
@@ -142,7 +142,7 @@ async def test_advanced_settings_come_into_view(monkeypatch, tmp_path):
     app, setup = wizard(monkeypatch, tmp_path, [ready("lab")])
     async with running(app, (80, 24)) as pilot:
         await press(pilot, "enter", "ctrl+n")
-        assert setup.draft.contexts == ("lab",) and "untried" not in picture(app)
+        assert setup.draft.contexts == ("lab",) and "untested" not in picture(app)
         await press(pilot, "ctrl+e")
         await settle(pilot)
         shows(pilot, "Chain ID")

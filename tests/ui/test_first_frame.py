@@ -58,4 +58,4 @@ async def test_later_styles_do_not_change_the_start_screen(
 def test_keys_typed_before_the_first_frame_take_effect(tmp_path: Path) -> None:
     with pseudo(tmp_path) as program:
         program.keys("Down", "Enter")
-        program.wait("A preset: your own")
+        program.wait("Your own preset or an example")

@@ -192,7 +192,7 @@ async def test_the_home_screen_says_when_its_own_run_waits(monkeypatch, tmp_path
     recorded = healthy()
     (summary,) = summarize_networks(recorded, api.diagnose(recorded))
     waiting = NetworkState("waiting", "The deployment needs DNS records for east.example.com")
-    monkeypatch.setattr("bevel_tui.views.network_state.judge_run", lambda _view: waiting)
+    monkeypatch.setattr("bevel_tui.views.network_state.evaluate_run", lambda _view: waiting)
     monkeypatch.setattr(Played, "running", True)
     monkeypatch.setattr(Played, "network", summary.facts.name)
     async with running(app, (80, 24)) as pilot:

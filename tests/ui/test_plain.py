@@ -123,8 +123,8 @@ def test_a_preset_is_opened_changed_and_deployed(setup: Setup, tmp_path: Path) -
     (tmp_path / "mine.yaml").write_text("nonsense")
     person = Person(
         ("What do you want to do?", "open"),
-        ("Preset: a file", "mine.yaml"),
-        ("Preset: a file", "indy-one-cluster"),
+        ("Preset file or example name", "mine.yaml"),
+        ("Preset file or example name", "indy-one-cluster"),
         ("next?", "platform"),
         ("Network", "other"),
         ("next?", "deploy"),

@@ -173,7 +173,7 @@ async def test_cancelling_keeps_or_removes_the_objects_of_the_run(tmp_path: Path
         await ann.presses("c", "k")
         await ann.knows(first, lambda view: view.finished)
         assert first.view.finished is not None and first.view.finished.outcome == "interrupted"
-        await ann.sees("Everything in the clusters is kept.")
+        await ann.sees("The clusters are left as they are.")
         chosen = ann.app.screen.query_one(RunTree).chosen  # the letters answered, and did nothing else
         assert chosen is not None and chosen.step is first.view.steps[validator]
         assert "alpha-bes" in await namespaces(clusters, "bevel-east")
@@ -184,7 +184,7 @@ async def test_cancelling_keeps_or_removes_the_objects_of_the_run(tmp_path: Path
         assert state("east/alpha-bes/genesis")(second.view) == "unchanged"
         await ann.presses("c", "r")
         await ann.knows(second, lambda view: view.finished)
-        await ann.sees("bevel-tui removed everything that this run had")
+        await ann.sees("bevel-tui removed everything that this run created.")
         assert second.view.finished is not None and second.view.finished.outcome == "interrupted"
         assert "alpha-bes" in await namespaces(clusters, "bevel-east")
         await cpu()

@@ -107,7 +107,7 @@ def test_the_wizard_from_start_to_a_reachable_network(tmp_path: Path) -> None:
         screen.wait("sandbox up")
         climb(screen, "report.html", "preset:besu-network.yaml")
         screen.keys("C-q")
-        screen.wait("The simulated clusters stop when you quit")
+        screen.wait("The simulated clusters will stop")
         screen.keys("q")
         shown = screen.wait("left with 0", "is deployed", "Preset", "Next")
         assert "bevel-tui deploy --preset besu-network.yaml --sandbox" in shown
@@ -145,7 +145,7 @@ def test_plain_questions_are_menus_on_a_capable_terminal(tmp_path: Path) -> None
     with pseudo(tmp_path, "setup", "--plain", TERM="xterm") as person:
         person.wait("What do you want to do?", "Use arrow keys")
         person.keys("Down", "Down", "Enter")
-        person.wait("Preset: a file")
+        person.wait("Preset file or example name")
         person.text("besu-one-cluster\r")
         person.wait("What do you want to do next?")
         person.keys("Down", "Enter")
@@ -235,7 +235,7 @@ def test_in_a_browser_behind_textual_serve(tmp_path: Path) -> None:
     with Browser(tmp_path) as visitor:
         visitor.wait(b"New network")
         visitor.send(b"D", b"\x1bOP")  # F1
-        visitor.wait(b"Names for the settings file")
+        visitor.wait(b"Show keymap names")
         assert visitor.closed() == 0
 
 

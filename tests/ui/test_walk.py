@@ -145,7 +145,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.expect_screen("renewal-asked", "restart one at a time")
         await ann.presses("r")
         await ann.waits_for_task()
-        await ann.expect_screen("renewal", "are renewed")
+        await ann.expect_screen("renewal", "Renewed the certificates of")
         assert (await api.certificates(kubeconfig=setup.kubeconfig)).certificates[0].left > before[0].left
 
         await ann.goes_to_network()
@@ -179,9 +179,9 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
         app, setup = build_wizard(kubeconfig, None, SPEED)
         async with running(app, (140, 45)) as pilot:
             ann = Operator(app, pilot)
-            await ann.expect_screen("found", "Your networks", network.name, "takes transactions")
+            await ann.expect_screen("found", "Your networks", network.name, "accepts transactions")
             await ann.presses("enter")
-            await ann.expect_screen("blocks", "HEALTHY", "Log of")
+            await ann.expect_screen("blocks", "HEALTHY", "Logs: ")
             await ann.presses("o")
             await ann.expect_screen("connection", "--connect-to ::127.")
             await ann.steps("escape", "escape")
@@ -200,7 +200,7 @@ async def test_a_network_of_an_earlier_session_is_found_and_compared(
             ann = Operator(app, pilot)
             await ann.sees("UNKNOWN", "validator-1")  # without checks, no node is asked
             await ann.steps("m", "E")
-            await ann.sees("more in the search")
+            await ann.sees("more via search")
             await ann.steps("slash", *"beta", "space", *"members", "enter", "enter", "2", "enter")
             await ann.sees("1 → 2", "is added")
             await ann.steps("backspace", "ctrl+n")
@@ -234,7 +234,7 @@ async def test_a_network_is_closed_and_restored_on_the_screens(tmp_path: Path, m
 
             await ann.goes_to_network(network.name)
             await app.screen.run_action("manage('close')")
-            await ann.sees("Close it")
+            await ann.sees("bevel-tui close ")
             await ann.presses("c")
             await ann.waits_for_run(1)
             recorded_state = await read_recorded_state(network, options)

@@ -76,7 +76,7 @@ def test_timeline_counts_restarts_but_not_new_pods() -> None:
     after = with_east(snapshot, objects={**east(snapshot).objects, "Pod": (*pods, fresh)})
     found = [entry.text for entry in list_changes(snapshot, after, Diagnosis(), Diagnosis())]
     meta = target["metadata"]
-    assert found == [f"Pod {meta['namespace']}/{meta['name']} restarted (4 times)"]
+    assert found == [f"Pod {meta['namespace']}/{meta['name']} restarted (4 in total)"]
 
 
 def test_checks_that_change_their_answer() -> None:

@@ -169,7 +169,7 @@ def test_changes_are_named_as_the_user_made_them() -> None:
 def test_a_removal_waits_for_what_was_installed_later() -> None:
     view = RunView.of(until(recording("besu-haproxy"), "run-started"))
     view.command = "destroy"
-    row = next(line for line in plain(list_activity(view, 0, Canvas(120, 60))) if "  validator-1 of" in line)
+    row = next(line for line in plain(list_activity(view, 0, Canvas(120, 60))) if "  supplychain/validator-1 " in line)
     assert "genesis" not in row and "its turn" not in row
 
 

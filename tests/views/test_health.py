@@ -38,12 +38,12 @@ def job(condition: str) -> dict[str, Any]:
 
 TABLE: list[tuple[str, dict[str, Any], str, str]] = [
     ("pod-ready", pod("Running", {"state": {"running": {}}}, conditions=READY), "ok", "ready"),
-    ("pod-restarted", pod("Running", {"restartCount": 2, "state": {"running": {}}}, conditions=READY), "ok", "ready, restarted 2 x"),
+    ("pod-restarted", pod("Running", {"restartCount": 2, "state": {"running": {}}}, conditions=READY), "ok", "ready, restarted 2x"),
     ("pod-not-ready", pod("Running", {"state": {"running": {}}}), "waiting", "not ready"),
     ("pod-pending", pod("Pending"), "waiting", "pending"),
     ("pod-creating", pod("Pending", waiting("ContainerCreating")), "waiting", "pending"),
     ("pod-image", pod("Pending", waiting("ErrImagePull")), "failed", "ErrImagePull"),
-    ("pod-back-off", pod("Running", waiting("CrashLoopBackOff", 3)), "failed", "CrashLoopBackOff, restarted 3 x"),
+    ("pod-back-off", pod("Running", waiting("CrashLoopBackOff", 3)), "failed", "CrashLoopBackOff, restarted 3x"),
     ("pod-config", pod("Pending", waiting("CreateContainerConfigError")), "failed", "CreateContainerConfigError"),
     ("pod-init", pod("Pending", waiting("PodInitializing"), init=[{"state": {"running": {}}}]), "waiting", "init container i0"),
     ("pod-done", pod("Succeeded"), "ok", "completed"),

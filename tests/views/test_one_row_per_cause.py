@@ -36,7 +36,7 @@ def report_peer(organization, exit_code):
 
 def test_namesakes_are_told_apart_and_other_causes_keep_their_rows():
     groups = group_by_cause([report_peer("acme", 1), report_peer("bank", 1), report_peer("shop", 137)])
-    assert list(map(describe_locations, groups)) == ["acme/peer0 and bank/peer0 in west", "shop's peer0 in west"]
+    assert list(map(describe_locations, groups)) == ["acme/peer0 and bank/peer0 in west", "shop/peer0 in west"]
 
 
 @pytest.mark.parametrize(("severity", "frames"), [("warning", 1), ("error", 2)])

@@ -23,5 +23,5 @@ def test_a_problem_is_cause_affects_fix_and_command():
 def test_the_host_table_has_no_unused_column():
     rows_by_origin = list_rows_by_origin(RunView.of(recording("besu-haproxy")).checks)
     titles = {origin: join(draw_table(rows, Canvas(80))[0].line).split() for origin, rows in rows_by_origin.items()}
-    assert titles["here"] == ["Host", "DNS", "TCP", "Route", "Answer", "Time"]
-    assert titles["east"] == ["Host", "DNS", "TCP", "Answer"]
+    assert titles["here"] == ["Host", "DNS", "TCP", "Route", "Result", "Time"]
+    assert titles["east"] == ["Host", "DNS", "TCP", "Result"]

@@ -42,9 +42,7 @@ def test_one_missing_image_is_one_problem_with_three_places():
     for name in ORGANIZATIONS:
         view.apply(ev.FindingRaised(step=name, finding=IMAGE.model_copy(update={"namespace": name})))
         view.apply(end(name, "failed"))
-    assert [problem.places for problem in list_run_problems(view)] == [
-        tuple(f"peer0 of {name}" for name in ORGANIZATIONS)
-    ]
+    assert [problem.places for problem in list_run_problems(view)] == [tuple(f"{name}/peer0" for name in ORGANIZATIONS)]
 
 
 @pytest.mark.parametrize(

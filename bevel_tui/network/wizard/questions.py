@@ -287,7 +287,7 @@ SECTIONS: tuple[Section, ...] = (
     Section("clusters", "Clusters", "Which clusters does the network run on?", clusters),
     Section("platform", "Ledger", "Which ledger do you need?", platform, ("name",)),
     Section("gateway", "Gateway", "Which gateway should each cluster use?", gateway, ("exposure",)),
-    Section("organizations", "Organizations", "Who takes part, with which nodes?", organizations),
+    Section("organizations", "Organizations", "Organizations and their nodes", organizations),
     Section("services", "Options", "DNS records, sizes, keys, images and monitoring", services, _OPTIONS),
     Section("review", "Review", "Review your answers, then deploy.", lambda _: ()),
 )

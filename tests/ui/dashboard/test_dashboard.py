@@ -54,7 +54,7 @@ from tests.ui.dashboard.recorded import (
     unasked,
     unfinished,
 )
-from tests.ui.snapshot import SIZES, picture, running, settle
+from tests.ui.snapshot import SIZES, picture, read_log, running, settle
 
 Compare = Callable[[Pilot[Any], str], None]
 
@@ -120,7 +120,7 @@ async def test_from_a_finding_to_its_object_and_its_logs(size: tuple[int, int], 
         assert "Failed to pull image" in text(screen, "events")
         await pilot.press("l")
         await settle(pilot)
-        assert [line[9:] for line in screen.query_one("#log", Log).lines] == ["starting", "red?", "ready"]
+        assert [line[9:] for line in read_log(screen.query_one("#log", Log))] == ["starting", "red?", "ready"]
         snapshot(pilot, "dashboard-logs")
         await pilot.press("P")
         await settle(pilot)
@@ -404,6 +404,17 @@ async def test_a_wide_terminal_follows_the_selected_nodes_log() -> None:
         while "Imported a block" not in picture(pilot.app) or "validator-2" not in played.followed[-1][0]:
             await pilot.pause(0.05)
         assert played.followed[-1] == ("besu-node-validator-2-0", "validator-2-besu")
+
+
+async def test_the_log_pane_hides_stack_frames_so_that_their_error_stays_visible() -> None:
+    played = Played(healthy())
+    frames = [f"\tat org.hyperledger.besu.Runner.start(Runner.java:{number})" for number in range(40)]
+    played.lines = ("ERROR Disk is full", *frames, "Stopping")
+    async with dashboard(played) as (pilot, _):
+        while "Stopping" not in text(pilot.app.screen, "node-log"):
+            await pilot.pause(0.05)
+        _title, *lines = text(pilot.app.screen, "node-log").splitlines()
+        assert [line.partition(" ")[2] for line in lines] == ["✗ ERROR Disk is full", "Stopping"]
 
 
 async def test_a_healthy_node_can_be_restarted_and_copied() -> None:

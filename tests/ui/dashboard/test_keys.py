@@ -27,7 +27,7 @@ from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.views.objects import ScreenSubject
 from tests.ui.dashboard.recorded import JOB, POD, Played, checked, healthy, image_gone, job_failed
 from tests.ui.dashboard.test_dashboard import dashboard, drawn, text
-from tests.ui.snapshot import picture, running, settle
+from tests.ui.snapshot import picture, read_log, running, settle
 
 
 async def press(pilot: Pilot, *keys: str) -> None:
@@ -176,11 +176,11 @@ async def test_logs_are_filtered_and_show_full_lines_on_demand():
     async with dashboard(played) as (pilot, _):
         await press(pilot, "1", "l")
         log = pilot.app.screen.query_one("#log", Log)
-        assert [line[9:] for line in log.lines] == ["starting", "red?", "ready"]
+        assert [line[9:] for line in read_log(log)] == ["starting", "red?", "ready"]
         await press(pilot, "T")
         assert log.lines[0] == "2026-11-27T05:00:00Z starting"
         await press(pilot, "T", "slash", *"read", "enter")
-        assert [line[9:] for line in log.lines] == ["ready"]
+        assert [line[9:] for line in read_log(log)] == ["ready"]
 
 
 async def test_one_container_is_chosen():
@@ -194,13 +194,13 @@ async def test_one_container_is_chosen():
             screen._restart_logs()
             await settle(pilot)
         log = screen.query_one("#log", Log)
-        assert len(log.lines) == 6
+        assert log.line_count == 6
         await press(pilot, "K")
         await settle(pilot)
         await press(pilot, *"sidecar")
         await first_place(pilot, "sidecar")
         await press(pilot, "enter")
-        assert len(log.lines) == 3
+        assert log.line_count == 3
 
 
 async def test_the_log_of_a_failed_job_survives_its_pod():

@@ -41,7 +41,7 @@ async def test_a_broken_network_is_mended_from_the_dashboard(tmp_path: Path) -> 
                 person.keys("1", "Enter")
                 person.wait("About JOB-BACKOFF", "BackoffLimitExceeded")  # not the preview: the screen
                 person.keys("a")
-                person.wait("Choose an action", "Run the Job again")
+                person.wait("Choose an action", "Rerun the Job")
                 person.keys("1")
                 person.wait("bevel-tui deletes the Job and its pods")
                 # a thread of its own types; the sandbox belongs to the loop

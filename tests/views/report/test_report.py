@@ -177,7 +177,7 @@ def test_page_opens_result_and_problems_and_folds_the_rest() -> None:
 
 def test_a_report_of_a_running_deployment_is_no_failure() -> None:
     html = page.render(facts.of(RunView.of(events()[:7])))
-    assert '<p class="badge busy">Deployment is not finished</p>' in html
+    assert '<p class="badge busy">Deployment has not finished</p>' in html
 
 
 def test_a_removed_release_is_in_no_cluster() -> None:
@@ -234,7 +234,7 @@ def test_found_by_name_beginning_path_and_latest(state: Path) -> None:
     assert saved_runs.journal(None).parent.name == "20260102-c"
     assert saved_runs.journal("20260101").parent.name == "20260101-a"
     assert saved_runs.journal(str(state / "20260102-b")).parent.name == "20260102-b"
-    for wanted, word in (("20260102", "2 runs begin"), ("nope", "run nope was not found")):
+    for wanted, word in (("20260102", "2 run IDs start with 20260102"), ("nope", "run nope was not found")):
         with pytest.raises(BevelError, match=word) as error:
             saved_runs.journal(wanted)
         assert error.value.code is Code.USAGE
