@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot_file import from_tree, load
 from bevel_tui.sandbox.faults.catalogue import FAULTS
@@ -77,16 +78,72 @@ def strike_west(fault):
 OTHER_PLACES = dict.fromkeys(
     ("volume-lost", "job-suspended", "scaled-down", "ingress-class", "ingress-backend", "certificate-expired", "helm-killed", "helm-failed"), "carrier"
 ) | {"namespace-stuck": "west"}  # fmt: skip
-#: these only strike a new pod or volume, or a Service without other backends, which the merged snapshot does not have
-HARMLESS = {"cordoned", "no-storage-class", "service-selector"}
+#: these only show on a new pod, a new claim or a Service without other backends, so each has its own test below
+LATENT = {"cordoned", "no-storage-class", "service-selector"}
 
 
 @pytest.mark.parametrize(
-    "fault", [one for one in FAULTS if one.name in RECORDINGS.keys() - HARMLESS], ids=lambda one: one.name
+    "fault", [one for one in FAULTS if one.name in RECORDINGS.keys() - LATENT], ids=lambda one: one.name
 )
 def test_faults_of_the_sandbox_are_marked_where_they_strike(fault):
     place = "west" if fault.script in SCRIPTS else OTHER_PLACES.get(fault.name, "carrier/member#1")
     assert list_marks(draw_snapshot(strike_west(fault))) == [place]
+
+
+def read_recording(name, namespace):
+    """The objects in a fault's recording, with its node renamed to the node in west."""
+    text = json.dumps(yaml.load(RECORDINGS[name].read_text(), yaml.CSafeLoader)["snapshot"])
+    text = text.replace(f'"{namespace}"', f'"{NAMESPACE}"')
+    text = re.sub(r'(?<=")node(?=")|\bnode(?=-0\b)', WORKLOAD, text)
+    (cluster,) = from_tree(json.loads(text)).clusters
+    return cluster.objects
+
+
+def replace_in_west(recorded, *kinds, **whole_kinds):
+    """The healthy network, with the node's objects of `kinds` taken from a recording, and `whole_kinds` replaced."""
+    east, west = read_healthy().clusters
+    objects = {**west.objects, **whole_kinds}
+    for kind in kinds:
+        others = [one for one in objects[kind] if not is_of_node(one)]
+        objects[kind] = (*others, *filter(is_of_node, recorded[kind]))
+    return replace(read_healthy(), clusters=(east, replace(west, objects=objects)))
+
+
+def is_of_node(kube_object):
+    name = kube_object["metadata"]["name"]
+    return WORKLOAD in name or name == "node-sim"
+
+
+def list_root_causes(snapshot):
+    return [(finding.code, finding.cluster) for finding in diagnose(snapshot).findings if not finding.caused_by]
+
+
+def test_cordoned_machines_mark_their_cluster_and_not_the_pending_pod():
+    recorded = read_recording("no-cpu", "no-cpu")
+    (pod,) = recorded["Pod"]
+    pod["status"]["conditions"][0]["message"] = "0/3 nodes are available: 3 node(s) were unschedulable."
+    machines = read_recording("cordoned", "work")["Node"]
+    _east, west = read_healthy().clusters
+    cordoned = [{**own, "spec": other["spec"]} for own, other in zip(west.objects["Node"], machines, strict=True)]
+    snapshot = replace_in_west(recorded, "Pod", "StatefulSet", "EndpointSlice", Node=cordoned)
+    assert list_root_causes(snapshot) == [("NODE-CORDONED", "west")]
+    assert list_marks(draw_snapshot(snapshot)) == ["west"]
+
+
+def test_a_missing_storage_class_marks_the_organization_whose_claim_is_pending():
+    recorded = read_recording("no-storage-class", "work")
+    kinds = ("Pod", "StatefulSet", "EndpointSlice", "PersistentVolumeClaim")
+    _east, west = read_healthy().clusters
+    without_default = [one for one in west.objects["StorageClass"] if one["metadata"]["name"] != "standard"]
+    snapshot = replace_in_west(recorded, *kinds, StorageClass=without_default)
+    assert list_root_causes(snapshot) == [("PVC-NOSC", "west")]
+    assert list_marks(draw_snapshot(snapshot)) == ["carrier"]  # as for every claim, see volume-lost
+
+
+def test_a_wrong_selector_marks_the_node_whose_service_has_no_backends():
+    snapshot = replace_in_west(read_recording("service-selector", "service-selector"), "Service", "EndpointSlice")
+    assert list_root_causes(snapshot) == [("SVC-SELECTOR", "west")]
+    assert list_marks(draw_snapshot(snapshot)) == ["carrier/member#1"]
 
 
 def test_a_lost_quorum_is_red_at_the_stopped_nodes_only():
