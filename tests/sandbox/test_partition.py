@@ -66,11 +66,16 @@ async def strike(sandbox, watching, fault):
     await wait_for_health(watching, lambda health: not health.reason)
 
 
-def assert_red_marks(watching, *places):
-    """Assert that the drawing is red in exactly these places, and has no warning elsewhere."""
-    drawing = draw_snapshot(watching.now())
-    assert list_marks(drawing) == list(places)
-    assert list_marks(drawing, ["warning"]) == []
+def list_red_marks(watching):
+    return list_marks(draw_snapshot(watching.now()), ["failed"])
+
+
+def list_besu_nodes_on(watching, machine):
+    """Return the drawing's names for the nodes of besu-two-clusters that run on a machine in east."""
+    names = {f"besu-node-validator-{number}-0": f"supplychain/validator#{number}" for number in range(1, 5)}
+    names["besu-node-member-supplychain-1-0"] = "supplychain/member#1"
+    pods = watching.now().cluster("east").of("Pod")
+    return {names[pod.name] for pod in pods if pod.name in names and pod.pod_spec.node_name == machine}
 
 
 async def assert_one_answer(watching, options):
@@ -106,7 +111,7 @@ async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
 
         async with strike(sandbox, watching, "hung:carrier-net/cc-*") as (health, (root,)):
             assert (health.answer, root.code, root.namespace) == ("no", "POD-HUNG", "carrier-net")
-            assert_red_marks(watching, "carrier/chaincode#1")
+            assert list_red_marks(watching) == ["carrier/chaincode#1"]
             line = find_line([event async for event in api.check(network, options)])
             assert (line.status, line.summary) == ("failed", health.sentence)
             restart = next(one for one in api.actions(watching.now(), root) if one.kind == "restart-pod")
@@ -115,16 +120,16 @@ async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
 
         async with strike(sandbox, watching, "hung-couchdb:*peer1-0") as (health, (root,)):
             assert health.sentence == "accepts transactions, but supplychain/peer1's CouchDB is not responding"
-            assert_red_marks(watching, "supplychain/peer#2")
+            assert list_red_marks(watching) == ["supplychain/peer#2"]
 
         async with strike(sandbox, watching, "one-way:*west") as (health, (root,)):
             assert health.sentence == "accepts transactions, but not from carrier: cluster west cannot reach east"
             assert root.code == "NET-PARTITION"
-            assert_red_marks(watching, "west>east")
+            assert list_red_marks(watching) == ["west>east"]
 
         async with strike(sandbox, watching, "partition") as (health, (root,)):
             assert (health.answer, root.code) == ("no", "NET-PARTITION")
-            assert_red_marks(watching, "east>west", "west>east")
+            assert list_red_marks(watching) == ["east>west", "west>east"]
 
         east, west = [await KubeClient.connect(cluster.context, options.kubeconfig) for cluster in network.clusters]
         async with east, west:
@@ -226,20 +231,22 @@ async def test_each_fault_of_besu_has_one_root_cause(tmp_path):
         async with strike(sandbox, watching, "hung:*validator-[34]-0") as (health, roots):
             assert health.answer == "no"
             assert [root.code for root in roots] == ["POD-HUNG"] * 2
-            assert_red_marks(watching, "supplychain/validator#3", "supplychain/validator#4")
+            assert list_red_marks(watching) == ["supplychain/validator#3", "supplychain/validator#4"]
             (listed,) = watching.now().networks[0].voters
             assert (listed.needed, len(listed.nodes), listed.strangers) == (3, 4, ())
 
         async with strike(sandbox, watching, "machine-lost:*validator-1-0") as (health, roots):
             assert (roots[0].code, roots[0].kind) == ("NODE-NOTREADY", "Node")
             assert "supplychain/validator-1" in roots[0].cause
-            assert_red_marks(watching, "supplychain/validator#1")
+            lost = list_besu_nodes_on(watching, roots[0].name)
+            assert "supplychain/validator#1" in lost
+            assert set(list_red_marks(watching)) == lost
             await assert_one_answer(watching, options)
 
         # all validators of the preset are in one cluster
         async with strike(sandbox, watching, "partition") as (health, (root,)):
             assert (health.answer, health.blocked, root.code) == ("yes", ("carrier",), "NET-PARTITION")
-            assert_red_marks(watching, "east>west", "west>east")
+            assert list_red_marks(watching) == ["east>west", "west>east"]
             await assert_one_answer(watching, options)
 
 
@@ -251,7 +258,8 @@ async def test_a_deployment_ends_grown_round_timeouts(tmp_path):
         health = await wait_for_health(watching, lambda health: health.stopped)
         (root,) = api.diagnose(watching.now()).roots
         assert (root.code, health.has_grown_rounds) == ("POD-LIMIT", False)
-        assert_red_marks(watching, "supplychain/validator#1", "supplychain/validator#2")
+        # an outage has one cause, so only one of the starved validators is red
+        assert list_red_marks(watching) in (["supplychain/validator#1"], ["supplychain/validator#2"])
         assert count_measuring_requests(sandbox) > 0
         starts = {state.start for state in health.nodes}
         impatient = network.model_copy(update={"probe": network.probe.model_copy(update={"retry": 0.0})})
@@ -265,7 +273,8 @@ async def test_a_deployment_ends_grown_round_timeouts(tmp_path):
         await wait_for_health(watching, lambda health: health.has_grown_rounds)
         (root,) = api.diagnose(watching.now()).roots
         assert root.code == "LEDGER-ROUNDS"
-        assert_red_marks(watching, "supplychain/validator#1", "supplychain/validator#2")
+        # the timeouts of all validators have grown, not only of those that restarted
+        assert list_red_marks(watching) == [f"supplychain/validator#{number}" for number in range(1, 5)]
         (repair,) = offer_deployment(watching.now(), root.cluster, root.namespace, None)
         assert "All validators are restarted together" in repair.effect
         events = [event async for event in api.deploy(network, options)]

@@ -291,7 +291,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
     Recorded(
         "every-node-full",
         f"{GITHUB}kubernetes/kubernetes/issues/107194",
-        r"as many pods|free pods|insufficient pods",
+        r"pod limit|free pods|insufficient pods",
         r"nodes",
         "Pod/node-0",
         merge({"Pod": [pod(scheduled="0/5 nodes are available: 2 node(s) were unschedulable, 3 Insufficient pods.")]}),

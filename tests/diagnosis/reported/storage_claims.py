@@ -385,7 +385,7 @@ FAULTS: tuple[Reported | Recorded, ...] = (
     Recorded(
         "storage-connection-breaks",
         f"{GITHUB}kubernetes-sigs/azurefile-csi-driver/issues/1845",
-        r"error reading from server|gets no answer",
+        r"error reading from server|gets no response",
         r"driver|storage",
         "PersistentVolumeClaim/data-node-0 Pod/node-0",
         unprovisioned_by_ceph("rpc error: code = Unavailable desc = error reading from server: EOF"),
