@@ -70,7 +70,8 @@ def test_commands_of_ours_that_are_named_exist() -> None:
         "deploys",
         "does",
         "get",
-        "knows",
+        "has",
+        "hit",
         "reports",
     }
     assert named <= set(COMMANDS), named
