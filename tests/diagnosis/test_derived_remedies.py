@@ -40,8 +40,8 @@ def derive(
 @pytest.mark.parametrize(
     ("message", "source"),
     [
-        ("open /etc/genesis/genesis.json: no such file or directory", r"ConfigMap besu-genesis: it must have the key genesis\.json"),
-        ("Unable to read /etc/tls/server.key", r"Secret node-tls: it must have the key tls\.key.*restore"),
+        ("open /etc/genesis/genesis.json: no such file or directory", r"ConfigMap besu-genesis, which must have the key genesis\.json"),
+        ("Unable to read /etc/tls/server.key", r"Secret node-tls, which must have the key tls\.key.*restore"),
         ("/data/keystore/key.json does not exist", r"volume for claim data-node-0.*restore"),
         ("cannot find /scratch/config.yaml", r"earlier container.*init containers"),
         ("/proc/self/attr/exec: no such file or directory", r"has no known fix"),

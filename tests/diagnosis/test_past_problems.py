@@ -23,7 +23,9 @@ def read_tree(name):
 def test_a_failed_run_is_listed_after_a_current_problem():
     tree = read_tree("run-failed/must-chart-source")
     (pending,) = read_tree("svc-lbpend/must-2")["clusters"]
-    tree["clusters"][0]["objects"] |= pending["objects"]
+    # a claim shows that the missing node has run before, which makes the failed run an error as well
+    claim = {"metadata": {"name": "data-node-0", "namespace": "org"}, "status": {"phase": "Bound"}}
+    tree["clusters"][0]["objects"] |= {**pending["objects"], "PersistentVolumeClaim": [claim]}
     roots = diagnose(from_tree(tree)).roots
     assert [(root.code, root.severity) for root in roots] == [("SVC-LBPEND", "error"), ("RUN-FAILED", "error")]
 

@@ -224,7 +224,7 @@ async def test_gate_waits_for_cached_answers_to_expire():
     script = Script(AGREED, resolvers=resolvers)
     found = await states(script, hosts=("rpc.east.test", "ca.east.test"))
     assert [state.ready for state in found] == [False] * (len(found) - 1) + [True]
-    assert found[0].waiting_for == "the old answer from resolver corp (10.0.0.2) for rpc.east.test to expire, in 40 s"
+    assert found[0].waiting_for == "the old answer from resolver corp (10.0.0.2) for rpc.east.test to expire in 40 s"
     assert found[0].servers["resolver corp (10.0.0.2)"] == "rpc.east.test: no such name, for another 40 s"
     assert found[1].servers["resolver corp (10.0.0.2)"] == "rpc.east.test: no such name, for another 25 s"
     assert found[-1].servers["resolver corp (10.0.0.2)"] == RIGHT
