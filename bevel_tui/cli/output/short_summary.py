@@ -156,7 +156,9 @@ def _list_changes(view: RunView) -> list[str]:
 
 def _list_warnings(view: RunView) -> list[str]:
     """Return one entry per kind of warning, with the code that `bevel-tui help CODE` explains."""
-    notices = [n.text for n in view.notices if n.level == "warning" and not n.is_effect and n.step is None]
+    # The run has succeeded, so a warning that its gateway might get no address has proved wrong.
+    current = (notice for notice in view.notices if notice.code != "SVC-LBPEND")
+    notices = [n.text for n in current if n.level == "warning" and not n.is_effect and n.step is None]
     checks = {
         check.code or check.id: (
             f"{name_target(check.target, view.endpoints)}: {check.summary} [{check.code or check.id}]"

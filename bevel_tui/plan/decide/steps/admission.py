@@ -35,7 +35,7 @@ def check_admission(proposal: Proposal) -> Proposal:
             proposal, rejection=error
         )  # Helm's error may quote a password, which can only be masked using the decisions
     warnings = [
-        Notice(level="warning", cluster=each.cluster, text=format_obstacle(each))
+        Notice(level="warning", cluster=each.cluster, text=format_obstacle(each), code=each.code)
         for each in obstacles
         if not each.is_certain
     ]
