@@ -74,7 +74,7 @@ async def test_nothing_else_is_taken_from_it(line: str) -> None:
     run = Context()
     await run.west.create(run.namespace)
     run.east.log["alpha/ipfs-0/init"] = (line,) if line else ()
-    with pytest.raises(BevelError, match="Container init of pod alpha/ipfs-0 has not written") as raised:
+    with pytest.raises(BevelError, match="Container init of pod alpha/ipfs-0 has not logged the value") as raised:
         await run.perform()
     assert ("empty or was deleted" in raised.value.message) is (line == "")
     assert await run.west.get(TARGET) is None
