@@ -15,7 +15,7 @@ from tests.diagnosis.test_derived_remedies import derive
     [
         ('Missing required property "p2pAddress"', r"^Set p2pAddress\."),
         ('unknown directive "ext_timeout" in /etc/nginx/nginx.conf:47', r"^Correct directive ext_timeout,"),
-        ("/opt/run.sh: line 12: init_node: command not found", r"image does not contain the program init_node, use"),
+        ("/opt/run.sh: line 12: init_node: command not found", r"image does not contain the executable init_node, use"),
         ("Corda service com.example.Rates$Oracle does not exist", r"library or plugin that contains com\.example\.Rates\$Oracle"),
         ("duplicate location \"/\" in nginx.conf", r"^Remove one of the two definitions of location /"),
         ("unexpected argument '--ws-external' found", r"^Remove option --ws-external"),
@@ -41,7 +41,7 @@ def test_remedy_needs_a_statement_and_a_name(message: str, remedy: str) -> None:
 @pytest.mark.parametrize(
     ("code", "kind", "name", "changed_where"),
     [
-        ("SVC-LBPEND", "Service", "gateway", r"names that exist at the cloud provider.*annotations on Service gateway"),
+        ("SVC-LBPEND", "Service", "gateway", r"names that exist at the cloud provider.*annotations of Service gateway"),
         ("PVC-PROV", "PersistentVolumeClaim", "data-node-0", r"has no known fix"),
         ("POD-CFG", "Pod", "node-0", r"has no known fix"),
         ("POD-CRASH", "Pod", "node-0", r"has no known fix"),
