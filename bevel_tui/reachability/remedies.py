@@ -154,7 +154,9 @@ class Remedies:
                     "The component is not ready, or the route has the wrong port or TLS setting. "
                     f"Check whether the component behind the route is ready: {run}."
                 )
-            case "other-ca" | "wrong-name" | "expired" | "trust" | "tls":
+            case "expired":
+                return f"Replace the certificate; `bevel-tui diagnose` shows how. To inspect its Secret: {run}."
+            case "other-ca" | "wrong-name" | "trust" | "tls":
                 if endpoint.trust is None:
                     return f"Check the Secret that contains the component's certificate: {run}."
                 return f"Compare the certificate with the CA certificate in key {endpoint.trust[1]}: {run}."
