@@ -28,7 +28,7 @@ from bevel_tui.diagnosis.object_fields import (
     read_log,
     workload_of,
 )
-from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
 from bevel_tui.diagnosis.relations.network_presence import at_work
 from bevel_tui.diagnosis.relations.rollouts import is_newly_ready, is_replaced
 from bevel_tui.diagnosis.rules.fallback_rules import HANDLED_EVENT_REASONS
@@ -112,7 +112,13 @@ def _list_down_nodes(snapshot: Snapshot, network: NetworkFacts) -> Sequence[Node
     health = evaluate_health(snapshot, network)
     if health.answer != "yes" or at_work(snapshot, network.name):
         return health.failed_nodes
-    return [state for state in health.nodes if state.state == "down"]
+    return [state for state in health.nodes if state.state == "down" and not _was_killed(snapshot, state)]
+
+
+def _was_killed(snapshot: Snapshot, state: NodeState) -> bool:
+    """Return whether one of a node's containers was killed, which does not explain why the node has not come back."""
+    cluster = snapshot.cluster(state.cluster)
+    return cluster is not None and any(map(has_killed_container, list_node_pods(cluster, state)))
 
 
 def _report_pod(snapshot: ClusterSnapshot, pod: Pod, tries: int) -> list[Finding]:
