@@ -160,7 +160,7 @@ def test_equal_pools_do_not_blame_the_link():
 
 def test_a_halt_names_the_voters_outside_the_preset():
     snapshot = load(REAL / "besu-absent-validators.json.gz")
-    (stranger,) = evaluate_health(snapshot, snapshot.networks[0]).strangers
+    (stranger,) = evaluate_health(snapshot, snapshot.networks[0]).unknown_voters
     assert stranger in diagnose(snapshot).roots[0].cause
 
 

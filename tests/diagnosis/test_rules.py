@@ -488,10 +488,10 @@ def test_partly_readable_kinds_are_not_reported_as_unreadable() -> None:
     assert finding.code == "RBAC-READ" and "-n" not in finding.remedy
     assert (
         finding.cause
-        == "In cluster east, you cannot read: Node; you can read these kinds only in some namespaces: Pod."
+        == "In cluster east, you cannot read these kinds: Node; you can read these kinds only in some namespaces: Pod."
     )
     (finding,) = diagnose(ClusterSnapshot("east", NOW, unreadable=words))
-    assert finding.cause.endswith("cannot read: Node, Pod.") and "(-n)" in finding.remedy
+    assert finding.cause.endswith("cannot read these kinds: Node, Pod.") and "(-n)" in finding.remedy
 
 
 @pytest.mark.parametrize(("group", "severity"), [("cert-manager.io", "warning"), ("", "error"), ("*", "error")])
@@ -555,7 +555,7 @@ def test_sidecar_that_its_startup_probe_restarts_is_reported():
     [
         ((), "(SIGILL)."),
         (("Starting",), "(SIGILL). Its log ends with: Starting"),
-        (("fatal: no AVX",), "times): fatal: no AVX"),
+        (("fatal: no AVX",), "(exit code 132): fatal: no AVX"),
     ],
 )
 def test_signal_explains_a_crash_without_an_error(log, ending):

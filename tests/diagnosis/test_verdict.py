@@ -235,7 +235,7 @@ def test_a_silent_program_is_the_one_root_cause(node, answer):
     snapshot = take(describe(*TWO), HEALTHY, hung=[node])
     assert read_line(snapshot)[:2] == ("failed", answer)
     (root,) = diagnose(snapshot).roots
-    assert root.code == "POD-HUNG" and node.split()[0] in root.name
+    assert root.code == "POD-HUNG" and node.partition("/")[2] in root.name
 
 
 def test_a_server_that_was_not_asked_is_unknown():
