@@ -70,7 +70,7 @@ def test_not_a_number() -> None:
         ("a: 1\n---\nb: 2\n", 2, 1, "more than one document"),
         ("[" * 500, 1, MAX_DEPTH + 1, "nested"),
         ("{a: " * 500, 1, 4 * MAX_DEPTH + 1, "nested"),
-        ("%YAML 3.0\n---\na: 1\n", 1, 1, "no YAML"),
+        ("%YAML 3.0\n---\na: 1\n", 1, 1, "is not valid YAML"),
     ],
 )
 def test_syntax_errors_name_their_place(text: str, line: int, column: int, says: str) -> None:

@@ -205,7 +205,7 @@ def test_clusters_are_told_apart_in_the_words_of_the_file() -> None:
     bakery = {**mill, "name": "bakery", "services": {"peers": [{"name": "peer0"}]}}
     mill["k8s"], bakery["k8s"] = {"context": "a", "config_file": "/x.yml"}, {"context": "a", "config_file": "/x.yaml"}
     (told,) = obstacles({**document, "organizations": [mill, bakery]})
-    assert "mill (context a of /x.yml) and bakery (context a of /x.yaml)" in told
+    assert "mill (context a in /x.yml) and bakery (context a in /x.yaml)" in told
     assert "config_file differs" in told
 
 

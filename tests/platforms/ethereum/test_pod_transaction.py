@@ -53,6 +53,6 @@ async def test_every_cluster_must_read_the_transaction(having: tuple[str, ...], 
     application.router.add_post("/{cluster}", nodes.answer)
     async with TestServer(application) as server:
         nodes.address = f"127.0.0.1:{server.port}"
-        result = await prove(besu(exposure={"rpc": "none"}), nodes, wait_timeout=0)
+        result = await prove(besu(exposure={"rpc": "none"}), nodes, timeout_seconds=0)
     assert (result.code, len(nodes.hashes)) == (code, 1)
     assert any(line.endswith("block 26") for line in result.evidence) == bool(having)
