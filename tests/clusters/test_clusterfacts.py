@@ -80,7 +80,9 @@ async def test_nothing_is_asked_for_nothing() -> None:
     assert cluster.asked == 0
 
 
-@pytest.mark.parametrize(("name", "words"), [(None, "no default StorageClass"), ("fast", "no StorageClass fast")])
+@pytest.mark.parametrize(
+    ("name", "words"), [(None, "no default StorageClass"), ("fast", "StorageClass fast, which does not exist")]
+)
 async def test_a_missing_class_is_an_error_with_a_remedy(name: str | None, words: str) -> None:
     with pytest.raises(BevelError, match=words) as caught:
         await filled(ClusterFact("provisioner", name), storage_class("slow"))

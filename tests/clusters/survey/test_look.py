@@ -142,7 +142,7 @@ async def test_what_may_not_be_read_is_told(tmp_path: Path) -> None:
     row = (await collect(config, {"east": Cluster("east", refuses=refuses)}))["east"][-1]
     assert row.state == "reachable" and row.complete
     assert row.nodes is row.storage_classes is row.missing_rights is row.gateways is row.external_dns is None
-    assert {word.partition(":")[0] for word in row.unread} >= {"nodes", "StorageClasses", "Services", "rights"}
+    assert {word.partition(":")[0] for word in row.unread} >= {"nodes", "StorageClasses", "Services", "permissions"}
 
 
 async def test_contexts_of_one_cluster_name_each_other(tmp_path: Path) -> None:
