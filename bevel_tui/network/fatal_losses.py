@@ -1,6 +1,6 @@
 """Find the Kubernetes nodes that are single points of failure for a network.
 
-A plan only shows how many ledger nodes can substitute for each other, whereas a running network also shows where their
+A plan only shows how much redundancy the ledger nodes have, whereas a running network also shows where their
 pods are scheduled. All functions are pure.
 """
 

@@ -95,8 +95,8 @@ class ChannelHealth:
     def find_voter_problem(self) -> VoterProblem | None:
         """Return the code for a problem with the channel's voters, or None if there is none.
 
-        A follower only repeats its leader's count of active voters, so a single voter that reports a leader proves
-        nothing.
+        Followers only repeat the leader's count of active voters, which may be out of date. One voter's report is
+        therefore not enough to show that the channel has a quorum.
         """
         active, size = self.count_voters()
         if not size:

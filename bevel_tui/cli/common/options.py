@@ -382,7 +382,7 @@ def _is_preset_only(ctx: click.Context) -> bool:
 
 
 def is_name(preset: str, network: Network) -> bool:
-    """Return whether `preset` names the network or a shipped preset, rather than a file that may have edits."""
+    """Return whether `preset` is the name of a network or a shipped preset, rather than an editable file."""
     from bevel_tui.network import shipped
 
     return preset.removesuffix(".yaml") in (network.name, *shipped.names()) and not Path(preset).is_file()

@@ -145,8 +145,8 @@ def report_missing_accounts(snapshot: ClusterSnapshot, pending: Pending) -> Iter
             yield locate(snapshot, kind, workload).report(
                 "SA-MISSING",
                 f"{kind} {workload.name} cannot create pods: ServiceAccount {match['name']} does not exist.",
-                "Reinstall the release that creates the account (for Bevel's pods, the first one in the namespace). A Helm hook that "
-                "runs before an install or upgrade needs a ServiceAccount that is also a hook.",
+                "Reinstall the release that creates the account; for Bevel's pods, that is the namespace's first release. If the "
+                "pod is a Helm pre-install or pre-upgrade hook, its ServiceAccount must be a hook too.",
                 command=kubectl(workload.namespace, "get serviceaccounts"),
                 evidence=(match.string,),
                 blames=(f"ServiceAccount/{workload.namespace}/{match['name']}",),

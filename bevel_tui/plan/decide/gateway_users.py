@@ -76,7 +76,7 @@ def _describe_removal(
 
 
 def describe_reinstallation(running: ObservedState, step: ReleaseStep, steps: Sequence[Step]) -> Effect:
-    """Return the effect of completing a release's interrupted removal before it is reinstalled.
+    """Return the effect of reinstalling a release whose removal was interrupted and must finish first.
 
     Reinstalling brings everything back except the custom resources of the release's CRDs.
     """

@@ -1,7 +1,7 @@
-"""Compute an organization's fingerprint: the hashes of its keys and its genesis, by object and data key.
+"""Compute an organization's fingerprint: a hash for each Secret or ConfigMap entry that holds its keys or genesis.
 
-Names cannot identify a ledger, because the same preset can be used for production and staging. The founding record
-therefore stores each organization's fingerprint. It is derived from content, so it can be compared with a backup from
+Names cannot identify a ledger, because the same preset can be used for production and staging. The recorded state
+therefore includes each organization's fingerprint. It is derived from content, so it can be compared with a backup from
 any version. Keys, claims and namespaces also carry it as an annotation, so their ledger can be identified even if the
 records are lost.
 
