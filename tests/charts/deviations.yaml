@@ -410,7 +410,7 @@ charts:
   - chart: corda-certs-gen
     within: [corda-network-service, corda-node, cenm, enterprise-node]
     facts: "0.3"
-    reason: comes with every release that has a host name
+    reason: comes with every release that has a hostname
   - chart: "cenm-[!n]*"
     within: [cenm]
     facts: 0.3; A6

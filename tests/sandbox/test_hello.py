@@ -32,7 +32,7 @@ def test_no_name() -> None:
 def test_every_shorter_piece_asks_for_more() -> None:
     data = hello("a.example.com")
     for size in range(len(data)):
-        with pytest.raises(ValueError, match="short"):
+        with pytest.raises(ValueError, match=r"^the ClientHello is incomplete$"):
             server_name(data[:size])
 
 

@@ -25,7 +25,7 @@ def write(*findings, secret_values=()):
 def test_many_findings_stay_below_6000_tokens():
     prompt = write(*(build_finding(f"pod-{number}", "é" * 3000) for number in range(500)))
     assert len(prompt.encode()) < 6000 * 2.5
-    assert "pod-0" in prompt and "left out" in prompt.splitlines()[-1]
+    assert "pod-0" in prompt and prompt.endswith(" lines were omitted or truncated.\n")
 
 
 def test_many_consequences_do_not_displace_another_root():
