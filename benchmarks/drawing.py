@@ -23,7 +23,7 @@ from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.run_screen import REDRAW_EVERY
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.views.deployment.run_drawing import describe_run
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 
 CLUSTERS = 8
 

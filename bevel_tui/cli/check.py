@@ -16,7 +16,7 @@ from bevel_tui.records.errors import BevelError, Code, ExitCode
 if TYPE_CHECKING:
     from bevel_tui.clusters.stop_pause_retry import Cancellation
     from bevel_tui.network.model import Network
-    from bevel_tui.views.run_state import RunView
+    from bevel_tui.views.state import RunView
 
 #: Exit codes of runs that produced check results.
 _COMPLETED_CODES = frozenset({ExitCode.OK, ExitCode.UNREACHABLE})
@@ -101,7 +101,7 @@ async def _run_checks(network: Network, run: api.RunOptions, output: str, color:
 
 
 async def _run_round(network: Network, run: api.RunOptions, cancel: Cancellation) -> RunView:
-    from bevel_tui.views.run_state import RunView
+    from bevel_tui.views.state import RunView
 
     view = RunView()
     async for event in api.check(network, run, cancel=cancel):

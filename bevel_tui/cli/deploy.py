@@ -36,7 +36,7 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.records.events import AnyEvent
     from bevel_tui.ui.deployment.session import StartClusters
-    from bevel_tui.views.run_state import RunView
+    from bevel_tui.views.state import RunView
 
 
 @click.command(cls=help_format.ClickCommand)

@@ -22,7 +22,7 @@ from bevel_tui.records.text.shell import quoted
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.views.next_steps import NextStep
-    from bevel_tui.views.run_state import RunView
+    from bevel_tui.views.state import RunView
 
 
 @click.command(cls=help_format.ClickCommand)

@@ -7,7 +7,7 @@ from urllib.parse import urlsplit
 
 from bevel_tui.records.events import EndpointSummary
 from bevel_tui.views.next_steps import NextStep
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas, command, wrap, wrap_fact
 

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from bevel_tui.records.checks import CheckResult
     from bevel_tui.records.findings import Diagnosis
     from bevel_tui.records.snapshot import NetworkFacts, Snapshot
-    from bevel_tui.views.run_state import RunView
+    from bevel_tui.views.state import RunView
 
 #: ``absent`` means that nothing is installed, and there is no sign that the network ever was
 StateName = Literal[

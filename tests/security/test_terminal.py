@@ -25,7 +25,7 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.operations.deploy.plan_diff import Change, Difference, Preview
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import EVENTS, AnyEvent
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.text_width import Canvas
 from tests.stories import CHECKS, done, failed
 

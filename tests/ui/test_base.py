@@ -332,7 +332,7 @@ async def test_a_session_always_has_a_last_word():
 def test_headless_paths_never_import_textual():
     code = (
         "import sys, bevel_tui.cli, bevel_tui.cli.deploy, bevel_tui.cli.output.choose_renderer, bevel_tui.cli.output.lines, "
-        "bevel_tui.cli.output.live, bevel_tui.cli.output.summary, bevel_tui.views.run_state, bevel_tui.api\n"
+        "bevel_tui.cli.output.live, bevel_tui.cli.output.summary, bevel_tui.views.state, bevel_tui.api\n"
         "import bevel_tui.operations.deploy.entry_points\n"
         "sys.exit(1 if 'textual' in sys.modules else 0)"
     )

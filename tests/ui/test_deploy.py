@@ -24,7 +24,7 @@ from bevel_tui.ui.deployment.session import Deployment
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.lines import Lines
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from tests.stories import T0, Story
 from tests.ui.contrast import legible
 from tests.ui.runs import Played, recording, until

@@ -25,7 +25,7 @@ from bevel_tui.ui.deployment.run_tree import RunTree
 from bevel_tui.ui.deployment.session import Deployment, Session
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.views.endpoint_commands import call
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from tests.ui.snapshot import picture, running, settle
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]

@@ -20,7 +20,7 @@ from bevel_tui.views.next_steps import after
 from bevel_tui.views.overview import overview
 from bevel_tui.views.report import facts, page
 from bevel_tui.views.review_changes import PresetComparison, list_cluster_changes, list_preset_changes
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
 from tests.stories import Story

@@ -16,7 +16,7 @@ from bevel_tui.sandbox.faults.catalogue import FAULTS
 from bevel_tui.sandbox.faults.cluster_faults import SCRIPTS
 from bevel_tui.views.deployment.run_drawing import describe_reachability, describe_run
 from bevel_tui.views.drawing import AFFECTED, draw
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import strip_styles
 from bevel_tui.views.text_width import Canvas
 from tests.diagnosis.record import comparable

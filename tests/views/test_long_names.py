@@ -4,7 +4,7 @@ import pytest
 
 from bevel_tui.records import events as ev
 from bevel_tui.views.deployment.run_outline import list_activity
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.text_width import Canvas, wrap
 
 

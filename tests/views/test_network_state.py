@@ -8,7 +8,7 @@ from bevel_tui.records.events import RunFinished
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.views.dashboard.network_list import summarize_networks
 from bevel_tui.views.network_state import RESUME, evaluate_networks, evaluate_run
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from tests.ui.dashboard import recorded
 from tests.ui.runs import recording
 

@@ -4,7 +4,7 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.views.host_rows import list_rows_by_origin
 from bevel_tui.views.host_table import draw_table
 from bevel_tui.views.problems import draw_problem
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.text_width import Canvas
 from tests.ui.runs import recording
 

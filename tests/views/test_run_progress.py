@@ -11,7 +11,7 @@ from bevel_tui.views.deployment.preparation import Preparation
 from bevel_tui.views.deployment.run_drawing import describe_run
 from bevel_tui.views.deployment.run_problems import list_run_problems
 from bevel_tui.views.deployment.run_progress import count_steps, draw_progress
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.text_width import Canvas
 from tests.stories import IMAGE
 

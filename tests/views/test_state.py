@@ -18,7 +18,7 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records import events as ev
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.text_width import Canvas
 
 

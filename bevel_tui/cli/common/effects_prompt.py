@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
     from bevel_tui.operations.deploy.plan_diff import Change, Preview
-    from bevel_tui.views.run_state import RunView
+    from bevel_tui.views.state import RunView
 
 
 async def confirm_effects(

@@ -15,7 +15,7 @@ from bevel_tui.records.text.shell import quoted
 if TYPE_CHECKING:
     from bevel_tui.records.events import AnyEvent
     from bevel_tui.views.next_steps import NextStep
-    from bevel_tui.views.run_state import RunView
+    from bevel_tui.views.state import RunView
 
 
 def suggest_path_export() -> tuple[NextStep, ...]:
@@ -32,7 +32,7 @@ async def show_run(events: AsyncIterator[AnyEvent], output: str, color: str) -> 
     from bevel_tui.cli.output.choose_renderer import choose
     from bevel_tui.cli.output.renderer import render
     from bevel_tui.views.report.saved_runs import save
-    from bevel_tui.views.run_state import RunView
+    from bevel_tui.views.state import RunView
 
     view = RunView()
 

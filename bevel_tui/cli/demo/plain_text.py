@@ -16,7 +16,7 @@ from bevel_tui.records.errors import BevelError, Code, ExitCode
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.sandbox.practice import set_partition, simulate_clusters
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 
 #: How long to wait for the diagnosis to reflect a firewall change. It is generous to allow for busy machines.
 _TIMEOUT_SECONDS = 300.0

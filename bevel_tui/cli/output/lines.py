@@ -15,7 +15,7 @@ from bevel_tui.cli.output.renderer import Renderer
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records import events
 from bevel_tui.views.checks import about
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Span, few, plural, style, word
 from bevel_tui.views.time_formats import duration, time_of_day
 

@@ -20,7 +20,7 @@ from bevel_tui.views.deployment.run_outline import list_activity
 from bevel_tui.views.deployment.run_problems import draw_action_items
 from bevel_tui.views.deployment.run_progress import draw_progress
 from bevel_tui.views.drawing import draw
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, clean
 from bevel_tui.views.text_width import Canvas
 

@@ -20,7 +20,7 @@ from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.host_rows import list_rows_by_origin
 from bevel_tui.views.host_table import summarize_reachability
 from bevel_tui.views.next_steps import NextStep
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import clean, glyph, plural
 
 #: Rows available for the lists, leaving space for the result and the next shell prompt.

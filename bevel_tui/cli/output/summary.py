@@ -20,7 +20,7 @@ from bevel_tui.views.host_table import list_check_problems
 from bevel_tui.views.next_steps import NextStep, lines
 from bevel_tui.views.problems import from_run
 from bevel_tui.views.run_parts import BAD, refused
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Span, few, plural, word
 from bevel_tui.views.time_formats import duration
 

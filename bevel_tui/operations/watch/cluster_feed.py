@@ -186,7 +186,7 @@ class ClusterFeed:
             self._refilter.set()
         self._report_change()
 
-    async def relist_objects(self) -> None:
+    async def read_again(self) -> None:
         """Relist all objects and wait for the result. An unresponsive cluster keeps its current state."""
         if self.client is not None and self.settled.is_set():
             await self._details_done.wait()  # relisting would cancel the details that are still being read

@@ -211,11 +211,11 @@ class Watching:
                         return True
         return False
 
-    async def relist_objects(self, within: float) -> None:
+    async def read_again(self, within: float) -> None:
         """Relist the objects of all clusters, waiting at most `within` seconds."""
         end_observation()
         async with limit_time(within):
-            await gather_or_stop(*(feed.relist_objects() for feed in self._list_shown_feeds()))
+            await gather_or_stop(*(feed.read_again() for feed in self._list_shown_feeds()))
 
     async def snapshots(self, *, patience: float = TIMEOUT_SECONDS) -> AsyncGenerator[Snapshot, None]:
         """Yield snapshots indefinitely. Before the first one, wait up to `patience` seconds for slow clusters.
@@ -661,7 +661,7 @@ async def _read_once(
             watching.compare(within),
         )
         if not all(health_results):  # the cause may be a change made after the objects were listed
-            await watching.relist_objects(5.0)
+            await watching.read_again(5.0)
         snapshot = await complete_snapshot(watching)
         failures = [read_last_failure(network.name, watching.names(network.name)) for network in running]
         snapshot = replace(snapshot, checks=(*snapshot.checks, *chain(*verdicts), *filter(None, failures)))

@@ -26,7 +26,7 @@ from bevel_tui.views.endpoint_commands import call, draw_connection_help
 from bevel_tui.views.host_table import draw_paths, summarize_reachability
 from bevel_tui.views.problems import draw_problem
 from bevel_tui.views.run_parts import DONE
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas, draw_headline, wrap
 

@@ -30,7 +30,7 @@ from bevel_tui.views.deployment.preparation import Preparation
 from bevel_tui.views.endpoint_commands import find_loopbacks
 from bevel_tui.views.next_steps import NextStep, after
 from bevel_tui.views.run_parts import make_last_event
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 
 if TYPE_CHECKING:
     from textual.app import App

@@ -26,7 +26,7 @@ from bevel_tui.views.drawing import (
 )
 from bevel_tui.views.host_rows import HERE, list_rows_by_origin
 from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, OrganizationView, StepView
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 
 #: the note for a topic without nodes, by state
 _NOTES = {"ok": "ready", "running": "in progress", "warning": "in progress", "failed": "failed"}

@@ -12,7 +12,7 @@ from dataclasses import dataclass, replace
 from bevel_tui.views.deployment.run_progress import count_steps, name_state
 from bevel_tui.views.deployment.run_topics import assign_topics, name_step, qualify_step_name
 from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, OrganizationView, ResourceView, StepView
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, Span, style, word
 from bevel_tui.views.text_filter import is_match
 from bevel_tui.views.text_width import Canvas, draw_frame

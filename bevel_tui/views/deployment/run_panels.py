@@ -19,7 +19,7 @@ from bevel_tui.views.host_rows import list_rows_by_origin
 from bevel_tui.views.host_table import summarize_reachability
 from bevel_tui.views.problems import draw_problem
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView, refused
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, draw_sign, glyph, plural, style, word
 from bevel_tui.views.text_width import Canvas, command, draw_frame, wrap, wrap_fact
 from bevel_tui.views.time_formats import clock, duration, time_of_day

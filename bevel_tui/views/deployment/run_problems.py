@@ -16,7 +16,7 @@ from bevel_tui.views.finding_normalization import normalize_sentence
 from bevel_tui.views.host_table import list_check_problems
 from bevel_tui.views.problems import draw_problem_frame, from_check, from_finding, from_run, merge_equal
 from bevel_tui.views.run_parts import BAD, StepView, refused
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, glyph, plural, style
 from bevel_tui.views.text_width import Canvas, draw_frame, wrap
 from bevel_tui.views.time_formats import duration

@@ -9,7 +9,7 @@ from bevel_tui.records.effects import OTHERS_STAY
 from bevel_tui.records.events import RunFinished
 from bevel_tui.views.deployment.run_topics import describe_work
 from bevel_tui.views.run_parts import BAD, DONE, StepView, refused
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, Span, glyph, plural, style, word
 from bevel_tui.views.text_width import Canvas, draw_headline, measure, wrap_badge
 from bevel_tui.views.time_formats import clock, duration, time_of_day

@@ -15,7 +15,7 @@ from bevel_tui.platforms.common.step_ids import RELEASE_PURPOSES, describe_mater
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.drawing import name_role
 from bevel_tui.views.run_parts import StepView
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 
 CLUSTER = "Cluster"
 IMAGES = "Images"

@@ -16,7 +16,7 @@ from bevel_tui.views.drawing import draw
 from bevel_tui.views.host_rows import HERE, list_rows_by_origin
 from bevel_tui.views.host_table import draw_reachability_summary, draw_table, list_check_problems
 from bevel_tui.views.run_parts import BAD, ClusterProgress, StepView
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line
 from bevel_tui.views.text_width import Canvas
 

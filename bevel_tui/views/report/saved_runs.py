@@ -13,7 +13,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import EVENTS, AnyEvent
 from bevel_tui.records.text.text_files import read_lines
 from bevel_tui.views.report import facts, markdown, page
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 
 Form = Literal["md", "html", "json"]
 #: the file name for each report format; the files are stored next to events.jsonl

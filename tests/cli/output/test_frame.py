@@ -19,7 +19,7 @@ from bevel_tui.records.events import (
     StepFinished,
     StepStarted,
 )
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import strip_styles
 from bevel_tui.views.text_width import Canvas
 

@@ -31,7 +31,7 @@ from bevel_tui.records.events import (
 )
 from bevel_tui.records.findings import Finding
 from bevel_tui.views.next_steps import after
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 
 SNAPSHOTS = Path(__file__).parent / "snapshots"
 

@@ -9,7 +9,7 @@ import pytest
 from bevel_tui.cli.output.summary import write
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records.events import PlannedStep, RunFinished, RunStarted, StepFinished
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 
 
 @pytest.mark.parametrize(

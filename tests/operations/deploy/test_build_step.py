@@ -12,7 +12,7 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.operations.deploy.build_images import _report_as_step
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 
 BUILD = SimpleNamespace(subject="chaincode cars", deployments=(("west", None),))
 

@@ -16,7 +16,7 @@ from bevel_tui.operations.deploy.install.release_logs import count_overlap
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
 from bevel_tui.records.events import AnyEvent
 from bevel_tui.records.problem import Problem
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 
 pytestmark = pytest.mark.looptime(start=0)
 

@@ -27,7 +27,7 @@ from bevel_tui.records.events import (
 )
 from bevel_tui.records.findings import Finding
 from bevel_tui.views.report import facts, markdown, page, saved_runs
-from bevel_tui.views.run_state import RunView
+from bevel_tui.views.state import RunView
 from tests.ui.runs import recording
 
 EVIL = "<script>alert(1)</script>\x1b]0;owned\x07 | `x` [a](http://evil)\nnext </svg>"
