@@ -119,7 +119,10 @@ async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
             await wait_for_health(watching, lambda health: health.answer == "yes")
 
         async with strike(sandbox, watching, "hung-couchdb:*peer1-0") as (health, (root,)):
-            assert health.sentence == "accepts transactions, but supplychain/peer1's CouchDB is not responding"
+            assert (
+                health.sentence
+                == "accepts transactions, but supplychain/peer1's CouchDB is not responding, so clients must use another node"
+            )
             assert list_red_marks(watching) == ["supplychain/peer#2"]
 
         async with strike(sandbox, watching, "one-way:*west") as (health, (root,)):
