@@ -12,6 +12,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.network.save import dump
 from bevel_tui.operations.watch.checks import query_nodes_once
 from bevel_tui.operations.watch.repair_actions import offer_deployment
@@ -53,6 +54,17 @@ async def wait_for_health(watching, is_reached):
         while True:
             if is_reached(health := await query_nodes_once(watching, watching.now().networks[0].name)):
                 return health
+            await asyncio.sleep(0.5)
+
+
+async def wait_for_snapshot(watching, is_reached):
+    """Return a snapshot with the given health. The next one may differ if a node has only just finished starting."""
+    async with asyncio.timeout(120):
+        while True:
+            await wait_for_health(watching, is_reached)
+            snapshot = watching.now()
+            if is_reached(evaluate_health(snapshot, snapshot.networks[0])):
+                return snapshot
             await asyncio.sleep(0.5)
 
 
@@ -273,12 +285,13 @@ async def test_a_deployment_ends_grown_round_timeouts(tmp_path):
         await wait_for_health(watching, lambda health: not health.reason)
 
         await activate_fault(sandbox.runtime.world, sandbox.clusters, "late-rounds:*validator-[12]-0")
-        await wait_for_health(watching, lambda health: health.has_grown_rounds)
-        (root,) = api.diagnose(watching.now()).roots
+        snapshot = await wait_for_snapshot(watching, lambda health: health.has_grown_rounds)
+        (root,) = api.diagnose(snapshot).roots
         assert root.code == "LEDGER-ROUNDS"
         # the timeouts of all validators have grown, not only of those that restarted
-        assert list_red_marks(watching) == [f"supplychain/validator#{number}" for number in range(1, 5)]
-        (repair,) = offer_deployment(watching.now(), root.cluster, root.namespace, None)
+        marks = list_marks(draw_snapshot(snapshot), ["failed"])
+        assert marks == [f"supplychain/validator#{number}" for number in range(1, 5)]
+        (repair,) = offer_deployment(snapshot, root.cluster, root.namespace, None)
         assert "All validators are restarted together" in repair.effect
         events = [event async for event in api.deploy(network, options)]
         assert (events[-1].outcome, find_line(events).facts["answer"]) == ("ok", "yes")
