@@ -110,7 +110,7 @@ def report_missing_zones(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
             pod_namespace, pod_name, _ = key.split("/")
             yield ClusterItem(snapshot.cluster, "Pod", pod_namespace, pod_name).report(
                 "POD-LOG",
-                f"external-dns is running, but cannot find a zone for {skipped_hosts[0]}.",
+                f"external-dns is running, but found no matching zone for {skipped_hosts[0]}.",
                 "Check that the zone exists in the account that external-dns uses, and that its filters select the zone. "
                 "--domain-filter must match the name of the zone, not only a subdomain in it.",
                 command=kubectl(pod_namespace, f"describe pod {pod_name}"),
