@@ -674,7 +674,7 @@ def test_duplicate_organizations() -> None:
         ("O=Maker,L=Zurich,C=ch", "two-letter uppercase"),
         ("O=maker,L=Zurich,C=CH", "capital letter"),
         ("O=M,L=Zurich,C=CH", "two letters"),
-        ("O=Maker,L=Zurich", "needs C"),
+        ("O=Maker,L=Zurich", "a legal name must contain C"),
         ("O=Maker,L=Zurich,C=CH,DC=example", "cannot contain DC"),
         ("O=Maker,O=Other,L=Zurich,C=CH", "O only once"),
         ("O=Maker's,L=Zurich,C=CH", "a character"),
