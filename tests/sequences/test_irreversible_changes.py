@@ -25,7 +25,14 @@ DIFF = f"bevel-tui plan --preset {PRESET} --diff"
 
 def told(platform: str, clusters: int) -> Callable[[Callable[[Operator], Awaitable[None]]], Callable[[], None]]:
     """Make a test of a coroutine that gets an operator with empty clusters."""
-    return lambda story: lambda: play_story(platform, clusters, story)
+
+    def decorate(story: Callable[[Operator], Awaitable[None]]) -> Callable[[], None]:
+        def test() -> None:  # pytest cannot put a mark on a lambda
+            play_story(platform, clusters, story)
+
+        return test
+
+    return decorate
 
 
 def read_data(operator: Operator, context: str, namespace: str) -> dict[str, Any]:
