@@ -46,7 +46,7 @@ async def test_a_besu_member_voted_in_by_hand_is_needed(operator: Operator) -> N
 @told("quorum", 2)
 async def test_a_goquorum_member_voted_in_stays_listed(operator: Operator) -> None:
     output = " ".join((await remove_voted_member(operator)).split())
-    assert "will still count beta/member-beta-1 as failed among its 5 validators" in output
+    assert "will still count beta/member-beta-0 as failed among its 5 validators" in output
 
 
 @told("fabric", 1)
