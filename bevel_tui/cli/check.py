@@ -153,7 +153,9 @@ async def _watch_checks(
         elif code in _COMPLETED_CODES:
             watcher.round(view.checks, simulated=view.simulated)
         else:
-            watcher.trouble(finished.error if finished and finished.error else "bevel-tui could not run the checks.")
+            watcher.print_error(
+                finished.error if finished and finished.error else "bevel-tui could not run the checks."
+            )
         sys.stdout.flush()  # so that a pipe receives each round immediately
         if await cancel.pause(interval):
             return code

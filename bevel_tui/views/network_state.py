@@ -14,7 +14,7 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
-from bevel_tui.diagnosis.relations.network_presence import at_work, is_installed, is_stopped, may_be_deployed
+from bevel_tui.diagnosis.relations.network_presence import is_installed, is_run_active, is_stopped, may_be_deployed
 from bevel_tui.diagnosis.rules.helm import has_claims, list_refusals
 from bevel_tui.plan.observed.stored_records import OWED
 from bevel_tui.records.network_record import HOME, inventory_name
@@ -160,7 +160,7 @@ def list_unfinished(states: Mapping[str, NetworkState]) -> list[str]:
 
 def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool, was_seen: bool) -> NetworkState:
     network = snapshot.networks[0]
-    if at_work(snapshot, network.name):
+    if is_run_active(snapshot, network.name):
         return _DEPLOYING
     if is_stopped(snapshot, network):
         return _STOPPED

@@ -116,7 +116,7 @@ class StepView:
         return self.state in ENDED
 
     @property
-    def is_troubled(self) -> bool:
+    def has_findings(self) -> bool:
         """Whether the step is running and has a finding."""
         return self.state == "running" and bool(self.findings)
 

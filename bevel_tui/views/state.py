@@ -355,7 +355,7 @@ def _is_unpredictable(step: StepView, now: float, pace: float) -> bool:
         return step.state in BAD
     # checks start early and then wait for the nodes
     is_overdue = step.kind != "check" and step.elapsed(now) > 3 * step.estimate * pace + _GRACE_SECONDS
-    return is_overdue or step.is_troubled or step.kind == "image"
+    return is_overdue or step.has_findings or step.kind == "image"
 
 
 def _identify_check(result: CheckResult) -> tuple[str, ...]:

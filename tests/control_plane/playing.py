@@ -57,7 +57,7 @@ async def play(
             conductor.world.active_faults,
             FaultEffect("pull", "ErrImagePull", "the registry does not answer"),
         )
-        loop.add_signal_handler(signal.SIGUSR1, troubles.strike, "late-image", late, "*validator-1*")
+        loop.add_signal_handler(signal.SIGUSR1, troubles.activate, "late-image", late, "*validator-1*")
         loop.add_signal_handler(signal.SIGUSR2, troubles.heal, "late-image")
         print("playing", flush=True)
         loop.add_reader(sys.stdin.fileno(), readable)

@@ -469,7 +469,7 @@ class Person:
             snapshot = replace(snapshot, taken=snapshot.taken + later, clusters=clusters)
         return api.diagnose(snapshot, kubeconfig=self.kubeconfig)
 
-    async def strike(self, fault: Broken) -> Heal:
+    async def activate(self, fault: Broken) -> Heal:
         """Break what lies outside of the cluster; what is returned repairs it."""
 
         async def nothing() -> None: ...
@@ -480,7 +480,7 @@ class Person:
         if fault.fault:
             return await activate_fault(world, cast("dict[str, SimulatedCluster]", self.running.clusters), fault.fault)
         if fault.outside:
-            world.active_faults.strike(fault.name, *fault.outside)
+            world.active_faults.activate(fault.name, *fault.outside)
 
         async def heal() -> None:
             world.active_faults.heal(fault.name)
@@ -500,7 +500,7 @@ async def sandbox(folder: Path, defaults: int = 2024) -> AsyncIterator[Person]:
 
 async def play(fault: Broken, person: Person, *, compare: bool = True) -> Played:
     """Make a fault, and do what the diagnosis proposes. With `compare` kubectl is asked too."""
-    heal = await person.strike(fault)
+    heal = await person.activate(fault)
     await person.run(fault.lines)
     clock = asyncio.get_running_loop().time
     end = clock() + TOLD

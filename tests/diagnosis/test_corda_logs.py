@@ -2,7 +2,7 @@
 
 import pytest
 
-from bevel_tui.diagnosis.logs.log_lines import is_complaint
+from bevel_tui.diagnosis.logs.log_lines import is_problem_line
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.test_similar_causes import describe_cluster
 
@@ -22,4 +22,4 @@ def test_connection_at_the_second_address_ends_a_failed_lookup(lines, is_reporte
 
 
 def test_keytools_description_of_a_certificate_is_no_complaint():
-    assert not is_complaint("#4: ObjectId: 2.5.29.14 Criticality=false")
+    assert not is_problem_line("#4: ObjectId: 2.5.29.14 Criticality=false")

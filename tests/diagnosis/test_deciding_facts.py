@@ -4,7 +4,7 @@ import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, NO_REMEDY, has_advice
-from bevel_tui.diagnosis.logs.log_lines import select_complaints
+from bevel_tui.diagnosis.logs.log_lines import select_problem_lines
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain
 from bevel_tui.diagnosis.rules.workloads import explain_failed_call
@@ -68,7 +68,7 @@ def test_complaint_keeps_its_lines_until_the_next_entry():
         "2025-12-31 23:59:21 INFO next round",
         "three peers",
     )
-    assert list(select_complaints(lines).values()) == [f"{lines[0]}; {lines[1]}"]
+    assert list(select_problem_lines(lines).values()) == [f"{lines[0]}; {lines[1]}"]
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
-from bevel_tui.diagnosis.logs.log_lines import select_complaints, select_harmless_events
+from bevel_tui.diagnosis.logs.log_lines import select_harmless_events, select_problem_lines
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import NO_TLS, failed_check, halted
 from tests.diagnosis.test_other_side import NO_ANSWER
@@ -139,7 +139,7 @@ def test_failed_grpc_connection_keeps_its_reason(time, is_quoted):
         '  "Metadata": null',
         '}. Err: connection error: desc = "transport: Error while dialing dial tcp: lookup peer0.org: no such host"',
     )
-    (complaint,) = select_complaints(lines * 2).values()
+    (complaint,) = select_problem_lines(lines * 2).values()
     assert "failed to connect: connection error" in complaint
     assert bool(diagnose(build.running_snapshot(complaint)).findings) == is_quoted
 
@@ -195,7 +195,7 @@ def test_a_healthy_besu_node_has_no_complaints(peers, count):
         "03:29:01 WARN  MainnetProtocolSpecs | Skipping system contract request processors for PoA consensus",
         f"03:29:13 INFO  FullSync | Unable to find sync target. Currently checking {peers} peers for usefulness",
     )
-    assert len(select_complaints(lines * 2)) == count
+    assert len(select_problem_lines(lines * 2)) == count
     assert not select_harmless_events(lines * 2)
 
 

@@ -37,7 +37,7 @@ def test_the_start_of_one_node_excuses_no_halt():
 
 
 def test_a_network_that_a_run_changes_keeps_its_readings(monkeypatch):
-    monkeypatch.setattr("bevel_tui.diagnosis.health.evaluate.at_work", lambda *_: True)
+    monkeypatch.setattr("bevel_tui.diagnosis.health.evaluate.is_run_active", lambda *_: True)
     network = describe(*BESU)
     health = evaluate_health(take(network, besu_pages(each(5, 5), each(300, 300))), network)
     assert health.is_changing and health.channels[""].peers

@@ -17,7 +17,7 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 @pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
 async def test_peers_connect_though_records_come_late(scene: Scene) -> None:
     troubles = scene.world.active_faults
-    troubles.strike("late", FaultEffect("type"), "*")
+    troubles.activate("late", FaultEffect("type"), "*")
 
     def create_records_late(event: Any) -> None:
         # long after the validators would have started if they did not wait for the names

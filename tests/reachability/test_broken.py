@@ -314,12 +314,12 @@ def second_address(world: World) -> None:
 
 
 async def plain_http(world: World) -> None:
-    async def complain(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    async def show_feedback(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.read(1)
         writer.write(b"HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n")
         writer.close()
 
-    server = await asyncio.start_server(complain, "127.0.0.1", 0)
+    server = await asyncio.start_server(show_feedback, "127.0.0.1", 0)
     world.stack.callback(server.close)
     world.route(f"{GATEWAY}:443", server.sockets[0].getsockname()[1])
 

@@ -41,18 +41,18 @@ async def answers(server, name: str) -> set[str]:
 
 
 async def test_the_life_of_a_domain(server, updater):
-    foreseen = await updater.foresee(DOMAIN, FIRST, "n1")
-    assert foreseen.outcome == "created" and foreseen.zone == "example.test"
-    assert "A 203.0.113.10 AAAA 2001:db8::10" in foreseen.words
+    preview = await updater.preview_publish(DOMAIN, FIRST, "n1")
+    assert preview.outcome == "created" and preview.zone == "example.test"
+    assert "A 203.0.113.10 AAAA 2001:db8::10" in preview.words
     assert not await updater.marked(DOMAIN), "a look changes nothing"
     done = await updater.publish(DOMAIN, FIRST, "n1")
     assert (done.outcome, done.zone) == ("created", "example.test")
-    assert (await updater.foresee(DOMAIN, FIRST, "n1")).outcome == "unchanged"
-    foreseen = await updater.foresee(DOMAIN, SECOND, "n1")
-    assert foreseen.outcome == "replaced"
-    assert "A 203.0.113.10 AAAA 2001:db8::10 -> A 203.0.113.20" in foreseen.words
+    assert (await updater.preview_publish(DOMAIN, FIRST, "n1")).outcome == "unchanged"
+    preview = await updater.preview_publish(DOMAIN, SECOND, "n1")
+    assert preview.outcome == "replaced"
+    assert "A 203.0.113.10 AAAA 2001:db8::10 -> A 203.0.113.20" in preview.words
     with pytest.raises(UpdateError) as refused:
-        await updater.foresee(DOMAIN, SECOND, "ours")
+        await updater.preview_publish(DOMAIN, SECOND, "ours")
     assert refused.value.problem.code == "update-record-taken"
     for name in (f"rpc.{DOMAIN}", f"peer0.org1.{DOMAIN}", DOMAIN):
         assert await answers(server, name) == {"203.0.113.10", "2001:db8::10"}

@@ -54,7 +54,7 @@ def test_managers_that_know_all_others_are_well() -> None:
     (found,) = tessera_peers_check.compare(reports, ENDPOINTS, "west")
     assert found.status == "ok"
     assert found.summary == "the transaction managers in west are connected to all 3 managers in the network"
-    assert not tessera_peers_check.may_heal(reports[1], ENDPOINTS["west"], 2)
+    assert not tessera_peers_check.should_retry(reports[1], ENDPOINTS["west"], 2)
 
 
 def test_an_unknown_manager_is_named_with_its_organization() -> None:
@@ -65,7 +65,7 @@ def test_an_unknown_manager_is_named_with_its_organization() -> None:
     (found,) = tessera_peers_check.compare(reports, ENDPOINTS, "east")
     assert (found.status, found.code) == ("failed", "ledger-unknown-manager")
     assert found.summary.endswith("https://member-carrier-0.west.example.test (carrier)")
-    assert tessera_peers_check.may_heal(reports[0], ENDPOINTS["east"], 2)
+    assert tessera_peers_check.should_retry(reports[0], ENDPOINTS["east"], 2)
 
 
 @pytest.mark.parametrize(("names", "renews"), [("tls.west.example.test", True), ("*.west.example.test", False)])

@@ -144,7 +144,7 @@ def symptoms(cluster: ClusterSnapshot, fault: Fault, place: str | None) -> Itera
 
     A pod that waits for its volume says so too: with a fault that strikes later in a pod's life that is no symptom.
     """
-    at = fault.trouble.at if fault.trouble is not None else ""
+    at = fault.effect.at if fault.effect is not None else ""
     for event in cluster.of("Event"):
         about = event.get("involvedObject") or {}
         legal = at == "run" or (event.get("reason") == "FailedScheduling" and at != "schedule")

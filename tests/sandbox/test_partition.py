@@ -69,7 +69,7 @@ async def wait_for_snapshot(watching, is_reached):
 
 
 @asynccontextmanager
-async def strike(sandbox, watching, fault):
+async def activate(sandbox, watching, fault):
     """Yield the health and the root causes once the nodes show the fault, and wait for silence after its end."""
     heal = await activate_fault(sandbox.runtime.world, sandbox.clusters, fault)
     health = await wait_for_health(watching, lambda health: health.cuts or health.broken_links)
@@ -121,7 +121,7 @@ async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
         assert (await query_nodes_once(watching, network.name, relays=False)).sentence == "accepts transactions"
         assert count_gateway_calls(sandbox) == calls > 0
 
-        async with strike(sandbox, watching, "hung:carrier-net/cc-*") as (health, (root,)):
+        async with activate(sandbox, watching, "hung:carrier-net/cc-*") as (health, (root,)):
             assert (health.answer, root.code, root.namespace) == ("no", "POD-HUNG", "carrier-net")
             assert list_red_marks(watching) == ["carrier/chaincode#1"]
             line = find_line([event async for event in api.check(network, options)])
@@ -130,19 +130,19 @@ async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
             assert (await api.act(restart, kubeconfig=options.kubeconfig)).ok
             await wait_for_health(watching, lambda health: health.answer == "yes")
 
-        async with strike(sandbox, watching, "hung-couchdb:*peer1-0") as (health, (root,)):
+        async with activate(sandbox, watching, "hung-couchdb:*peer1-0") as (health, (root,)):
             assert (
                 health.sentence
                 == "accepts transactions, but supplychain/peer1's CouchDB is not responding, so clients must use another node"
             )
             assert list_red_marks(watching) == ["supplychain/peer#2"]
 
-        async with strike(sandbox, watching, "one-way:*west") as (health, (root,)):
+        async with activate(sandbox, watching, "one-way:*west") as (health, (root,)):
             assert health.sentence == "accepts transactions, but not from carrier: cluster west cannot reach east"
             assert root.code == "NET-PARTITION"
             assert list_red_marks(watching) == ["west>east"]
 
-        async with strike(sandbox, watching, "partition") as (health, (root,)):
+        async with activate(sandbox, watching, "partition") as (health, (root,)):
             assert (health.answer, root.code) == ("no", "NET-PARTITION")
             assert list_red_marks(watching) == ["east>west", "west>east"]
 
@@ -243,14 +243,14 @@ async def test_each_fault_of_besu_has_one_root_cause(tmp_path):
         await api.snapshot(watching.networks(), kubeconfig=options.kubeconfig, probe=True)
         assert count_measuring_requests(sandbox) == 0
 
-        async with strike(sandbox, watching, "hung:*validator-[34]-0") as (health, roots):
+        async with activate(sandbox, watching, "hung:*validator-[34]-0") as (health, roots):
             assert health.answer == "no"
             assert [root.code for root in roots] == ["POD-HUNG"] * 2
             assert list_red_marks(watching) == ["supplychain/validator#3", "supplychain/validator#4"]
             (listed,) = watching.now().networks[0].voters
             assert (listed.needed, len(listed.nodes), listed.strangers) == (3, 4, ())
 
-        async with strike(sandbox, watching, "machine-lost:*validator-1-0") as (health, roots):
+        async with activate(sandbox, watching, "machine-lost:*validator-1-0") as (health, roots):
             assert (roots[0].code, roots[0].kind) == ("NODE-NOTREADY", "Node")
             assert "supplychain/validator-1" in roots[0].cause
             lost = list_besu_nodes_on(watching, roots[0].name)
@@ -259,7 +259,7 @@ async def test_each_fault_of_besu_has_one_root_cause(tmp_path):
             await assert_one_answer(watching, options)
 
         # all validators of the preset are in one cluster
-        async with strike(sandbox, watching, "partition") as (health, (root,)):
+        async with activate(sandbox, watching, "partition") as (health, (root,)):
             assert (health.answer, health.blocked, root.code) == ("yes", ("carrier",), "NET-PARTITION")
             assert list_red_marks(watching) == ["east>west", "west>east"]
             await assert_one_answer(watching, options)

@@ -54,7 +54,7 @@ class CheckWatcher:
         if changed_results or removed_results:
             self._printer.line(f"{self._time()}  Checks: {checks.format_check_counts(results)}")
 
-    def trouble(self, words: str) -> None:
+    def print_error(self, words: str) -> None:
         """Print why the clusters could not be read, unless the same reason was just printed."""
         if words != self._last_error:
             self._last_error = words

@@ -68,7 +68,7 @@ def print_causes(printer: TextStream, diagnosis: Diagnosis, *, wide: bool = Fals
         )
     if len(others) > _MAX_LISTED:
         printer.line(f"   and {len(others) - _MAX_LISTED} more")
-    printer.begin_section((_format_details_hint(diagnosis, wide=wide, has_others=bool(others)), "dim"))
+    printer.start_section((_format_details_hint(diagnosis, wide=wide, has_others=bool(others)), "dim"))
 
 
 def _choose_explained(groups: Sequence[list[Finding]]) -> list[list[Finding]]:

@@ -73,14 +73,14 @@ def _print_missing_records(printer: TextStream, view: RunView) -> None:
     for event in view.list_missing_domains():
         if event.mode == "manual":
             note = " (the sandbox creates them, unless the record-missing fault is active)" if view.simulated else ""
-            printer.begin_section(("DNS", "bold"), f"  {event.domain} needs these records{note}:")
+            printer.start_section(("DNS", "bold"), f"  {event.domain} needs these records{note}:")
             for record in event.records:
                 printer.line(f"  {record.name}.  {record.ttl}  IN {record.type}  {record.value}")
 
 
 def _print_next_steps(printer: TextStream, next_steps: Sequence[str]) -> None:
     if next_steps:
-        printer.begin_section(("Next", "bold"))
+        printer.start_section(("Next", "bold"))
         for step in next_steps:
             printer.line(f"  {step}")
 
@@ -105,7 +105,7 @@ def _print_failures(printer: TextStream, view: RunView, finished: RunFinished) -
         printer.line("")
         printer.problem(problem)
     if view.steps and finished.outcome not in ("ok", "unreachable"):
-        printer.begin_section(("Steps", "bold"), "   ", *count_steps(view.steps.values(), has_ended=True))
+        printer.start_section(("Steps", "bold"), "   ", *count_steps(view.steps.values(), has_ended=True))
     _print_missing_records(printer, view)
     if any(check.status == "failed" for check in view.checks):
         printer.line("")
@@ -119,14 +119,14 @@ def _print_failed_steps(printer: TextStream, view: RunView, finished: RunFinishe
     for step in failed:
         name = f"{step.cluster}/{view.name(step)}"
         outcome = f"  {word(step.state)} after {duration(step.duration)}"
-        printer.begin_section(printer.sign(step.state), (name, "bold"), outcome)
+        printer.start_section(printer.sign(step.state), (name, "bold"), outcome)
         for problem in list_step_problems(step):
             _print_cause(printer, problem)
     if finished.error and not failed and finished.outcome != "interrupted":  # no need to explain a Ctrl+C
         printer.line("")
         _print_cause(printer, from_run(finished))
     if finished.exit_code and (unfinished := view.list_steps("skipped", "cancelled")):
-        printer.begin_section(f"  not started or not finished: {plural(len(unfinished), 'step')}")
+        printer.start_section(f"  not started or not finished: {plural(len(unfinished), 'step')}")
 
 
 def _print_cause(printer: TextStream, problem: Problem) -> None:
@@ -140,7 +140,7 @@ def _print_endpoints(printer: TextStream, view: RunView, finished: RunFinished) 
     if not finished.endpoints or finished.outcome not in ("ok", "unreachable"):
         return  # the addresses of a failed deployment are not useful
     note = "  (simulated: these names do not resolve in your DNS)" if view.simulated else ""
-    printer.begin_section(("Endpoints", "bold"), note)
+    printer.start_section(("Endpoints", "bold"), note)
     # Grouping keeps the rows within 80 columns.
     for owner in dict.fromkeys((e.cluster, e.organization) for e in finished.endpoints):
         _print_group(printer, [e for e in finished.endpoints if (e.cluster, e.organization) == owner])
@@ -162,7 +162,7 @@ def _print_times(printer: TextStream, view: RunView, finished: RunFinished) -> N
     if not view.steps or not finished.duration:
         return
     over = f" (critical path: {duration(finished.critical_path)})" if finished.critical_path else ""
-    printer.begin_section(("Time", "bold"), f"    {duration(view.elapsed())}{over}")
+    printer.start_section(("Time", "bold"), f"    {duration(view.elapsed())}{over}")
     slowest = sorted(view.list_steps("ok"), key=lambda s: -s.duration)[:3]
     if slowest and slowest[0].duration >= 1:
         for number, step in enumerate(slowest):

@@ -87,7 +87,7 @@ class TextStream:
         for piece in wrap(Canvas(self.width - 1), *spans, hang=indent):
             self.raw("".join(self._span(span) for span in piece))
 
-    def begin_section(self, *spans: Span | str) -> None:
+    def start_section(self, *spans: Span | str) -> None:
         """Write a blank line, followed by the given line."""
         self.line("")
         self.line(*spans)

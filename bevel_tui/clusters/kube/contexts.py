@@ -158,7 +158,7 @@ class Kubeconfig:
             remedy=None if names else advise_missing_kubeconfig(),
         )
 
-    def lacks(self, context: Context) -> str | None:
+    def describe_missing_entry(self, context: Context) -> str | None:
         """Describe the missing entry that a context refers to, as a noun phrase. Return None if nothing is missing."""
         if not context.cluster:
             return "no cluster"

@@ -47,7 +47,7 @@ def find_usable_entry(kubeconfig: Kubeconfig, name: str) -> ContextEntry:
     found.
     """
     context = kubeconfig.context(name)
-    missing = kubeconfig.lacks(context)
+    missing = kubeconfig.describe_missing_entry(context)
     if missing:
         raise BevelError(
             Code.KUBECONFIG,

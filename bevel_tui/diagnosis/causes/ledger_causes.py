@@ -27,7 +27,7 @@ from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import NetworkFacts
 
 #: symptoms of a running node that has lost its peers
-_COMPLAINTS = frozenset(
+_LOST_CONTACT_CODES = frozenset(
     {"LEDGER-PEERS", "LEDGER-HEIGHT", "LEDGER-BEHIND", "LEDGER-CHECK", "POD-LOG", "POD-CONNECT", "POD-LIVENESS"}
 )
 #: problems that prevent nodes from connecting even though the network between their clusters works
@@ -50,10 +50,10 @@ def belongs_to(network: NetworkFacts, finding: Finding) -> bool:
     return is_shared or finding.namespace in network.namespaces.get(finding.cluster, ())
 
 
-def is_complaint(finding: Finding) -> bool:
+def is_lost_contact(finding: Finding) -> bool:
     """Return whether a finding only shows that a running node has lost contact with the other nodes."""
     is_from_running_node = finding.kind == "Ledger" or finding.facts.is_from_ready_pod
-    return is_from_running_node and (finding.code in _COMPLAINTS or finding.code.endswith("-LEADER"))
+    return is_from_running_node and (finding.code in _LOST_CONTACT_CODES or finding.code.endswith("-LEADER"))
 
 
 def is_symptom(finding: Finding) -> bool:
@@ -200,7 +200,7 @@ class LedgerCauses:
         for broken in self._list_described_links(finding):
             if broken.far_ends:
                 objects = self._list_long_lived_objects((broken.state, *broken.far_ends))
-                yield from (error for error in self._list_blamed(errors, objects) if not is_complaint(error))
+                yield from (error for error in self._list_blamed(errors, objects) if not is_lost_contact(error))
                 yield from self._list_obstacles(errors, broken.far_ends)
 
     def _list_long_lived_objects(self, states: Sequence[NodeState]) -> list[ClusterItem]:
@@ -233,14 +233,14 @@ class LedgerCauses:
         own = self.list_errors(reported)
         obstacles = [self._find_root(finding) for finding in self._list_obstacles(own, self.health.nodes)]
         if outage.code == PARTITION:
-            yield from (root for root in obstacles if not is_complaint(root))
+            yield from (root for root in obstacles if not is_lost_contact(root))
             yield from self.list_changes(outage)
             return
         yield from map(self._find_root, self._list_blamed(reported, [parse_key("", key) for key in outage.blames]))
         for broken in self.health.broken_links:
             if broken.state in self.health.failed_nodes and (cause := self.find_link_cause(broken, reported)):
                 yield cause
-        roots = [self._find_root(finding) for finding in own if is_complaint(finding)]
+        roots = [self._find_root(finding) for finding in own if is_lost_contact(finding)]
         yield from filter(self.explains_halt, roots)
         rounds = self.find_outage(ROUNDS)
         if rounds:
@@ -257,7 +257,7 @@ class LedgerCauses:
         if root.code == "POD-LOG":
             validators = {(s.cluster, s.node.namespace, s.pod) for s in self.health.nodes if s.node.role == "validator"}
             return (root.cluster, root.namespace, root.name) in validators and any(map(is_error, root.evidence))
-        return not is_complaint(root)
+        return not is_lost_contact(root)
 
     def find_link_cause(self, broken: BrokenLink, reported: Sequence[Finding]) -> Finding | None:
         """Return the root cause of a broken link, or None if there are only secondary errors or normal waits."""
@@ -267,7 +267,7 @@ class LedgerCauses:
             candidates += self._list_blamed(reported, workloads)
             candidates += self._list_dns_outages(broken.state)
         roots = (self._find_root(candidate) for candidate in candidates if candidate.severity == "error")
-        return next((root for root in roots if not is_complaint(root)), None)
+        return next((root for root in roots if not is_lost_contact(root)), None)
 
     def list_startup_blockers(self, failure: Finding) -> Iterator[Finding]:
         """Yield the cluster-wide problems that keep the node behind a failed host from becoming ready."""

@@ -18,8 +18,8 @@ from bevel_tui.diagnosis.logs.access_logs import FAILED_REQUEST, LOST_BACKEND
 from bevel_tui.diagnosis.logs.log_lines import (
     NO_LEVEL,
     is_below_warning,
-    is_complaint,
     is_ended_warning,
+    is_problem_line,
     is_repeated_in,
     is_single_warning,
     read_level,
@@ -78,7 +78,7 @@ def _is_one_off_warning(line: str) -> bool:
 
     A failed request in an access log does not count, because a check's own request is logged only once.
     """
-    if read_level(line) == NO_LEVEL and is_complaint(line) and split_count(line)[1] == 1:
+    if read_level(line) == NO_LEVEL and is_problem_line(line) and split_count(line)[1] == 1:
         return not FAILED_REQUEST.search(line) and not find_remedy(line)
     return is_single_warning(line)
 

@@ -10,7 +10,7 @@ from itertools import islice
 
 from bevel_tui.diagnosis.causes.involved_pods import find_involved_pods
 from bevel_tui.diagnosis.finding import ClusterItem, has_no_remedy
-from bevel_tui.diagnosis.logs.log_lines import is_complaint, is_probe, mask_numbers
+from bevel_tui.diagnosis.logs.log_lines import is_probe, is_problem_line, mask_numbers
 from bevel_tui.diagnosis.messages.log_topics import is_about_other_namespace
 from bevel_tui.diagnosis.messages.quoted_message import find_reporting_pod
 from bevel_tui.diagnosis.object_fields import quote, read_logs, read_scope_settings, workload_of
@@ -87,7 +87,7 @@ def _select_lines(cluster: ClusterSnapshot, pod: Pod, known_lines: set[str], *, 
         lines = {mask_numbers(line): line for line in map(quote, log) if line and not is_probe(line)}
         new_lines = [line for shape, line in lines.items() if shape not in known_lines]
         new_lines = [line for line in new_lines if not is_about_other_namespace(cluster, line)]
-        complaints = list(filter(is_complaint, new_lines))
+        complaints = list(filter(is_problem_line, new_lines))
         for line in (complaints or (new_lines if is_own else []))[-_MAX_LINES:]:
             known_lines.add(mask_numbers(line))
             yield f"{pod.name}/{container}: {line}"

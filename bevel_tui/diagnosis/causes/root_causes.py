@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator
 from itertools import takewhile
 
 from bevel_tui.diagnosis.catalogue import BY_CODE, LAST_RESORT, ONLY_AS_CAUSE, rank_as_cause
-from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, belongs_to, is_complaint, list_ledger_causes
+from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, belongs_to, is_lost_contact, list_ledger_causes
 from bevel_tui.diagnosis.causes.log_relevance import add_other_logs, is_about_lost_backend, is_noise_for
 from bevel_tui.diagnosis.causes.outdated_log_lines import is_contradicted
 from bevel_tui.diagnosis.causes.shared_causes import is_on_failing_gateway
@@ -163,7 +163,7 @@ class _CauseSearch:
         if cause is None:
             return
         settled = {*self.causes, *(() if outage else self.causes.values())}
-        for finding in filter(is_complaint, current):
+        for finding in filter(is_lost_contact, current):
             if finding.id not in settled and belongs_to(ledger.network, finding):
                 self._choose(finding, [cause])
 
@@ -256,7 +256,7 @@ class _CauseSearch:
             for candidate in self._by_subject.get(dependency, ()):
                 if (
                     candidate.kind == "Ledger"
-                    and is_complaint(candidate)
+                    and is_lost_contact(candidate)
                     and (is_in_outage or self._is_mere_halt(candidate))
                 ):
                     continue
@@ -274,7 +274,7 @@ class _CauseSearch:
         During an outage all nodes are missing the same blocks, so no node is the cause of another's problem.
         """
         interrupted = (ledger.network for ledger in self._ledgers if ledger.is_interrupted)
-        return is_complaint(finding) and any(belongs_to(network, finding) for network in interrupted)
+        return is_lost_contact(finding) and any(belongs_to(network, finding) for network in interrupted)
 
 
 def _may_have_last_resort(finding: Finding) -> bool:

@@ -33,9 +33,9 @@ from bevel_tui.diagnosis.logs.access_logs import explain_response_flags
 from bevel_tui.diagnosis.logs.log_lines import (
     extract_message,
     find_age,
-    is_complaint,
     is_error,
     is_probe,
+    is_problem_line,
     is_repeated_in,
     is_single_warning,
     read_level,
@@ -83,7 +83,7 @@ def add_server_errors(snapshot: ClusterSnapshot, findings: Iterable[Finding]) ->
             yield _add_unsealing_error(snapshot, finding)
         elif is_failed_webhook_call(finding) and not is_failing_client(finding):
             webhooks = list_ready_pods(snapshot, list_named_services(snapshot, finding))
-            yield _add_error(finding, _select_lines(snapshot, webhooks, is_complaint))
+            yield _add_error(finding, _select_lines(snapshot, webhooks, is_problem_line))
         elif not is_failing_client(finding) and finding.code not in _UNREACHED:
             yield finding
         elif services := _list_blamed_services(snapshot, finding):
@@ -130,15 +130,15 @@ def _add_server_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
     # a gateway also logs errors for other routes, so the line must mention one of the client's hosts
     hosts = list_routed_hosts(snapshot, finding)
     gateways = find_gateways(snapshot, finding)
-    refusals = _select_lines(snapshot, gateways, lambda line: is_complaint(line) and _has_any(line, hosts))
+    refusals = _select_lines(snapshot, gateways, lambda line: is_problem_line(line) and _has_any(line, hosts))
     if refusals:
         return _add_error(finding, refusals)
     quoted_names = _QUOTED_NAME.findall(finding.facts.quotation)
     choices: list[Callable[[str], bool]] = [
         lambda line: _has_any(line, quoted_names) and is_error(line),
-        lambda line: split_count(line)[1] > 1 and is_complaint(line),
+        lambda line: split_count(line)[1] > 1 and is_problem_line(line),
     ]
-    for is_wanted in (*choices, is_complaint) if has_client_timed_out(finding) else choices:
+    for is_wanted in (*choices, is_problem_line) if has_client_timed_out(finding) else choices:
         explained = _add_error(finding, _select_lines(snapshot, servers, is_wanted))
         if explained is not finding:
             return explained
@@ -162,7 +162,7 @@ def _is_error_at(line: str, times: list[float]) -> bool:
     is_simultaneous = any(
         seconds is not None and seconds <= _SECONDS_BEFORE_EXIT + _SECONDS_AFTER_EXIT for seconds in ages
     )
-    return is_simultaneous and (is_complaint(line) or _ERROR_FIELD.search(line) is not None)
+    return is_simultaneous and (is_problem_line(line) or _ERROR_FIELD.search(line) is not None)
 
 
 def _add_unsealing_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
@@ -171,7 +171,7 @@ def _add_unsealing_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding
     Unready pods count, as a sealed Vault is not ready.
     """
     vault_pods = list_service_pods(snapshot, list_named_services(snapshot, finding))
-    errors = _select_lines(snapshot, vault_pods, lambda line: "unseal" in line and is_complaint(line))
+    errors = _select_lines(snapshot, vault_pods, lambda line: "unseal" in line and is_problem_line(line))
     explained = _add_error(finding, errors)
     if explained is finding:
         return finding
@@ -185,7 +185,7 @@ def _add_mentioned_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding
     """Quote an error from the server that a running pod mentions in its own errors."""
     pod = snapshot.find("Pod", finding.namespace, finding.name) or Pod()
     servers = find_mentioned_servers(snapshot, pod, finding.evidence)
-    errors = _select_lines(snapshot, servers, lambda line: is_complaint(line) and not is_single_warning(line))
+    errors = _select_lines(snapshot, servers, lambda line: is_problem_line(line) and not is_single_warning(line))
     return _add_error(finding, errors)
 
 

@@ -9,7 +9,7 @@ from itertools import chain
 from bevel_tui.diagnosis.finding import has_no_remedy
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
-from bevel_tui.diagnosis.logs.log_lines import clean_log_lines, is_complaint
+from bevel_tui.diagnosis.logs.log_lines import clean_log_lines, is_problem_line
 from bevel_tui.diagnosis.messages.quoted_message import find_reporting_pod
 from bevel_tui.diagnosis.object_fields import find_service_pods, has_balancer_address, list_objects, read_logs
 from bevel_tui.diagnosis.remedies.connection_remedies import NO_HOST, find_service
@@ -129,7 +129,7 @@ def _find_databases(snapshot: ClusterSnapshot, client: Pod) -> list[Pod]:
 
 def find_mentioned_servers(snapshot: ClusterSnapshot, client: Pod, lines: Iterable[str]) -> list[Pod]:
     """Return the other ready pods behind any Service that a pod's errors mention by name or address."""
-    text = " ".join(filter(is_complaint, lines))
+    text = " ".join(filter(is_problem_line, lines))
     names = dict.fromkeys((*_SERVER.findall(text), *_WORD.findall(text.lower())))
     services = [service for each in names if (service := find_service(snapshot, each, client.namespace))]
     return [server for server in list_ready_pods(snapshot, services) if server.json is not client.json]

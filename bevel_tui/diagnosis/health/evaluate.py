@@ -18,7 +18,7 @@ from bevel_tui.diagnosis.health.partitions import (
 from bevel_tui.diagnosis.health.paths import LOCAL_LINKS, PathEvaluator, list_other_ledgers
 from bevel_tui.diagnosis.health.quorum_health import YES, ServiceEvaluator, describe_unqueried
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_states, read_shape
-from bevel_tui.diagnosis.relations.network_presence import at_work, is_stopped
+from bevel_tui.diagnosis.relations.network_presence import is_run_active, is_stopped
 from bevel_tui.platforms.common.quorums import NodeQuorum, Service
 from bevel_tui.reachability.channel_health import evaluate_channels
 from bevel_tui.records.snapshot import NetworkFacts, ProcessQueryResult, Snapshot
@@ -95,7 +95,7 @@ def _evaluate_network(snapshot: Snapshot, network: NetworkFacts) -> Health:
     base = Health("yes", "", states, channels=channels)
     if is_stopped(snapshot, network):
         return replace(base, answer="no", reason="the network is stopped (its data is retained)")
-    is_changing = at_work(snapshot, network.name)
+    is_changing = is_run_active(snapshot, network.name)
     if not is_changing and {state.state for state in states if state.node.managed} == {"absent"}:
         return replace(base, answer="no", reason="no nodes are installed")
     shape = replace(shape, services=tuple(_use_listed_voters(network, shape, service) for service in shape.services))

@@ -286,14 +286,14 @@ class ServiceEvaluator:
         reports = self._list_consensus_reports(service)
         block_age = self._find_block_age(reports)
         stalled = {report.source.node for report in reports if report.is_settled}
-        strangers = self._describe_unknown_voters(service)
+        unknown_voters = self._describe_unknown_voters(service)
         # the genesis block's timestamp is meaningless here
         has_witness = len(stalled) == len(reports) or any(one.is_settled and one.figures.height for one in reports)
         if block_age is not None and has_witness:
             symptom = f"the latest block is {_format_age(block_age)} old"
-            return Availability("no", _join_clauses(symptom, strangers or _explain_halt(service, reports)))
+            return Availability("no", _join_clauses(symptom, unknown_voters or _explain_halt(service, reports)))
         if block_age is None and not service.quorum.is_met(self._possible - stalled):
-            return Availability("no", _join_clauses(f"{service.name} has no leader", strangers))
+            return Availability("no", _join_clauses(f"{service.name} has no leader", unknown_voters))
         return self._report_unknown(
             service, {report.source.node for report in reports}, "the nodes have only just started"
         )
@@ -308,11 +308,11 @@ class ServiceEvaluator:
         return () if has_spare_voter else service.unknown_voters
 
     def _describe_unknown_voters(self, service: Service) -> str:
-        strangers = self.list_needed_unknown_voters(service)
-        if not strangers:
+        unknown_voters = self.list_needed_unknown_voters(service)
+        if not unknown_voters:
             return ""
-        is_certain = service.quorum.count_met(self._possible) < service.quorum.needed + len(strangers)
-        names = join_names(strangers, most=3)
+        is_certain = service.quorum.count_met(self._possible) < service.quorum.needed + len(unknown_voters)
+        names = join_names(unknown_voters, most=3)
         if is_certain:
             return f"the quorum needs voters that are not in the preset ({names})"
         return f"the quorum may need voters that are not in the preset ({names})"

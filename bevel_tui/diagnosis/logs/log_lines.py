@@ -245,7 +245,7 @@ _MIN_REPEATS = 2
 
 
 def split_count(line: str) -> tuple[str, int]:
-    """Split a line from `select_complaints` or `select_last_events` into its text and its repeat count."""
+    """Split a line from `select_problem_lines` or `select_last_events` into its text and its repeat count."""
     repeated = _REPEATED.search(line)
     return (line[: repeated.start()], int(repeated["count"])) if repeated else (line, 1)
 
@@ -266,7 +266,7 @@ OLDEST = 1200.0
 
 
 def is_ended_warning(line: str, now: float) -> bool:
-    """Return whether a line from `select_complaints` is less severe than an error and has not recurred for a few
+    """Return whether a line from `select_problem_lines` is less severe than an error and has not recurred for a few
     minutes.
     """
     return (is_below_warning(line) or read_level(line) == WARNING) and _WARNING_EXPIRY < (
@@ -275,7 +275,7 @@ def is_ended_warning(line: str, now: float) -> bool:
 
 
 def is_single_warning(line: str) -> bool:
-    """Return whether a line from `select_complaints` is a one-off warning, as most programs log at startup."""
+    """Return whether a line from `select_problem_lines` is a one-off warning, as most programs log at startup."""
     return read_level(line) == WARNING and split_count(line)[1] == 1
 
 
@@ -284,7 +284,7 @@ def is_failure(line: str) -> bool:
     return _FAILURE.search(line) is not None or FAILED_REQUEST.search(line) is not None
 
 
-def is_complaint(line: str) -> bool:
+def is_problem_line(line: str) -> bool:
     """Return whether a line reports a warning, an error or a failure.
 
     Failures that are logged below warning level only count if they are repeated.
@@ -344,7 +344,7 @@ def _can_continue(line: str) -> bool:
     """
     if not _TIME.search(line) or line.startswith(("{", *_FIELDS)) or _HEADERS.fullmatch(f"{line} "):
         return False
-    return is_complaint(line)
+    return is_problem_line(line)
 
 
 #: gRPC for Go logs the address of a failed connection as JSON on several lines, and the reason after it
@@ -397,7 +397,7 @@ def _continue_entry(entry: str, text: str) -> str:
 _RECOVERY = LazyRegex(r"Server (?P<backend>[^\s/]+)/\S+ is UP")
 
 
-def select_complaints(
+def select_problem_lines(
     lines: Iterable[str], ignored: Collection[str] = (), mentions: Collection[str] = ()
 ) -> dict[str, str]:
     """Return the distinct warnings and errors in a running program's log, each as its last occurrence with a repeat
@@ -412,7 +412,7 @@ def select_complaints(
         if key in ignored or (mentions and not any(mention in text for mention in mentions)):
             continue
         counted = _add_count(text, count)
-        if is_complaint(counted):
+        if is_problem_line(counted):
             complaints.append((key, counted))
     return dict(complaints[-COMPLAINTS:])
 
@@ -440,7 +440,7 @@ def _count_complaints(entries: list[str]) -> dict[str, tuple[str, int]]:
 
 
 def _reports_problem(line: str) -> bool:
-    return (is_complaint(line) or is_failure(line)) and not is_probe(line) and not _NO_ERROR.search(line)
+    return (is_problem_line(line) or is_failure(line)) and not is_probe(line) and not _NO_ERROR.search(line)
 
 
 def _add_count(line: str, count: int) -> str:
@@ -457,11 +457,11 @@ def select_last_events(lines: Iterable[str], limit: int = QUOTED) -> tuple[str, 
 
 
 def select_harmless_events(lines: Iterable[str]) -> tuple[str, ...]:
-    """Return the last lines of a log in which `select_complaints` found nothing, omitting the errors that it filtered
+    """Return the last lines of a log in which `select_problem_lines` found nothing, omitting the errors that it filtered
     out.
     """
     events = select_last_events(line for line in lines if not _ROUTINE.search(line))
-    return tuple(line for line in events if not is_complaint(line))
+    return tuple(line for line in events if not is_problem_line(line))
 
 
 #: errors that only restate that a program or one of its components failed to start [Spring; picocli; Corda]

@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
-from bevel_tui.diagnosis.logs.log_lines import select_complaints, select_harmless_events
+from bevel_tui.diagnosis.logs.log_lines import select_harmless_events, select_problem_lines
 from bevel_tui.diagnosis.object_fields import has_ready_containers, identify_object
 from bevel_tui.diagnosis.relations.awaited_controllers import ACTOR, NODE_AGENTS, PROGRAMS, Actor, Wait, is_pod_of
 from bevel_tui.records.objects import Object, Pod, Workload
@@ -61,10 +61,10 @@ def select_program_lines(lines: Sequence[str], topic: Topic) -> tuple[str, ...]:
     Unless the topic is strict, fall back to all of its warnings and errors, and then to its last lines, which may
     explain why it is not acting.
     """
-    topic_complaints = select_complaints(lines, mentions=topic.names) if topic.names else {}
+    topic_complaints = select_problem_lines(lines, mentions=topic.names) if topic.names else {}
     if topic_complaints or topic.is_strict:
         return tuple(topic_complaints.values())
-    return tuple(select_complaints(lines).values()) or select_harmless_events(lines)
+    return tuple(select_problem_lines(lines).values()) or select_harmless_events(lines)
 
 
 def mentions_network(snapshot: ClusterSnapshot, line: str) -> bool:

@@ -15,10 +15,10 @@ from bevel_tui.diagnosis.logs.log_lines import (
     find_innermost_cause,
     has_header,
     is_below_warning,
-    is_complaint,
     is_continuation,
     is_error,
     is_failure,
+    is_problem_line,
     is_wrapper,
     mask_numbers,
     read_level,
@@ -185,7 +185,7 @@ def quote_details(match: re.Match[str], other_lines: Iterable[str]) -> str:
     other_errors = [
         line
         for line in clean_log_lines(other_lines)
-        if is_complaint(line) and not is_wrapper(line) and not match.re.search(line)
+        if is_problem_line(line) and not is_wrapper(line) and not match.re.search(line)
     ]
     if other_errors:
         messages.append(find_main_error(other_errors))

@@ -14,7 +14,7 @@ from typing import Literal, NamedTuple
 from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.knowledge.entries import Entry, load_table
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
-from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
+from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage, Remedy
 from bevel_tui.diagnosis.object_fields import list_claim_names
 from bevel_tui.records.text.shell import quoted
 
@@ -33,20 +33,20 @@ class Reporter(NamedTuple):
     command: str
 
 
-def find_reporter(complaint: Complaint) -> Reporter:
+def find_reporter(quotation: QuotedMessage) -> Reporter:
     """Return the source of a message, based on the finding's code."""
-    finding = complaint.finding
-    node = f"node {complaint.pod.pod_spec.node_name}".strip()
+    finding = quotation.finding
+    node = f"node {quotation.pod.pod_spec.node_name}".strip()
     if finding.code == "SVC-LBPEND":
         settings = f"The value comes from the spec or annotations of Service {finding.name}, or from the cloud controller manager's settings."
         command = kubectl(finding.namespace, f"get service {quoted(finding.name)} -o yaml")
         return Reporter("cloud", "the cloud provider", node, settings, command)
     if finding.code in {"PVC-PROV", "PVC-RESIZE", "MOUNT-FAIL", "POD-ATTACH"}:
-        storage_class = _find_storage_class(complaint)
+        storage_class = _find_storage_class(quotation)
         if storage_class:
             source = f"StorageClass {storage_class}"
             arguments = f"get storageclass {quoted(storage_class)} -o yaml"
-        elif "secrets store" in complaint.text:
+        elif "secrets store" in quotation.text:
             source = "the SecretProviderClass"
             arguments = "get secretproviderclasses -A -o yaml"
         else:
@@ -55,22 +55,22 @@ def find_reporter(complaint: Complaint) -> Reporter:
         settings = f"The value comes from {source}, or from the storage driver's settings."
         return Reporter("storage", "the storage system", node, settings, kubectl(None, arguments))
     if finding.code in {"POD-CFG", "POD-START", "POD-SANDBOX", "POD-STATE"}:
-        return Reporter("node", node, node, complaint.settings.text, "")
+        return Reporter("node", node, node, quotation.settings.text, "")
     if finding.kind not in {"Pod", "Job"}:
         title = f"{finding.kind} {finding.name}"
         return Reporter("object", title, node, f"This setting is in {title}.", "")
-    settings = complaint.settings.text
-    if not complaint.network:
-        settings = f"The value comes from {' '.join(complaint.workload)}, or from the program's configuration or input."
-    return Reporter("program", "the program", node, settings, complaint.settings.command)
+    settings = quotation.settings.text
+    if not quotation.network:
+        settings = f"The value comes from {' '.join(quotation.workload)}, or from the program's configuration or input."
+    return Reporter("program", "the program", node, settings, quotation.settings.command)
 
 
-def _find_storage_class(complaint: Complaint) -> str:
+def _find_storage_class(quotation: QuotedMessage) -> str:
     """Return the StorageClass of the finding's claim, or of its pod's first claim."""
-    finding = complaint.finding
+    finding = quotation.finding
     claims = [finding.name] if finding.kind == "PersistentVolumeClaim" else []
-    for claim_name in (*claims, *list_claim_names(complaint.pod)):
-        claim = complaint.cluster.find("PersistentVolumeClaim", finding.namespace, claim_name)
+    for claim_name in (*claims, *list_claim_names(quotation.pod)):
+        claim = quotation.cluster.find("PersistentVolumeClaim", finding.namespace, claim_name)
         if claim and (storage_class := claim.spec.text("storageClassName")):
             return storage_class
     return ""
@@ -97,26 +97,26 @@ _OTHER_CAUSE = LazyRegex(r"SQLException: |\bfailed with error \d+; ")
 _CLAUSES = LazyRegex(r"(?<=[^:\d]): |; | - | -- |\. (?=[A-Z])|, (?:but|because|code=)")
 
 
-def derive_option(complaint: Complaint) -> Remedy | None:
+def derive_option(quotation: QuotedMessage) -> Remedy | None:
     """Return a remedy that explains where to remove an unrecognized option or fix its value."""
-    if "tcp://" in complaint.text:  # an environment variable that Kubernetes sets for a Service
+    if "tcp://" in quotation.text:  # an environment variable that Kubernetes sets for a Service
         return None
     for statement in load_table("options"):
-        what = _find_subject(statement, complaint.text)
+        what = _find_subject(statement, quotation.text)
         if what:
-            settings = complaint.settings
+            settings = quotation.settings
             return Remedy(statement.remedies["other"].fill(what=what, settings=settings.text), settings.command)
     return None
 
 
-def derive_from_statement(complaint: Complaint) -> Remedy | None:
+def derive_from_statement(quotation: QuotedMessage) -> Remedy | None:
     """Return the remedy for the innermost clause that reports a problem with something it names."""
-    message = complaint.finding.facts.quotation
+    message = quotation.finding.facts.quotation
     if not states_problem(unify_numbers(message)) or _OTHER_CAUSE.search(message):
         return None
     reporter: Reporter | None = None
     for statement, what in find_statements(message):
-        reporter = reporter or find_reporter(complaint)
+        reporter = reporter or find_reporter(quotation)
         if statement.needs_setting and reporter.role in {"program", "node"} and not _SETTING.search(message):
             continue
         if _UNSAFE.search(what) or (statement.needs_setting and _CHOICE.search(message)):

@@ -19,7 +19,7 @@ class Remedy(NamedTuple):
     command: str = ""
 
 
-class Complaint(NamedTuple):
+class QuotedMessage(NamedTuple):
     """A quoted message and its context. `pod` is the pod that reported it, or empty if it is about another object."""
 
     cluster: ClusterSnapshot

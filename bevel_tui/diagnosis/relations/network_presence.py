@@ -17,7 +17,7 @@ _LEASE_SECONDS = 60.0
 
 
 @cache_in_snapshot
-def at_work(snapshot: Snapshot, network: str) -> bool:
+def is_run_active(snapshot: Snapshot, network: str) -> bool:
     """Return whether a run holds the network's Lease in any cluster."""
     for cluster in snapshot.clusters:
         for lease in cluster.of("Lease"):
@@ -87,7 +87,7 @@ def is_stopped(snapshot: Snapshot, network: NetworkFacts) -> bool:
     """
     record = founding_name(network.name)
     has_founding = any(cluster.find("ConfigMap", HOME, record) is not None for cluster in snapshot.clusters)
-    if not has_founding or has_inventory(snapshot, network.name) or at_work(snapshot, network.name):
+    if not has_founding or has_inventory(snapshot, network.name) or is_run_active(snapshot, network.name):
         return False
     steps = [step for step in network.steps if step.organization]
     if any(_has_release(cluster, network.name, steps) for cluster in snapshot.clusters):

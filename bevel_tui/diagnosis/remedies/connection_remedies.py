@@ -11,7 +11,7 @@ from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.knowledge.advice import CONNECT_LOCALLY
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_connection
-from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
+from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage, Remedy
 from bevel_tui.diagnosis.rules.cluster_rules import count_ready_addresses
 from bevel_tui.records.kubernetes.cluster_dns import strip_service_suffix
 from bevel_tui.records.objects import KubeService
@@ -35,11 +35,11 @@ _API = LazyRegex(
 )
 
 
-def derive_mesh(complaint: Complaint) -> Remedy | None:
+def derive_mesh(quotation: QuotedMessage) -> Remedy | None:
     """Return a remedy if a service mesh redirects an init container's traffic to a proxy that has not started yet."""
-    if complaint.pod.phase != "Pending" or not states_failed_connection(complaint.text):
+    if quotation.pod.phase != "Pending" or not states_failed_connection(quotation.text):
         return None
-    for container in complaint.pod.pod_spec.containers:
+    for container in quotation.pod.pod_spec.containers:
         if container.name in _MESH_PROXIES:
             return Remedy(
                 f"The service mesh sends the pod's traffic to {container.name}, which only starts after the init containers. Run the "
@@ -48,18 +48,18 @@ def derive_mesh(complaint: Complaint) -> Remedy | None:
     return None
 
 
-def derive_api_server(complaint: Complaint) -> Remedy | None:
+def derive_api_server(quotation: QuotedMessage) -> Remedy | None:
     """Return a remedy if a pod, such as a network plugin's, cannot connect to the API server."""
-    match = _API.search(complaint.text)
-    if match is None or not states_failed_connection(complaint.text):
+    match = _API.search(quotation.text)
+    if match is None or not states_failed_connection(quotation.text):
         return None
-    if "connection refused" in complaint.text.lower():
+    if "connection refused" in quotation.text.lower():
         return Remedy(
             f"The address {match['server']} refused the connection. Check that the API server is running and has not been restarting, "
             "and that this is its address. If so, check kube-proxy on the pod's node (or the network plugin that replaces it).",
             kubectl(None, "get pods -n kube-system -o wide"),
         )
-    node = complaint.pod.pod_spec.node_name
+    node = quotation.pod.pod_spec.node_name
     where = "the node"
     arguments = "get pods -n kube-system -o wide"
     if node:
@@ -72,33 +72,33 @@ def derive_api_server(complaint: Complaint) -> Remedy | None:
     )
 
 
-def derive_target(complaint: Complaint) -> Remedy | None:
+def derive_target(quotation: QuotedMessage) -> Remedy | None:
     """Return a remedy for a failed connection, based on the state of the Service or pod behind the address."""
-    cluster = complaint.cluster
-    if not states_failed_connection(complaint.text) or not cluster.knows("Service"):
+    cluster = quotation.cluster
+    if not states_failed_connection(quotation.text) or not cluster.knows("Service"):
         return None
-    for match in _ADDRESS.finditer(complaint.text):
+    for match in _ADDRESS.finditer(quotation.text):
         host = match["host"]
         port = int(match["port"])
         if NO_HOST.search(host):
             continue
         if host == "localhost" or host.startswith("127."):
-            return _describe_localhost(complaint, port)
-        service = find_service(cluster, host, complaint.finding.namespace)
+            return _describe_localhost(quotation, port)
+        service = find_service(cluster, host, quotation.finding.namespace)
         if service is not None:
-            return _describe_service(complaint, service, host, port)
-        return _describe_unknown_host(complaint, host, port)
+            return _describe_service(quotation, service, host, port)
+        return _describe_unknown_host(quotation, host, port)
     return None
 
 
-def _describe_localhost(complaint: Complaint, port: int) -> Remedy:
+def _describe_localhost(quotation: QuotedMessage, port: int) -> Remedy:
     """Return the remedy for a failed connection to localhost, which may be meant for another container in the pod."""
-    if complaint.finding.code == "POD-SANDBOX" or len(complaint.pod.pod_spec.containers) < 2:
+    if quotation.finding.code == "POD-SANDBOX" or len(quotation.pod.pod_spec.containers) < 2:
         return Remedy(CONNECT_LOCALLY)
     return Remedy(
         f"Another container in the same pod should be listening on port {port}. Check its state and log. "
         "If the server runs elsewhere, set its address: localhost is often only a default.",
-        kubectl(complaint.finding.namespace, f"logs {complaint.finding.name} --all-containers --prefix --tail=50"),
+        kubectl(quotation.finding.namespace, f"logs {quotation.finding.name} --all-containers --prefix --tail=50"),
     )
 
 
@@ -145,16 +145,16 @@ def _uses_service_ports(service: KubeService, host: str) -> bool:
     return service.spec.text("clusterIP") != "None" and not _is_external(host)
 
 
-def _describe_service(complaint: Complaint, service: KubeService, host: str, port: int) -> Remedy:
+def _describe_service(quotation: QuotedMessage, service: KubeService, host: str, port: int) -> Remedy:
     place = service.namespace or ""
     service_name = service.name
     ports = [each.number("port") for each in service.ports]
     if ports and port not in ports and _uses_service_ports(service, host):
         return Remedy(
-            f"Service {place}/{service_name} has port {', '.join(map(str, ports))}, not {port}. Fix the port. {complaint.settings.text}",
-            complaint.settings.command,
+            f"Service {place}/{service_name} has port {', '.join(map(str, ports))}, not {port}. Fix the port. {quotation.settings.text}",
+            quotation.settings.command,
         )
-    if complaint.cluster.knows("EndpointSlice") and not count_ready_addresses(complaint.cluster, place, service_name):
+    if quotation.cluster.knows("EndpointSlice") and not count_ready_addresses(quotation.cluster, place, service_name):
         return Remedy(
             f"Service {place}/{service_name} has no ready pods, so fix those first. If they are ready, they are missing a label from "
             "the Service's selector. If the application sets that label itself, its logs may show why.",
@@ -172,15 +172,15 @@ def _describe_service(complaint: Complaint, service: KubeService, host: str, por
     )
 
 
-def _describe_unknown_host(complaint: Complaint, host: str, port: int) -> Remedy | None:
+def _describe_unknown_host(quotation: QuotedMessage, host: str, port: int) -> Remedy | None:
     """Return the remedy for a host that matches no Service. Short names are assumed to be inside the cluster."""
     is_inside = "svc" in host.split(".")[1:] or host.endswith(".cluster.local") or "." not in host
     parts = strip_service_suffix(host).removesuffix(".cluster.local").split(".")
-    place = parts[-1] if len(parts) > 1 else complaint.finding.namespace
+    place = parts[-1] if len(parts) > 1 else quotation.finding.namespace
     if is_inside:
-        if not complaint.cluster.covers(place):
+        if not quotation.cluster.covers(place):
             return None
-        names = [service.name for service in complaint.cluster.of("Service") if service.namespace == place]
+        names = [service.name for service in quotation.cluster.of("Service") if service.namespace == place]
         similar = get_close_matches(host.partition(".")[0], names, n=1)
         return Remedy(
             f"Service {host} does not exist in namespace {place}. Install the release that creates it, or correct the name."

@@ -11,7 +11,7 @@ from bevel_tui.diagnosis.knowledge.entries import compile_pattern
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.admission_refusals import advise_limit_range
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_connection
-from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
+from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage, Remedy
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.text.shell import quoted
 
@@ -30,12 +30,12 @@ _OTHER_AUTHORIZER = LazyRegex(r"authz.*\bnamespace \S+ is managed")
 _VERBS = {"list": "get,list,watch", "watch": "get,list,watch"}
 
 
-def derive_permission(complaint: Complaint) -> Remedy | None:
+def derive_permission(quotation: QuotedMessage) -> Remedy | None:
     """Return a remedy that grants a ServiceAccount the role and binding that it is missing."""
-    match = _FORBIDDEN.search(complaint.text)
-    if match is None or _NO_ROLE.search(complaint.text):
+    match = _FORBIDDEN.search(quotation.text)
+    if match is None or _NO_ROLE.search(quotation.text):
         return None
-    if _OTHER_AUTHORIZER.search(complaint.text):
+    if _OTHER_AUTHORIZER.search(quotation.text):
         return Remedy(
             "The cloud provider forbids this request, so a role will not help. Configure the application to use its own namespace "
             "(cert-manager: global.leaderElection.namespace)."
@@ -48,7 +48,7 @@ def derive_permission(complaint: Complaint) -> Remedy | None:
         kinds = "Role and a RoleBinding"
         where = f"namespace {place}"
     text = f"ServiceAccount {match['namespace']}/{match['account']} needs a {kinds} to {match['verb']} {resource} in {where}."
-    if complaint.finding.kind == "Challenge" and not place:
+    if quotation.finding.kind == "Challenge" and not place:
         return Remedy(
             f"Compare groupName in the issuer's solver ({match['group']}) with the group of the DNS webhook's APIService. If they "
             f"match, {text}",
@@ -57,10 +57,10 @@ def derive_permission(complaint: Complaint) -> Remedy | None:
     # permissions are checked before the API group is looked up, so the group may not exist
     if "." in match["group"] and not match["group"].endswith(".k8s.io"):
         text = f"First check that the operator or webhook that serves {match['group']} is installed. If so, {text}"
-    if complaint.network and complaint.cluster.covers(match["namespace"]):
+    if quotation.network and quotation.cluster.covers(match["namespace"]):
         return Remedy(
             f"{text} The first release in the namespace creates these objects. Deploy again.",
-            complaint.settings.command,
+            quotation.settings.command,
         )
     check = "If the application was installed from a chart, check that the chart's binding refers to this account."
     if match["account"] == "default":
@@ -128,15 +128,15 @@ _BUILT_IN = frozenset(
 )
 
 
-def derive_definition(complaint: Complaint) -> Remedy | None:
+def derive_definition(quotation: QuotedMessage) -> Remedy | None:
     """Return a remedy if the cluster is missing a CRD or does not serve the requested version of it."""
-    match = _NO_KIND.search(complaint.text)
-    if match is None or compile_pattern("<<stored-manifest>>").search(complaint.text):
+    match = _NO_KIND.search(quotation.text)
+    if match is None or compile_pattern("<<stored-manifest>>").search(quotation.text):
         return None
     wanted = match["kind"] or match["other"] or match["resource"] or match["definition"]
     api = match["api"] or ""
     group, _, version = api.partition("/")
-    for definition in complaint.cluster.of("CustomResourceDefinition"):
+    for definition in quotation.cluster.of("CustomResourceDefinition"):
         names = {definition.spec.text("names", "kind"), definition.spec.text("names", "plural"), definition.name}
         if wanted in names and group in {"", definition.spec.text("group")}:
             return _advise_on_version(definition, wanted, version)
@@ -227,14 +227,14 @@ _DEFAULT_ADVICE = (
 _KINDS = {kind.lower(): kind for kind in (*_CREATORS, *_ISSUERS)}
 
 
-def derive_object(complaint: Complaint) -> Remedy | None:
+def derive_object(quotation: QuotedMessage) -> Remedy | None:
     """Return a remedy that explains how to create the object that a message reports as missing."""
-    for match in _MISSING.finditer(complaint.text):
-        if states_failed_connection(complaint.text[match.end() :]):
+    for match in _MISSING.finditer(quotation.text):
+        if states_failed_connection(quotation.text[match.end() :]):
             continue  # the lookup itself failed, so the object may exist
         kind = _read_kind(match)
         if kind:
-            return _advise_on_missing_object(complaint, kind, match["name"] or match["other_name"])
+            return _advise_on_missing_object(quotation, kind, match["name"] or match["other_name"])
     return None
 
 
@@ -247,37 +247,37 @@ def _read_kind(match: re.Match[str]) -> str | None:
     return match["kind"] if is_custom_kind else None
 
 
-def _advise_on_missing_object(complaint: Complaint, kind: str, name: str) -> Remedy:
+def _advise_on_missing_object(quotation: QuotedMessage, kind: str, name: str) -> Remedy:
     if kind in _ISSUERS:
-        return _advise_on_missing_issuer(complaint, kind, name)
+        return _advise_on_missing_issuer(quotation, kind, name)
     if (kind, name) == ("ServiceAccount", "default"):
         return Remedy(
             "kube-controller-manager creates ServiceAccount default in every namespace. If the namespace is new, wait a moment. "
             "Otherwise, check that kube-controller-manager is running, and read its log.",
             kubectl("kube-system", "get pods"),
         )
-    if kind == "Secret" and complaint.finding.kind == "ClusterIssuer":
+    if kind == "Secret" and quotation.finding.kind == "ClusterIssuer":
         return Remedy(
             f"A ClusterIssuer reads Secrets only from cert-manager's namespace. If Secret {name} is in another namespace, copy it there. "
             "If it was deleted, restore it from a backup.",
             kubectl(None, f"get secrets -A --field-selector {quoted(f'metadata.name={name}')}"),
         )
-    text = _CREATORS.get(kind, _DEFAULT_ADVICE).format(kind=kind, name=name, workload=" ".join(complaint.workload))
-    similar = get_close_matches(name.rpartition("/")[2], _list_names(complaint, kind), n=1)
+    text = _CREATORS.get(kind, _DEFAULT_ADVICE).format(kind=kind, name=name, workload=" ".join(quotation.workload))
+    similar = get_close_matches(name.rpartition("/")[2], _list_names(quotation, kind), n=1)
     if similar:
         text += f" The cluster has {kind} {similar[0]}."
-    place = None if kind in _CLUSTER_WIDE else complaint.finding.namespace
+    place = None if kind in _CLUSTER_WIDE else quotation.finding.namespace
     return Remedy(text, kubectl(place, f"get {kind.lower()}"))
 
 
-def _advise_on_missing_issuer(complaint: Complaint, kind: str, issuer: str) -> Remedy:
+def _advise_on_missing_issuer(quotation: QuotedMessage, kind: str, issuer: str) -> Remedy:
     """Return the remedy for a missing Issuer or ClusterIssuer.
 
     The two kinds are often confused, and an Issuer only works in its own namespace.
     """
-    place = complaint.finding.namespace
+    place = quotation.finding.namespace
     other = next(each for each in _ISSUERS if each != kind)
-    if issuer in _list_names(complaint, other):
+    if issuer in _list_names(quotation, other):
         return Remedy(
             f"{other} {issuer} exists, but the certificate refers to {'an' if kind == 'Issuer' else 'a'} {kind} with this name. Change the kind to "
             f"{other} (annotation {_ISSUERS[other]} on the route, or issuerRef.kind).",
@@ -290,9 +290,9 @@ def _advise_on_missing_issuer(complaint: Complaint, kind: str, issuer: str) -> R
     )
 
 
-def _list_names(complaint: Complaint, kind: str) -> list[str]:
+def _list_names(quotation: QuotedMessage, kind: str) -> list[str]:
     """Return the names of the objects of a kind that are usable from the finding's namespace."""
-    return [obj.name for obj in complaint.cluster.of(kind) if obj.namespace in {None, complaint.finding.namespace}]
+    return [obj.name for obj in quotation.cluster.of(kind) if obj.namespace in {None, quotation.finding.namespace}]
 
 
 # ---------------------------------------------------------------- fields
@@ -309,44 +309,44 @@ _FIELD = LazyRegex(
 _ABOVE_LIMIT = LazyRegex(r"must be less than or equal to \S+ limit")
 
 
-def derive_field(complaint: Complaint) -> Remedy | None:
+def derive_field(quotation: QuotedMessage) -> Remedy | None:
     """Return a remedy that identifies the field that the API server rejected, and where it is set."""
-    match = _FIELD.search(complaint.text)
+    match = _FIELD.search(quotation.text)
     if match is None:
         return None
-    settings = complaint.settings
-    workload = " ".join(complaint.workload)
+    settings = quotation.settings
+    workload = " ".join(quotation.workload)
     if match["refused"]:
         return Remedy(
             f"An admission plugin in the API server forbids {match['refused']}. Disable this plugin (SecurityContextDeny forbids most "
             f"fields of this kind), or remove the field from {workload}.",
             settings.command,
         )
-    kind, name = complaint.workload
-    has_invalid_revision_label = kind == "StatefulSet" and f'metadata.labels: Invalid value: "{name}-' in complaint.text
-    if has_invalid_revision_label and "63" in complaint.text:
+    kind, name = quotation.workload
+    has_invalid_revision_label = kind == "StatefulSet" and f'metadata.labels: Invalid value: "{name}-' in quotation.text
+    if has_invalid_revision_label and "63" in quotation.text:
         return Remedy(
             f"Shorten the name of {workload} to at most 52 characters. Kubernetes adds a hash to the name and uses the result as a pod label.",
             settings.command,
         )
-    if _ABOVE_LIMIT.search(complaint.text):
+    if _ABOVE_LIMIT.search(quotation.text):
         return Remedy(
             f"Raise the container's limit in {workload}, or lower its request. A container without a limit gets the default of the namespace's LimitRange.",
-            kubectl(complaint.finding.namespace, "describe limitrange"),
+            kubectl(quotation.finding.namespace, "describe limitrange"),
         )
     verb = "Set" if match["error"] == "Required value" else "Correct"
-    origin = f" {settings.text}" if complaint.network else ""
-    webhooks = _list_pod_mutators(complaint)
+    origin = f" {settings.text}" if quotation.network else ""
+    webhooks = _list_pod_mutators(quotation)
     if webhooks:
         origin += f" If the template is valid, a mutating webhook has changed the pod: check {', '.join(webhooks[:3])}."
-    elif match["error"] == "Duplicate value" and 'Pod "' in complaint.text:  # the API server accepted the template
+    elif match["error"] == "Duplicate value" and 'Pod "' in quotation.text:  # the API server accepted the template
         origin += " If the template has this entry only once, a mutating webhook adds the second. Rename the one in the template."
     return Remedy(f"{verb} field {match['field']} in {workload}.{origin}", settings.command)
 
 
-def _list_pod_mutators(complaint: Complaint) -> list[str]:
+def _list_pod_mutators(quotation: QuotedMessage) -> list[str]:
     names = []
-    for configuration in complaint.cluster.of("MutatingWebhookConfiguration"):
+    for configuration in quotation.cluster.of("MutatingWebhookConfiguration"):
         rules = (rule for hook in configuration.parts("webhooks") for rule in hook.parts("rules"))
         if any("pods" in rule.texts("resources") for rule in rules):
             names.append(configuration.name)
@@ -359,9 +359,9 @@ _OLD_API = LazyRegex(
 )
 
 
-def derive_api_version(complaint: Complaint) -> Remedy | None:
+def derive_api_version(quotation: QuotedMessage) -> Remedy | None:
     """Return a remedy if a program requests an API version that the cluster does not serve."""
-    match = _OLD_API.search(complaint.text)
+    match = _OLD_API.search(quotation.text)
     if match is None:
         return None
     return Remedy(
@@ -371,6 +371,6 @@ def derive_api_version(complaint: Complaint) -> Remedy | None:
     )
 
 
-def derive_limit_range(complaint: Complaint) -> Remedy | None:
+def derive_limit_range(quotation: QuotedMessage) -> Remedy | None:
     """Suggest a LimitRange with defaults if containers do not specify the resources that a quota requires."""
-    return advise_limit_range(complaint.text, complaint.finding.namespace)
+    return advise_limit_range(quotation.text, quotation.finding.namespace)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
-from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy
+from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage, Remedy
 from bevel_tui.diagnosis.object_fields import is_missing
 from bevel_tui.records.objects import JsonView, Pod
 from bevel_tui.records.text.shell import quoted
@@ -26,19 +26,19 @@ _PRESENT = LazyRegex(
 _KERNEL = ("/proc/", "/sys/", "/dev/")
 
 
-def derive_file(complaint: Complaint) -> Remedy | None:
+def derive_file(quotation: QuotedMessage) -> Remedy | None:
     """Return a remedy that points to the ConfigMap, Secret, claim or init container that should provide a missing file."""
-    if not _ABSENT.search(complaint.text) or _PRESENT.search(complaint.text):
+    if not _ABSENT.search(quotation.text) or _PRESENT.search(quotation.text):
         return None
-    path, mount, volume = _find_volume(complaint)
-    return _describe_source(complaint, path, mount, volume) if path else None
+    path, mount, volume = _find_volume(quotation)
+    return _describe_source(quotation, path, mount, volume) if path else None
 
 
-def derive_file_access(complaint: Complaint) -> Remedy | None:
+def derive_file_access(quotation: QuotedMessage) -> Remedy | None:
     """Return a remedy for a permission error on a file from a hostPath, Secret or ConfigMap volume."""
-    if not _DENIED.search(complaint.text):
+    if not _DENIED.search(quotation.text):
         return None
-    path, _, volume = _find_volume(complaint)
+    path, _, volume = _find_volume(quotation)
     if "hostPath" in volume:
         return Remedy(
             f"{path} comes from {volume.text('hostPath', 'path')} on the node (hostPath), where fsGroup has no effect. Correct the owner, "
@@ -52,12 +52,12 @@ def derive_file_access(complaint: Complaint) -> Remedy | None:
     return None
 
 
-def derive_full_volume(complaint: Complaint) -> Remedy | None:
+def derive_full_volume(quotation: QuotedMessage) -> Remedy | None:
     """Return a remedy for a full disk if the path in the message is not on a PersistentVolumeClaim."""
-    path_match = _PATH.search(complaint.text)
-    if path_match is None or path_match["path"].startswith(_KERNEL) or not any(_list_mounts(complaint.pod)):
+    path_match = _PATH.search(quotation.text)
+    if path_match is None or path_match["path"].startswith(_KERNEL) or not any(_list_mounts(quotation.pod)):
         return None
-    path, mount, volume = _find_volume(complaint)
+    path, mount, volume = _find_volume(quotation)
     if "persistentVolumeClaim" in volume:
         return None
     if path:
@@ -67,19 +67,19 @@ def derive_full_volume(complaint: Complaint) -> Remedy | None:
     return Remedy(
         f"{location} Configure the application to store its data on a claim, or mount one at this path. "
         "If the files are temporary, free up space there.",
-        complaint.settings.command,
+        quotation.settings.command,
     )
 
 
-def _find_volume(complaint: Complaint) -> tuple[str, JsonView, JsonView]:
+def _find_volume(quotation: QuotedMessage) -> tuple[str, JsonView, JsonView]:
     """Return the first mounted path in a message, along with its mount and volume.
 
     All three are empty if there is none.
     """
-    volumes = {volume.text("name"): volume for volume in complaint.pod.pod_spec.volumes}
-    for match in _PATH.finditer(complaint.text):
+    volumes = {volume.text("name"): volume for volume in quotation.pod.pod_spec.volumes}
+    for match in _PATH.finditer(quotation.text):
         path = match["path"].rstrip(".")
-        for mount in _list_mounts(complaint.pod):
+        for mount in _list_mounts(quotation.pod):
             if not path.startswith(_KERNEL) and f"{path}/".startswith(f"{mount.text('mountPath').rstrip('/')}/"):
                 return path, mount, volumes.get(mount.text("name"), JsonView())
     return "", JsonView(), JsonView()
@@ -92,14 +92,14 @@ def _list_mounts(pod: Pod) -> list[JsonView]:
     return sorted(mounts, key=lambda mount: -len(mount.text("mountPath")))
 
 
-def _describe_source(complaint: Complaint, path: str, mount: JsonView, volume: JsonView) -> Remedy:
+def _describe_source(quotation: QuotedMessage, path: str, mount: JsonView, volume: JsonView) -> Remedy:
     mount_path = mount.text("mountPath").rstrip("/")
     key = mount.text("subPath") or path.removeprefix(mount_path).strip("/")
     if "configMap" in volume:
-        return _describe_mounted_key(complaint, path, "ConfigMap", volume.text("configMap", "name"), key)
+        return _describe_mounted_key(quotation, path, "ConfigMap", volume.text("configMap", "name"), key)
     if "secret" in volume:
-        return _describe_mounted_key(complaint, path, "Secret", volume.text("secret", "secretName"), key)
-    read_logs = kubectl(complaint.pod.namespace, f"logs {complaint.pod.name} --all-containers --prefix --tail=50")
+        return _describe_mounted_key(quotation, path, "Secret", volume.text("secret", "secretName"), key)
+    read_logs = kubectl(quotation.pod.namespace, f"logs {quotation.pod.name} --all-containers --prefix --tail=50")
     if "persistentVolumeClaim" in volume:
         claim = volume.value("persistentVolumeClaim", "claimName")
         return Remedy(
@@ -109,7 +109,7 @@ def _describe_source(complaint: Complaint, path: str, mount: JsonView, volume: J
             read_logs,
         )
     if "hostPath" in volume:
-        node = complaint.pod.pod_spec.node_name
+        node = quotation.pod.pod_spec.node_name
         return Remedy(
             f"{path} is a file on node {node}. Check that the volume's hostPath ({volume.text('hostPath', 'path')}) is correct for this node. "
             "If so, install or start the software that provides this file on the node, or use a different node."
@@ -121,11 +121,11 @@ def _describe_source(complaint: Complaint, path: str, mount: JsonView, volume: J
     )
 
 
-def _describe_mounted_key(complaint: Complaint, path: str, kind: str, name: str, key: str) -> Remedy:
+def _describe_mounted_key(quotation: QuotedMessage, path: str, kind: str, name: str, key: str) -> Remedy:
     origin = f"{path} comes from {kind} {name}"
-    command = kubectl(complaint.pod.namespace, f"describe {kind.lower()} {quoted(name)}")
-    if is_missing(complaint.cluster, kind, complaint.pod.namespace, name):
+    command = kubectl(quotation.pod.namespace, f"describe {kind.lower()} {quoted(name)}")
+    if is_missing(quotation.cluster, kind, quotation.pod.namespace, name):
         return Remedy(f"{origin}, which does not exist. Deploy the release that creates it.", command)
     check = f"{origin}, which must have the key {key}." if key else f"{origin}, so check its keys."
-    repair = complaint.settings.text if kind == "ConfigMap" else "If the key existed before, restore it from a backup."
+    repair = quotation.settings.text if kind == "ConfigMap" else "If the key existed before, restore it from a backup."
     return Remedy(f"{check} {repair}", command)

@@ -12,7 +12,7 @@ from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.finding import get_advice, replace_remedy
 from bevel_tui.diagnosis.knowledge.advice import CHART_VALUES, CONNECT, KEEP_IDENTITY, NO_REMEDY, has_advice
 from bevel_tui.diagnosis.messages.match_error_phrases import derive_from_statement, derive_option
-from bevel_tui.diagnosis.messages.quoted_message import Complaint, Remedy, find_reporting_pod
+from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage, Remedy, find_reporting_pod
 from bevel_tui.diagnosis.remedies.connection_remedies import derive_api_server, derive_mesh, derive_target
 from bevel_tui.diagnosis.remedies.missing_api_remedies import (
     derive_api_version,
@@ -34,13 +34,13 @@ def _has_general_remedy(finding: Finding) -> bool:
     return has_advice(get_advice(finding), CONNECT, NO_REMEDY)
 
 
-def _derive_unreachable(complaint: Complaint) -> Remedy | None:
+def _derive_unreachable(quotation: QuotedMessage) -> Remedy | None:
     """Derive a remedy from the target of a failed connection, but only if the current remedy is generic."""
-    is_general = complaint.finding.code in _CONNECTIONS or _has_general_remedy(complaint.finding)
-    return derive_target(complaint) if is_general else None
+    is_general = quotation.finding.code in _CONNECTIONS or _has_general_remedy(quotation.finding)
+    return derive_target(quotation) if is_general else None
 
 
-Derivation = Callable[[Complaint], Remedy | None]
+Derivation = Callable[[QuotedMessage], Remedy | None]
 
 #: codes of findings that quote a container's log
 _LOGS = frozenset({"JOB-BACKOFF", "POD-CRASH", "POD-INIT", "POD-LOG", "POD-STALLED"})
@@ -102,19 +102,19 @@ def _derive_remedy(cluster: ClusterSnapshot, finding: Finding) -> Remedy | None:
         return None  # the message is about the webhook, whose own finding has more detail
     if finding.code == "WL-CREATE" and not cluster.covers(finding.namespace):
         return None  # a network's releases do not provide what cluster add-ons are missing
-    complaint = Complaint(cluster, finding, text, find_reporting_pod(cluster, finding))
+    quotation = QuotedMessage(cluster, finding, text, find_reporting_pod(cluster, finding))
     for codes, derive in _DERIVATIONS:
-        if finding.code in codes and (remedy := derive(complaint)):
+        if finding.code in codes and (remedy := derive(quotation)):
             return remedy
-    return derive_from_statement(complaint) if _has_general_remedy(finding) else None
+    return derive_from_statement(quotation) if _has_general_remedy(finding) else None
 
 
 def _add_origin_of_values(cluster: ClusterSnapshot, finding: Finding) -> Finding:
     """Extend a remedy with the preset fields that configure a network's pods. An existing repair command is kept."""
-    complaint = Complaint(cluster, finding, finding.facts.quotation, find_reporting_pod(cluster, finding))
-    if not complaint.network:
+    quotation = QuotedMessage(cluster, finding, finding.facts.quotation, find_reporting_pod(cluster, finding))
+    if not quotation.network:
         return finding
-    command = finding.command if find_effect(finding.command) != "reads" else complaint.settings.command
+    command = finding.command if find_effect(finding.command) != "reads" else quotation.settings.command
     fields = (
         " These settings come from `pods` in the preset: `images`, `resources`, or as a last resort `roles.ROLE.values`. "
         "Change them there, then deploy again."

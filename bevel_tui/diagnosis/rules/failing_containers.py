@@ -13,7 +13,7 @@ from bevel_tui.diagnosis.finding import Pending, end_sentence, kubectl, locate
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.knowledge.advice import UNKNOWN, compose_advice, load_advice
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
-from bevel_tui.diagnosis.logs.log_lines import extract_message, is_complaint, is_error, select_error_lines
+from bevel_tui.diagnosis.logs.log_lines import extract_message, is_error, is_problem_line, select_error_lines
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_local_connection
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import extract_core_message, find_meaning, report_message
@@ -29,7 +29,7 @@ from bevel_tui.diagnosis.object_fields import (
     workload_of,
 )
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_pods
-from bevel_tui.diagnosis.relations.network_presence import at_work
+from bevel_tui.diagnosis.relations.network_presence import is_run_active
 from bevel_tui.diagnosis.relations.rollouts import is_newly_ready, is_replaced
 from bevel_tui.diagnosis.rules.fallback_rules import HANDLED_EVENT_REASONS
 from bevel_tui.platforms.common.pod_policy import NODE_ROLE, find_purpose
@@ -110,7 +110,7 @@ def report_failed_nodes(snapshot: Snapshot) -> Iterator[Finding]:
 def _list_down_nodes(snapshot: Snapshot, network: NetworkFacts) -> Sequence[NodeState]:
     """Return the nodes that have stopped the ledger or, if it is working and no run is active, all nodes that are down."""
     health = evaluate_health(snapshot, network)
-    if health.answer != "yes" or at_work(snapshot, network.name):
+    if health.answer != "yes" or is_run_active(snapshot, network.name):
         return health.failed_nodes
     return [state for state in health.nodes if state.state == "down" and not _was_killed(snapshot, state)]
 
@@ -340,7 +340,7 @@ def _explain_probe_failure(snapshot: ClusterSnapshot, pod: Pod, failure: str) ->
     wrong_address = _explain_wrong_address(failure, log)
     if wrong_address:
         return wrong_address
-    errors = select_error_lines(log) if any(map(is_complaint, log)) else ()
+    errors = select_error_lines(log) if any(map(is_problem_line, log)) else ()
     error = quote(find_main_error(errors))
     remedy = _advise_on_probe(failure, error, has_error=any(map(is_error, errors)))
     return f" Its log shows: {error}" if error else "", remedy, errors

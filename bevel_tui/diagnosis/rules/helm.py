@@ -19,12 +19,12 @@ from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain
 from bevel_tui.diagnosis.object_fields import age
 from bevel_tui.diagnosis.relations.network_presence import (
-    at_work,
     find_deployed,
     has_inventory,
     has_releases,
     has_rendered,
     is_installed,
+    is_run_active,
     is_stopped,
     list_observed_steps,
     list_planned_releases,
@@ -114,7 +114,7 @@ def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
     for network in snapshot.networks:
         refusals = list_refusals(snapshot, network)
         yield from (_report_refusal(snapshot, network, refusal) for refusal in refusals)
-        if is_stopped(snapshot, network) or at_work(snapshot, network.name):
+        if is_stopped(snapshot, network) or is_run_active(snapshot, network.name):
             continue
         if has_releases(snapshot, network) or has_inventory(snapshot, network.name):
             refused = {refusal.facts.get("organization", "") for refusal in refusals}
@@ -261,7 +261,7 @@ def _find_failed_step(
     """Return the step at which a run failed if its release is still missing, or else the first step with a missing
     release.
     """
-    if at_work(snapshot, network.name) or not shows_releases(cluster):
+    if is_run_active(snapshot, network.name) or not shows_releases(cluster):
         return None
     # the refusal explains why new organizations are missing, while HELM-MISSING covers those that had keys
     explained = (
@@ -297,7 +297,7 @@ def report_deleted_objects(snapshot: Snapshot) -> Iterator[Finding]:
     """
     for network, cluster, step in list_observed_steps(snapshot):
         deleted = _list_deleted_objects(cluster, step) if step.managed else []
-        if not deleted or at_work(snapshot, network.name):
+        if not deleted or is_run_active(snapshot, network.name):
             continue
         release = find_deployed(cluster, step)
         if release:

@@ -9,9 +9,9 @@ from __future__ import annotations
 from bevel_tui.diagnosis.finding import Pending
 from bevel_tui.diagnosis.object_fields import age, split_key
 from bevel_tui.diagnosis.relations.network_presence import (
-    at_work,
     has_inventory,
     is_installed,
+    is_run_active,
     list_observed_steps,
     list_rendered,
     shows_releases,
@@ -65,7 +65,7 @@ def find_pending_objects(snapshot: Snapshot, cluster: ClusterSnapshot) -> Pendin
     refs = set()
     for network, step_cluster, step in list_observed_steps(snapshot):
         if step_cluster.cluster == cluster.cluster and (
-            at_work(snapshot, network.name) or _has_recently_active_job(cluster, step)
+            is_run_active(snapshot, network.name) or _has_recently_active_job(cluster, step)
         ):
             for kind, namespace, name in map(split_key, (*step.renders, *step.produces)):
                 if not cluster.knows(kind) or cluster.find(kind, namespace, name) is None:

@@ -17,7 +17,7 @@ from bevel_tui.diagnosis.health.quorum_health import describe_stuck_pools
 from bevel_tui.diagnosis.health.request_errors import CHECK_CHAINCODE
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.access_logs import LOST_BACKEND
-from bevel_tui.diagnosis.logs.log_lines import extract_message, find_age, is_complaint
+from bevel_tui.diagnosis.logs.log_lines import extract_message, find_age, is_problem_line
 from bevel_tui.diagnosis.messages.failed_connections import find_stage
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import quote
@@ -268,7 +268,7 @@ def _list_logged_problems(snapshot: Snapshot, state: NodeState) -> list[str]:
     cluster = snapshot.cluster(state.cluster)
     prefix = f"{state.node.namespace}/{state.pod}/"
     logs = cluster.logs.items() if cluster is not None else ()
-    return [line for key, log in logs if key.startswith(prefix) for line in log if is_complaint(line)]
+    return [line for key, log in logs if key.startswith(prefix) for line in log if is_problem_line(line)]
 
 
 def _report_partition(network: NetworkFacts, health: Health) -> Iterator[Finding]:

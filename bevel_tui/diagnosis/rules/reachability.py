@@ -18,7 +18,7 @@ from bevel_tui.diagnosis.finding import (
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.knowledge.advice import KEEP_IDENTITY, NO_REMEDY, UNKNOWN
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
-from bevel_tui.diagnosis.logs.log_lines import extract_message, is_complaint, is_failure
+from bevel_tui.diagnosis.logs.log_lines import extract_message, is_failure, is_problem_line
 from bevel_tui.diagnosis.messages.failed_connections import states_failed_connection
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import find_service_pods, quote
@@ -261,7 +261,7 @@ def _explain_last_lines(lines: tuple[str, ...], check_remedy: str, *, is_halted:
 def _read_last_lines(snapshot: Snapshot, node: ClusterItem) -> tuple[str, ...]:
     """Return the last lines of a ledger node's log, provided that the log has no warnings or errors."""
     for lines in _list_node_logs(snapshot, node):
-        if lines and not any(map(is_complaint, lines)):
+        if lines and not any(map(is_problem_line, lines)):
             return tuple(quote(extract_message(line)) for line in lines)
     return ()
 
@@ -329,7 +329,7 @@ def report_lagging_nodes(snapshot: Snapshot) -> Iterator[Finding]:
         if any((link.state.cluster, link.state.node.release) == (finding.cluster, finding.name) for link in links):
             continue
         logs = _list_node_logs(snapshot, locate_finding(finding))
-        if any(is_complaint(line) for lines in logs for line in lines):
+        if any(is_problem_line(line) for lines in logs for line in lines):
             yield finding
 
 

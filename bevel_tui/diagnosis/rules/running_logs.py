@@ -22,8 +22,8 @@ from bevel_tui.diagnosis.logs.log_lines import (
     QUOTED,
     extract_message,
     find_age,
-    is_complaint,
     is_ended_warning,
+    is_problem_line,
     is_single_warning,
     read_level,
     shorten_line,
@@ -173,7 +173,7 @@ def _list_ongoing_problems(lines: list[str], now: float) -> list[str]:
     Warnings that have stopped, access log entries and one-off connection failures are kept only if there is nothing
     else. A line that occurred only once is kept only if it is more severe than all repeated lines.
     """
-    complaints = _drop_unless_all(list(filter(is_complaint, lines)), lambda line: is_ended_warning(line, now))
+    complaints = _drop_unless_all(list(filter(is_problem_line, lines)), lambda line: is_ended_warning(line, now))
     complaints = _drop_unless_all(complaints, FAILED_REQUEST.search)
     repeated = [line for line in complaints if split_count(line)[1] > 1]
     complaints = _drop_unless_all(complaints, lambda line: line not in repeated and states_failed_connection(line))
@@ -314,7 +314,7 @@ def _explain_line(known: _KnownLine, remedy: str) -> tuple[str, str]:
         if other and not list_placeholders(other.entry.remedy):
             remedy = other.entry.remedy
     if entry.code == "LEDGER-FINAL":  # the block numbers only show the symptom
-        error = quote(find_main_error(list(filter(is_complaint, log))))
+        error = quote(find_main_error(list(filter(is_problem_line, log))))
         return error, (find_remedy(error) or UNKNOWN) if error else remedy
     match = entry.search(line)
     return quote_details(match, log) if match else "", remedy

@@ -134,7 +134,7 @@ def _is_done(run: Run) -> bool:
 async def _remove_steps(removal: Removal, steps: tuple[Step, ...]) -> None:
     needs = removal_needs(removal.run.plan.steps)
     ids = {step.id for step in steps}
-    await removal.carry_out(steps, {name: tuple(need for need in needs[name] if need in ids) for name in ids})
+    await removal.remove_steps(steps, {name: tuple(need for need in needs[name] if need in ids) for name in ids})
 
 
 async def _wait_for_terminating_pods(access: ConnectedCluster, controller: Step) -> None:

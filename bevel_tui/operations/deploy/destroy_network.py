@@ -88,7 +88,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
         removal = Removal(
             run, driver, list_installed_releases(proposal.running, order), run.proposal.permit, run.cancel
         )
-        await removal.carry_out(order, removal_needs(steps))
+        await removal.remove_steps(order, removal_needs(steps))
         if all(result.outcome in DONE for result in run.progress.results.values()):
             emptied = changing.intersection(_list_emptied_clusters(run.proposal))
             last_inventory = recorded_state_store.select_inventory(list(map(proposal.running.records_in, run.clusters)))

@@ -200,7 +200,7 @@ async def _apply_changes(run: Run, ctx: RunContext) -> None:
     early_steps = tuple(step for step in removals.early if step.id in removal_ids)
     late_steps = tuple(step for step in removals.late if step.id in removal_ids)
     if early_steps:
-        await removal.carry_out(early_steps, _select_needs(removals.steps, removal_ids))
+        await removal.remove_steps(early_steps, _select_needs(removals.steps, removal_ids))
         if not _has_succeeded(run):
             return
         await decide_steps_again(ctx)
@@ -208,7 +208,9 @@ async def _apply_changes(run: Run, ctx: RunContext) -> None:
     if not _has_succeeded(run, checks=False):
         return
     await wait_for_removals(ctx)
-    await removal.carry_out(late_steps, _select_needs(removals.steps, removal_ids - {step.id for step in early_steps}))
+    await removal.remove_steps(
+        late_steps, _select_needs(removals.steps, removal_ids - {step.id for step in early_steps})
+    )
     if _has_succeeded(run, checks=False):
         await gather_all(write_final_inventory(run, access) for access in run.clusters.values())
 

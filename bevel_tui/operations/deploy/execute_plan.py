@@ -11,7 +11,7 @@ from bevel_tui.operations.deploy.run.handoffs import Handoffs
 from bevel_tui.operations.deploy.run.run_context import RunContext
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHold, execute
-from bevel_tui.operations.deploy.run_step import carry_out
+from bevel_tui.operations.deploy.run_step import run_step
 from bevel_tui.plan.decide.decision import may_change
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.early_start_conditions import collect_waits
@@ -64,7 +64,7 @@ async def execute_plan(run: Run, ctx: RunContext, steps: tuple[Step, ...]) -> No
         with contextlib.ExitStack() as permits:
             for name in ctx.clusters.keys() & list_required_clusters(step):
                 permits.enter_context(run.proposal.permit.use(step.id, ctx.clusters[name].context))
-            return await carry_out(ctx, step, hold, task.budget, again=is_retry)
+            return await run_step(ctx, step, hold, task.budget, again=is_retry)
 
     try:
         await execute(

@@ -46,9 +46,7 @@ _PERFORMERS: Mapping[str, Callable[[RunContext, Any], Awaitable[Result]]] = {
 }
 
 
-async def carry_out(
-    ctx: RunContext, step: Step, hold: TaskHold, budget: float | None, *, again: bool = False
-) -> Result:
+async def run_step(ctx: RunContext, step: Step, hold: TaskHold, budget: float | None, *, again: bool = False) -> Result:
     """Run a step and return its result. Errors other than cancellation are reported in the result.
 
     `budget` is the step's timeout in seconds, which also limits Helm's hooks. Set `again` when retrying a failed step,

@@ -150,7 +150,7 @@ def list_step_readers(tools: StepTools) -> Readers:
         step = question.step
         access = tools.clusters[question.step.cluster]
         try:
-            change = await tools.reach.foresee(access, step, question.addresses, question.other_networks)
+            change = await tools.reach.preview_publish(access, step, question.addresses, question.other_networks)
         except UpdateError as error:
             return error.problem
         return change.outcome, change.words

@@ -13,7 +13,7 @@ from pathlib import Path
 from bevel_tui.network.model import Network
 from bevel_tui.operations.export import argocd, flux, helmfile, prerequisites, readme
 from bevel_tui.operations.export.handoffs import render_script, slug
-from bevel_tui.operations.export.manual_steps import by_hand, find_holds
+from bevel_tui.operations.export.manual_steps import find_holds, list_manual_handoffs
 from bevel_tui.operations.export.releases import (
     REPOSITORY,
     ExportPlan,
@@ -56,7 +56,7 @@ def list_manual_steps(network: Network, plan: Plan, target: ExportTarget) -> lis
         sentences.append(f"{len(open_values)} values need your input (marked FILL-IN, listed in README.md)")
     if target.engine != "helmfile" and target.repository == REPOSITORY:
         sentences.append("--repository is missing: replace the placeholder with your Git repository")
-    manual = by_hand(export_plan, target)
+    manual = list_manual_handoffs(export_plan, target)
     if manual:
         sentences.append(f"{len(manual)} handoffs must be done manually: run the scripts in handoffs/")
     keys = prerequisites.list_keys(export_plan)

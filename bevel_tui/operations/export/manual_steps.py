@@ -25,7 +25,7 @@ class ReleaseHold:
     releases: tuple[ReleaseStep, ...]
 
 
-def by_hand(export_plan: ExportPlan, target: ExportTarget) -> list[HandoffStep]:
+def list_manual_handoffs(export_plan: ExportPlan, target: ExportTarget) -> list[HandoffStep]:
     """Return the handoffs that the user must perform manually."""
     if target.engine == "helmfile":
         return [h for h in export_plan.handoffs if h.crossing is not None]
@@ -36,7 +36,7 @@ def find_holds(export_plan: ExportPlan, target: ExportTarget) -> dict[str, Relea
     """Return the held releases by step ID, in plan order. helmfile runs on one machine, so it never needs holds."""
     if target.engine == "helmfile":
         return {}
-    manual = {handoff.id for handoff in by_hand(export_plan, target)}
+    manual = {handoff.id for handoff in list_manual_handoffs(export_plan, target)}
     holds_by_step = {}
     for step in export_plan.releases:
         handoffs = tuple(handoff for handoff in export_plan.waits_for(step) if handoff.id in manual)

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from bevel_tui.operations.export import argocd, prerequisites
 from bevel_tui.operations.export.handoffs import outgoing_file, slug
-from bevel_tui.operations.export.manual_steps import by_hand, find_holds
+from bevel_tui.operations.export.manual_steps import find_holds, list_manual_handoffs
 from bevel_tui.operations.export.releases import ExportPlan, ExportTarget, list_values_to_fill_in, release_folder
 from bevel_tui.platforms.registry import node_keys
 from bevel_tui.records.gateways.node_ports import describe_forwarding
@@ -220,7 +220,7 @@ def _explain_handoffs(export_plan: ExportPlan, target: ExportTarget) -> list[str
         return []
     engine = target.engine
     lines = ["## Handoffs\n"]
-    manual = by_hand(export_plan, target)
+    manual = list_manual_handoffs(export_plan, target)
     if engine == "helmfile":
         lines += ["helmfile copies data between releases automatically, using the scripts in `handoffs/`.\n"]
     elif automatic := [handoff.id for handoff in export_plan.handoffs if handoff not in manual]:

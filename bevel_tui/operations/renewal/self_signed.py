@@ -101,7 +101,7 @@ async def _sign_longer_certificate(site: RenewalSite, tls_secret: CertificateSec
         begins + lifetime(tls_secret.pem),
         begins=begins,
         common_name=_make_common_name(tls_secret.pem, current_time) if tls_secret.own.remembered else None,
-        names=tls_secret.lacks,
+        names=tls_secret.missing_names,
     )
     name = tls_secret.ref.name
     whose = f"in Secret {site.namespace}/{name}"

@@ -42,7 +42,7 @@ class CheckResultStore:
         """Delete the results of a network."""
         self._rounds = {key: answers for key, answers in self._rounds.items() if key[0] != network}
 
-    def at_work(self, network: str) -> None:
+    def record_deployment(self, network: str) -> None:
         """Record that a deployment of the network is running now."""
         self._last_deploying[network] = self._clock()
 

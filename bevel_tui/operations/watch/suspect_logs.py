@@ -9,7 +9,7 @@ from collections.abc import Mapping
 
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.diagnosis.causes.server_lookup import find_mentioned_servers
-from bevel_tui.diagnosis.logs.log_lines import select_complaints, select_harmless_events
+from bevel_tui.diagnosis.logs.log_lines import select_harmless_events, select_problem_lines
 from bevel_tui.diagnosis.messages.log_topics import Topic, select_program_lines
 from bevel_tui.diagnosis.messages.rejection_reasons import find_rejected_namespaces, select_rejections
 from bevel_tui.diagnosis.object_fields import has_ready_containers
@@ -103,11 +103,13 @@ async def _read_complaints(
     requests = list_running_containers(*suspects)[:_MAX_CONTAINERS]
     peers = list_running_containers(*_find_healthy_peers(snapshot, suspects))
     fetched_logs = await reader.read([*peers, *requests])
-    common_complaints = {complaint for peer in peers for complaint in select_complaints(fetched_logs[peer.key])}
+    common_complaints = {complaint for peer in peers for complaint in select_problem_lines(fetched_logs[peer.key])}
     logs: dict[str, tuple[str, ...]] = {}
     for request in requests:
         lines = fetched_logs[request.key]
-        logs[request.key] = tuple(select_complaints(lines, common_complaints).values()) or select_harmless_events(lines)
+        logs[request.key] = tuple(select_problem_lines(lines, common_complaints).values()) or select_harmless_events(
+            lines
+        )
     return {key: lines for key, lines in logs.items() if lines}
 
 

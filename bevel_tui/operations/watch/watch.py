@@ -28,7 +28,7 @@ from bevel_tui.clusters.nodes.node_queries import NodeAnswers
 from bevel_tui.clusters.shared_connections import end_observation, share_connections
 from bevel_tui.clusters.stop_pause_retry import limit_time
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
-from bevel_tui.diagnosis.relations.network_presence import at_work, is_stopped
+from bevel_tui.diagnosis.relations.network_presence import is_run_active, is_stopped
 from bevel_tui.diagnosis.rules.flux import KUSTOMIZE_API
 from bevel_tui.diagnosis.suspects import Suspects, find_suspects
 from bevel_tui.network.context_option import use_operator_settings
@@ -264,8 +264,8 @@ class Watching:
         return replace(snapshot, ledgers=_add_metrics(snapshot, metrics))
 
     def _forget_outdated_answers(self, snapshot: Snapshot, network: NetworkFacts) -> None:
-        if at_work(snapshot, network.name):
-            self.checks.at_work(network.name)
+        if is_run_active(snapshot, network.name):
+            self.checks.record_deployment(network.name)
             self.nodes.pop(network.name, None)  # the responses would be stale by the time the run finishes
             self.voters.pop(network.name, None)
         elif is_stopped(snapshot, network):  # it may have stopped since the last checks
@@ -312,7 +312,7 @@ class Watching:
     ) -> None:
         cluster = snapshot.cluster(feed.name)
         # skip the comparison during a run, because the run itself changes objects
-        is_busy = any(at_work(snapshot, network.name) for network in snapshot.networks)
+        is_busy = any(is_run_active(snapshot, network.name) for network in snapshot.networks)
         if feed.client is None or cluster is None or is_busy or not feed.settled.is_set():
             return
         access = ConnectedCluster(feed.name, feed.context, None, feed.client)

@@ -79,7 +79,7 @@ class HealthChecks(Protocol):
         """Return one result per node. `others` is the number of other nodes in the network."""
         ...
 
-    def may_heal(self, report: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
+    def should_retry(self, report: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
         """Return whether a retry might succeed."""
         ...
 

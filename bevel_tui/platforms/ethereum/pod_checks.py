@@ -20,7 +20,7 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.text.shell import kubectl, quoted
 
-__all__ = ["compare", "evaluate", "may_heal", "questions"]
+__all__ = ["compare", "evaluate", "questions", "should_retry"]
 
 #: the response of `rpc_proxy.js` to GET /peers
 _PEERS_RESPONSE = re.compile(r"own=(?P<own>\w+);peers=(?P<peers>[\w,]*)")
@@ -46,11 +46,11 @@ def questions(endpoints: Sequence[Endpoint]) -> list[HostProbe]:
     return [*about_peers, *tessera_peers_check.questions(endpoints)]
 
 
-def may_heal(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
+def should_retry(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
     """Return whether a retry may help, because Tessera is not ready or a node is still connecting to its local peers."""
     answers = list(_read_peers(report, endpoints))
     is_dialling = len(answers) > 1 and not all(is_majority(len(peers), len(answers) - 1) for *_, peers in answers)
-    return is_dialling or tessera_peers_check.may_heal(report, endpoints, others)
+    return is_dialling or tessera_peers_check.should_retry(report, endpoints, others)
 
 
 def compare(

@@ -39,7 +39,7 @@ def evaluate(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> l
     return [_evaluate_node(report, endpoint, others) for endpoint in with_health(endpoints)]
 
 
-def may_heal(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
+def should_retry(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
     """Return whether a retry may help, because some node is not healthy yet."""
     is_stalled = others > 0 and any(node.age > HALTED for node in _find_finalized_blocks(report, endpoints))
     return is_stalled or any(result.status in ("failed", "warning") for result in evaluate(report, endpoints, others))

@@ -176,7 +176,7 @@ class Updater:
         update.add(f"{MARK}.{domain}.", 300, "TXT", f'"{new_mark.text}"')
         return update
 
-    async def foresee(
+    async def preview_publish(
         self, domain: str, wanted: Sequence[DnsRecord], network: str, friends: Collection[str] = ()
     ) -> UpdateResult:
         """Return what `publish` would do, without changing anything.

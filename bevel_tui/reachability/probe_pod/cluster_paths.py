@@ -212,7 +212,7 @@ def evaluate(
     return [*(_evaluate_pod(report) for report in selected_reports), *paths]
 
 
-def may_heal(report: PodReport, asked: Mapping[str, Sequence[HostProbe]], here: Mapping[str, LocalResults]) -> bool:
+def should_retry(report: PodReport, asked: Mapping[str, Sequence[HostProbe]], here: Mapping[str, LocalResults]) -> bool:
     """Return whether a retry could help, which is the case if the pod saw a failure that this machine did not."""
     return any(
         failure.key.removeprefix("tcp ") not in here.get(to, LocalResults()).dead

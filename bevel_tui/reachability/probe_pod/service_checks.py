@@ -65,7 +65,7 @@ def evaluate(report: PodReport, endpoints: Sequence[Endpoint], probes: PodProbes
     return [_evaluate_endpoint(report, endpoint, probes) for endpoint in endpoints if not endpoint.exposed]
 
 
-def may_heal(report: PodReport, endpoints: Sequence[Endpoint], probes: PodProbes) -> bool:
+def should_retry(report: PodReport, endpoints: Sequence[Endpoint], probes: PodProbes) -> bool:
     """Return whether a retry could help, because some component is failing and may still be starting."""
     return any(result.status == "failed" for result in evaluate(report, endpoints, probes))
 

@@ -17,7 +17,7 @@ from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.apiserver.state import Fault
 from bevel_tui.sandbox.clock import timestamp
-from bevel_tui.sandbox.faults.namespace_faults import Heal, build_idle_spec, heal_with
+from bevel_tui.sandbox.faults.namespace_faults import Heal, build_idle_spec, make_undo
 from bevel_tui.sandbox.workloads.shared_state import Site
 from bevel_tui.sandbox.workloads.watch_cache import build_object
 
@@ -200,7 +200,7 @@ def _intercept_requests(server: SimulatedCluster | None, handler: Fault) -> Heal
         return handler(request) if request.headers.get("Authorization") == token else None
 
     server.faults.append(fault)
-    return heal_with(server.faults.remove, fault)
+    return make_undo(server.faults.remove, fault)
 
 
 SCRIPTS: dict[str, Callable[[Site, SimulatedCluster | None, str], Awaitable[Heal]]] = {

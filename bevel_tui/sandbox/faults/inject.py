@@ -11,7 +11,7 @@ from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
 from bevel_tui.sandbox.faults.catalogue import BY_NAME
 from bevel_tui.sandbox.faults.cluster_faults import SCRIPTS
 from bevel_tui.sandbox.faults.machine_faults import MACHINE_SCRIPTS
-from bevel_tui.sandbox.faults.namespace_faults import SPACES, Heal, chain_healers, heal_with
+from bevel_tui.sandbox.faults.namespace_faults import SPACES, Heal, chain_healers, make_undo
 from bevel_tui.sandbox.faults.partition import set_firewall
 from bevel_tui.sandbox.workloads.fault import Fault
 from bevel_tui.sandbox.workloads.shared_state import World
@@ -34,9 +34,9 @@ async def activate_fault(world: World, servers: Mapping[str, SimulatedCluster], 
     Raise BevelError(USAGE) if the fault or the cluster is unknown.
     """
     fault, target = parse_fault(text)
-    if fault.trouble is not None:
-        world.active_faults.strike(text, fault.trouble, target)
-        heal = heal_with(world.active_faults.heal, text)
+    if fault.effect is not None:
+        world.active_faults.activate(text, fault.effect, target)
+        heal = make_undo(world.active_faults.heal, text)
         script = MACHINE_SCRIPTS.get(fault.script)
         return chain_healers([heal, await script(world, servers, target)]) if script else heal
     if fault.script in {"partition", "one_way"} and fnmatch.filter(world.sites, target):

@@ -10,7 +10,7 @@ from functools import partial
 from bevel_tui.reachability.channel_health import LATENESS
 from bevel_tui.records.objects import Pod
 from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
-from bevel_tui.sandbox.faults.namespace_faults import Heal, chain_healers, heal_with
+from bevel_tui.sandbox.faults.namespace_faults import Heal, chain_healers, make_undo
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect, target_matches
 from bevel_tui.sandbox.workloads.shared_state import World
 from bevel_tui.tasks import stop_tasks
@@ -35,12 +35,12 @@ async def lose_machines(world: World, servers: Servers, target: str) -> Heal:
     healers = []
     for cluster, machine in machines:
         servers[cluster].kubelets.lost[machine] = time.time() - _HEARTBEAT_AGE_SECONDS
-        healers.append(heal_with(servers[cluster].kubelets.lost.pop, machine))
+        healers.append(make_undo(servers[cluster].kubelets.lost.pop, machine))
     for cluster, pod in _list_running_pods(world, "*"):
         if (cluster, pod.pod_spec.node_name) in machines:
             key = f"{cluster}/{pod.namespace}/{pod.name}"
-            world.active_faults.strike(key, FaultEffect("answer"), key)
-            healers.append(heal_with(world.active_faults.heal, key))
+            world.active_faults.activate(key, FaultEffect("answer"), key)
+            healers.append(make_undo(world.active_faults.heal, key))
     return chain_healers(healers)
 
 
@@ -59,7 +59,7 @@ def _mark_pods(predicates_by_cluster: Mapping[str, list[Callable[[Pod], bool]]],
     for cluster, predicates in predicates_by_cluster.items():
         matches = partial(target_matches, target, cluster)
         predicates.append(matches)
-        healers.append(heal_with(predicates.remove, matches))
+        healers.append(make_undo(predicates.remove, matches))
     return chain_healers(healers)
 
 

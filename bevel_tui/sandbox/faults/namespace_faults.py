@@ -32,7 +32,7 @@ _SYSTEM_NAMESPACES = {"default", "kube-system", "kube-public", "kube-node-lease"
 FINALIZER = "example.com/cleanup"
 
 
-def heal_with(undo: Callable[[Value], object], value: Value) -> Heal:
+def make_undo(undo: Callable[[Value], object], value: Value) -> Heal:
     """Return an async function that removes a fault by calling ``undo(value)``."""
 
     async def heal() -> None:
@@ -59,7 +59,7 @@ def _act_on_each(
     `act` also receives a list, to which it appends the functions that undo its changes.
     """
     active_kinds = {kind}
-    healers = [heal_with(active_kinds.discard, kind)]
+    healers = [make_undo(active_kinds.discard, kind)]
 
     def handle_change(change: str, _kind: str, obj: MutableObject) -> None:
         namespace_name = str(obj["metadata"].get("namespace") or obj["metadata"]["name"])
@@ -147,7 +147,7 @@ async def security_constraint(site: Site, server: SimulatedCluster | None, targe
             raise forbidden("pods", "", obj["metadata"].get("name", ""), message)
 
     server.api.plugins.append(plugin)
-    return heal_with(server.api.plugins.remove, plugin)
+    return make_undo(server.api.plugins.remove, plugin)
 
 
 async def webhook_denies(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
@@ -177,7 +177,7 @@ def _reject_pods(server: SimulatedCluster | None, target: str, code: int, reason
             raise ApiRefusal(code, message, reason=reason)
 
     server.faults.append(fault)
-    return heal_with(server.faults.remove, fault)
+    return make_undo(server.faults.remove, fault)
 
 
 # ---------------------------------------------------------------- leftovers and manual changes

@@ -22,7 +22,7 @@ _WEB_PORTS = (80, 443)
 
 async def remove_load_balancer(world: World, site: Site, server: SimulatedCluster) -> None:
     """Leave LoadBalancer Services pending, without recording any event."""
-    world.active_faults.strike(f"no-load-balancer:{site.name}", NO_LOAD_BALANCER, f"{site.name}/*")
+    world.active_faults.activate(f"no-load-balancer:{site.name}", NO_LOAD_BALANCER, f"{site.name}/*")
 
 
 async def _run_service_lb(world: World, site: Site, server: SimulatedCluster, distribution: str, *options: str) -> None:

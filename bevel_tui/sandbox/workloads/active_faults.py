@@ -77,7 +77,7 @@ class ActiveFaults:
     #: Callbacks to run whenever a fault is added or removed.
     listeners: list[Callable[[], None]] = field(default_factory=list)
 
-    def strike(self, key: str, effect: FaultEffect, target: str) -> None:
+    def activate(self, key: str, effect: FaultEffect, target: str) -> None:
         """Activate a fault effect. `target` is a glob pattern for a name, namespace, ``namespace/name`` or cluster."""
         self.active[key] = (effect, target)
         self._notify_listeners()

@@ -10,7 +10,7 @@ from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 class Fault(NamedTuple):
     """A fault that the sandbox can inject.
 
-    `code` is the root cause that diagnosis should report, and `target` is the default target. `trouble` is the effect
+    `code` is the root cause that diagnosis should report, and `target` is the default target. `effect` is the effect
     on individual objects. If it is None, `script` is the name of a function in `cluster_faults` or `namespace_faults`
     that modifies the cluster instead.
     """
@@ -18,7 +18,7 @@ class Fault(NamedTuple):
     name: str
     code: str
     what: str
-    trouble: FaultEffect | None = None
+    effect: FaultEffect | None = None
     script: str = ""
     target: str = "*"
 

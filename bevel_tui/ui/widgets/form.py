@@ -223,7 +223,7 @@ class FieldRow(Widget):
             self.control.put(self.shown())
         self.follow()
 
-    def complain(self, problems: Sequence[PresetProblem], note: Note | None = None) -> None:
+    def show_feedback(self, problems: Sequence[PresetProblem], note: Note | None = None) -> None:
         """Show the first problem below the field.
 
         If there is none, show the note or the help for the selected value.
@@ -454,14 +454,14 @@ class Form(VerticalScroll, can_focus=False):
 
     def evaluate(self) -> None:
         """Validate the draft, and update every row with its answer and errors."""
-        judgement = self._draft.evaluate()
+        validation = self._draft.evaluate()
         for row in self.query(FieldRow):
             row.follow()
             path = row.field.path
-            row.complain(self._problems_at(judgement, path), self._notes.get(path))
+            row.show_feedback(self._problems_at(validation, path), self._notes.get(path))
 
-    def _problems_at(self, judgement: ValidationResult, path: YamlPath) -> list[PresetProblem]:
-        problems = sorted(judgement.at(path), key=lambda p: p.severity != "error")
+    def _problems_at(self, validation: ValidationResult, path: YamlPath) -> list[PresetProblem]:
+        problems = sorted(validation.at(path), key=lambda p: p.severity != "error")
         return problems if self.strict or self._is_touched(path) else [p for p in problems if "missing" not in p.code]
 
     def _is_touched(self, path: YamlPath) -> bool:

@@ -408,13 +408,13 @@ class ClustersScreen(StepScreen):
         self.notify("Refreshing all clusters.", timeout=2)
         self.survey()
 
-    def complaint(self) -> str | None:
+    def find_error(self) -> str | None:
         """Return an error message unless at least one cluster is selected and all selected clusters are valid."""
         if self._switching.locked():
             return "The simulated clusters are still starting."
         if not self.draft.clusters:
             return _NONE_SELECTED if self.table.row_count else _NO_CONTEXTS
-        message = super().complaint()
+        message = super().find_error()
         if message:
             self._select_invalid_cluster()
         return message

@@ -243,9 +243,9 @@ class OrganizationsScreen(StepScreen):
         self.select_entry(("organizations", self.draft.move_organization(self.table.cursor_row, by)))
         await self.answered(())
 
-    def complaint(self) -> str | None:
+    def find_error(self) -> str | None:
         """Return the step's error message, if any, and select the first invalid row so that its field is visible."""
-        message = super().complaint()
+        message = super().find_error()
         if message:
             self.select_entry(questions.errors_of(self.section, self.draft)[0].path)
             self.call_later(self._edit_selected)

@@ -158,9 +158,9 @@ class PlainWizard:
 
     def run(self) -> WizardOutcome:
         """Ask all questions and return the outcome."""
-        earlier_beginnings = self.setup.beginnings
+        earlier_restart_count = self.setup.restart_count
         self._choose_start()
-        if self.setup.beginnings == earlier_beginnings:  # no network was opened, adopted or imported
+        if self.setup.restart_count == earlier_restart_count:  # no network was opened, adopted or imported
             for section in questions.SECTIONS[:-1]:
                 self.chapter(section, is_brief=True)
         while True:
@@ -388,11 +388,11 @@ class PlainWizard:
 
     def _write_review(self) -> None:
         setup = self.setup
-        judgement = self.setup.draft.evaluate()
-        if judgement.network is not None:
+        validation = self.setup.draft.evaluate()
+        if validation.network is not None:
             has_room_for_comments = shutil.get_terminal_size().columns >= 120
             self.ask.write_line((setup.text() or "") if has_room_for_comments else setup.plain_text())
-            plan = api.plan(judgement.network)
+            plan = api.plan(validation.network)
             self.ask.write_line(f"The plan has {len(plan.steps)} steps in {' and '.join(plan.clusters)}.")
             for step in plan.steps:
                 if isinstance(step, AddressStep) and step.public_address:
@@ -400,7 +400,7 @@ class PlainWizard:
         file_settings = questions.unasked(setup.draft)
         if file_settings:
             self.ask.write_line(f"Settings that you can change in the file: {', '.join(file_settings)}")
-        for problem in judgement.problems:
+        for problem in validation.problems:
             severity = "Error" if problem.severity == "error" else "Note"
             self.ask.write_line(f"{severity}: {format_path(place(problem))}: {problem.message}")
 

@@ -176,22 +176,22 @@ class ReviewScreen(StepScreen):
         self._show_view()
         self.query_one("#verdict", Static).update(self._draw_readiness(self._validation))
 
-    def _draw_readiness(self, judgement: ValidationResult) -> Content:
-        if judgement.network is None:
+    def _draw_readiness(self, validation: ValidationResult) -> Content:
+        if validation.network is None:
             return Content.assemble(
-                (f"✗ {plural(len(judgement.errors), 'answer needs', 'answers need')} fixing. ", "bold $error"),
+                (f"✗ {plural(len(validation.errors), 'answer needs', 'answers need')} fixing. ", "bold $error"),
                 "Select an error to go to its question.",
             )
         if self.setup.is_running:
-            return Content.styled(f"Network {judgement.network.name} exists. Deploy to apply your changes.", "bold")
+            return Content.styled(f"Network {validation.network.name} exists. Deploy to apply your changes.", "bold")
         # Count nodes as the dashboard does: any organization's release with an endpoint, including CAs.
-        nodes = {(each.organization, each.release) for each in api.plan(judgement.network).endpoints}
+        nodes = {(each.organization, each.release) for each in api.plan(validation.network).endpoints}
         counts = (
             f"{plural(len(nodes), 'node')} of {plural(len(self.draft.organizations), 'organization')} "
             f"in {plural(len(self.draft.clusters), 'cluster')}"
         )
         warning_count = len(
-            {*(problem.message for problem in judgement.problems), *self._list_warnings(judgement.network)}
+            {*(problem.message for problem in validation.problems), *self._list_warnings(validation.network)}
         )
         warnings = f" {plural(warning_count, 'warning')}." if warning_count else ""
         badge = (" ✓ Ready to deploy ", "bold $background on $success")

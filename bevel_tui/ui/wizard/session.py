@@ -109,7 +109,7 @@ class Setup:
     #: The effects that the review showed for the next deployment, which the run must not exceed
     shown: ShownEffects | None = None
     #: How many times the wizard has started over. Screens created before the last restart are outdated.
-    beginnings: int = 0
+    restart_count: int = 0
     _draft: Draft | None = None
     _saved_text: str | None = None
     #: Contexts that are in the preset but not in any kubeconfig
@@ -153,7 +153,7 @@ class Setup:
         self.load(network, saved)
         self.source = "own" if self.simulated is None else "simulated"
         self._selections.clear()
-        self.beginnings += 1
+        self.restart_count += 1
 
     def load(self, network: Network | None, saved: Path | None) -> None:
         """Replace the answers with those from `network`. Unlike `begin`, this continues the current draft."""

@@ -93,7 +93,7 @@ class SettingsScreen(BaseScreen):
     def __init__(self, setup: Setup, *, simulated: bool = False) -> None:
         super().__init__()
         self.setup = setup
-        self._beginning = setup.beginnings
+        self._beginning = setup.restart_count
         self._simulated = simulated or setup.is_simulated
         self._network_name = str(setup.draft.get(("name",)))
         self._edit: _Edit | None = None
@@ -137,7 +137,7 @@ class SettingsScreen(BaseScreen):
 
     @property
     def is_outdated(self) -> bool:
-        return self._beginning != self.setup.beginnings or self._network_name not in self.setup.deployed
+        return self._beginning != self.setup.restart_count or self._network_name not in self.setup.deployed
 
     def unsaved(self) -> str | None:
         return self.setup.unsaved()
@@ -201,8 +201,8 @@ class SettingsScreen(BaseScreen):
     def _list_notes(self, key: str) -> list[tuple[str, str]]:
         """Return a setting's errors or, if it has none, the effects of editing it."""
         setting = self._settings[key]
-        judgement = self.setup.draft.evaluate()
-        errors = [("✗", each.message) for each in judgement.at(setting.field.path) if each.severity == "error"]
+        validation = self.setup.draft.evaluate()
+        errors = [("✗", each.message) for each in validation.at(setting.field.path) if each.severity == "error"]
         if errors or not self._is_edited(key):
             return errors
         return self._effects.get((key, setting.text), [("…", "checking")])

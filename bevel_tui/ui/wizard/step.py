@@ -114,12 +114,12 @@ class StepScreen(BaseScreen):
         self._focus = focus
         self._shown_before = False
         self._pending_paths: set[YamlPath] = set()
-        self._beginning = setup.beginnings
+        self._beginning = setup.restart_count
         self._position = questions.SECTIONS.index(self.section)
 
     @property
     def is_outdated(self) -> bool:
-        return self._beginning != self.setup.beginnings
+        return self._beginning != self.setup.restart_count
 
     # ------------------------------------------------------------ content
 
@@ -269,7 +269,7 @@ class StepScreen(BaseScreen):
 
     # ------------------------------------------------------------ navigation
 
-    def complaint(self) -> str | None:
+    def find_error(self) -> str | None:
         """Return an error message if the step is incomplete, or None if it is complete.
 
         The message is empty if a field already shows the error.
@@ -289,7 +289,7 @@ class StepScreen(BaseScreen):
 
     def action_next(self) -> None:
         """Go to the next step if this one has no errors, or return to the review if it was opened from there."""
-        message = self.complaint()
+        message = self.find_error()
         if message:
             self.notify(message, title="Incomplete", severity="error", timeout=6)
         if message is not None:

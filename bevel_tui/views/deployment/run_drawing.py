@@ -196,7 +196,7 @@ def _evaluate_step(view: RunView, step: StepView) -> str:
     Existing resources count as ok until the step changes them or waits for them.
     """
     is_existing = step.existed and view.command == "deploy"
-    if step.is_troubled:
+    if step.has_findings:
         return "warning"
     if step.state == "running":
         is_untouched = step.applied is None and not step.waiting_for

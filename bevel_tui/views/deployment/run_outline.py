@@ -159,7 +159,7 @@ def _list_now_and_next(view: RunView) -> list[StepView]:
 
 def _describe_activity(view: RunView, step: StepView) -> tuple[str, str]:
     """Return a step's state and a description of what it is waiting for."""
-    if step.is_troubled:
+    if step.has_findings:
         return "warning", "has a problem"  # the cause is shown once, above the table
     if step.state == "running":
         return "running", _describe_wait(view, step)
@@ -219,7 +219,7 @@ def _combine_states(steps: list[StepView]) -> str:
 
 
 def _draw_step(step: StepView, indent: int, now: float, canvas: Canvas) -> list[Span]:
-    state, label = ("warning", word("warning")) if step.is_troubled else (step.state, name_state(step))
+    state, label = ("warning", word("warning")) if step.has_findings else (step.state, name_state(step))
     width = _measure_name(indent, canvas)
     spans = [canvas.sign(state), (f"{canvas.column(name_step(step), width)}  ", ""), (f"{label:<9}", style(state))]
     if step.state in ("planned", "skipped"):

@@ -134,8 +134,8 @@ def test_watching_tells_only_what_changes():
     text = stream.getvalue()
     assert "failed -> ok  west  tls-handshake  peer0.west.test:443: verified" in text
     assert "Checks: 4 ok, 1 failed, 2 skipped" in text
-    watching.trouble("no cluster answers")
-    watching.trouble("no cluster answers")
+    watching.print_error("no cluster answers")
+    watching.print_error("no cluster answers")
     assert stream.getvalue().count("no cluster answers") == 1
     watching.round(healed[1:])
     assert "removed  west  protocol" in stream.getvalue()

@@ -50,11 +50,11 @@ def test_what_is_proposed_is_a_network(platform: str, clusters: int, gateway: st
             draft.add_organization()
         while len(draft.organizations) > organizations:
             draft.remove_organization(1)
-    judgement = draft.evaluate()
-    assert not judgement.errors
-    assert judgement.network is not None
-    assert load.parse(save.dump(judgement.network)) == judgement.network
-    assert load.parse(annotate.dump_with_comments(judgement.network)) == judgement.network
+    validation = draft.evaluate()
+    assert not validation.errors
+    assert validation.network is not None
+    assert load.parse(save.dump(validation.network)) == validation.network
+    assert load.parse(annotate.dump_with_comments(validation.network)) == validation.network
 
 
 @pytest.mark.parametrize("platform", PLATFORMS)
@@ -205,10 +205,10 @@ def test_clusters_get_short_names(context: str, name: str) -> None:
 def test_what_is_wrong_is_said_where_it_is_put_right(path: tuple[str | int, ...], value: object, section: str) -> None:
     draft = drafted()
     draft.set(path, value)
-    judgement = draft.evaluate()
-    assert judgement.network is None
-    assert judgement.errors
-    assert section in {sections.section_of(problem, draft).id for problem in judgement.errors}
+    validation = draft.evaluate()
+    assert validation.network is None
+    assert validation.errors
+    assert section in {sections.section_of(problem, draft).id for problem in validation.errors}
     draft.set(path, None)
     assert draft.evaluate().network is not None
 

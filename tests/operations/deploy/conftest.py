@@ -627,7 +627,7 @@ class MemoryReach:
     async def published(self, access: ConnectedCluster, step: DnsStep) -> bool:
         return step.domain in self.zone
 
-    async def foresee(
+    async def preview_publish(
         self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], friends: frozenset[str]
     ) -> UpdateResult:
         self.foreseen.append(step.domain)

@@ -100,7 +100,7 @@ async def test_objects_of_a_former_installation_are_no_parts() -> None:
     need = StepNeed(GENESIS, "made", (MAP,))
     told: list[Any] = []
     parts = ReleaseMilestones((need,), TaskHold(lambda: None, told.append))
-    parts.remember(found("old"))
+    parts.record_existing_objects(found("old"))
     parts.report_existing(found("old"))
     assert told == []
     parts.report_existing(found("new"))

@@ -132,7 +132,7 @@ async def test_failed_node_gets_its_old_certificate_back(
             if one.name == "peer0":
                 states.append(one.state)
             if states[-1:] == ["enrolled"]:
-                troubles.strike("test", FaultEffect("run", lines=("panic: no",)), f"{SPACE}/fabric-peernode-peer0-0")
+                troubles.activate("test", FaultEffect("run", lines=("panic: no",)), f"{SPACE}/fabric-peernode-peer0-0")
     troubles.heal("test")
     assert failed.value.code is Code.STEP_FAILED and "fabric-peernode-peer0" in failed.value.message
     assert states[-2:] == ["enrolled", "restored"]

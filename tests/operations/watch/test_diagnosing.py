@@ -16,7 +16,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
-from bevel_tui.diagnosis.relations.network_presence import at_work
+from bevel_tui.diagnosis.relations.network_presence import is_run_active
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot_file import load, save
@@ -84,7 +84,7 @@ async def test_a_broken_network_is_told_from_its_root_and_mended(tmp_path: Path)
         async def look() -> None:
             async with api.watch(contexts=contexts[:1], kubeconfig=kubeconfig, probe=2.0) as watching:
                 async for seen in watching.snapshots():
-                    moments.append((at_work(seen, network.name), api.diagnose(seen)))
+                    moments.append((is_run_active(seen, network.name), api.diagnose(seen)))
 
         looking = asyncio.create_task(look())
         ended = await deploy(network, kubeconfig)

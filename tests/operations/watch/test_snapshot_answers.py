@@ -39,18 +39,18 @@ def test_failures_count_only_when_they_were_asked_after_the_work() -> None:
     assert statuses() == ["failed"]
     answers.put("other", "east", answers.begin(), (result("warning"),))
     moment = 2.0
-    answers.at_work("net")  # what was asked before says nothing now; another network's is not touched
+    answers.record_deployment("net")  # what was asked before says nothing now; another network's is not touched
     assert statuses() == ["skipped", "warning"]
     void = answers.all(Snapshot(0.0))[0]
     assert "in progress" in void.summary
     assert void.evidence == ("refused", "errno 111")  # nothing that was seen is hidden
     assert (void.remedy, void.command) == (None, None)
     asked(3.0, "ok")
-    answers.at_work("net")
+    answers.record_deployment("net")
     assert statuses()[0] == "ok"
     began = answers.begin()
     moment = 4.0
-    answers.at_work("net")  # the last sign of work; the round had begun before it
+    answers.record_deployment("net")  # the last sign of work; the round had begun before it
     moment = 5.0
     answers.put("net", "east", began, (result("failed"),))
     assert statuses()[0] == "skipped"

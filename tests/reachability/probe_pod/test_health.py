@@ -64,13 +64,13 @@ def test_every_answer_is_judged(
     assert words in found.summary
     assert bool(found.remedy) == bool(found.command) == (code is not None)
     assert code is None or code in {failure.code for failure in BY_ID[found.id].failures}
-    assert health.may_heal(seen, [NODE], others) == (status in ("failed", "warning"))
+    assert health.should_retry(seen, [NODE], others) == (status in ("failed", "warning"))
 
 
 def test_checks_without_a_pod_are_skipped_with_the_reason() -> None:
     (found,) = health.evaluate(PodReport("east", problem=Problem("pods are not allowed: quota")), [NODE], 6)
     assert found.status == "skipped" and "quota" in found.summary
-    assert not health.may_heal(PodReport("east", problem=Problem("quota")), [NODE], 6)
+    assert not health.should_retry(PodReport("east", problem=Problem("quota")), [NODE], 6)
 
 
 NOW = 1_800_000_000
@@ -112,5 +112,5 @@ def test_node_without_new_blocks_is_behind_or_halted() -> None:
     (halted,) = health.compare([old, finalized("west", 40, 599)], here, "east")
     assert (halted.status, halted.code) == ("failed", "ledger-halted")
     assert halted.summary == "no block has been finalized for 600 s; the latest finalized block is 40"
-    assert health.may_heal(old, [NODE], 1)
-    assert not health.may_heal(finalized("east", 40, 12), [NODE], 1)
+    assert health.should_retry(old, [NODE], 1)
+    assert not health.should_retry(finalized("east", 40, 12), [NODE], 1)

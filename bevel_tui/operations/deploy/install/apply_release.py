@@ -87,7 +87,7 @@ async def _apply_once(
     await _expand_volumes(ctx, step)
     if repair.verb == "upgrade" or repair.forget != "none" or repair.uninstall:
         await remove_obstacles(ctx, step, operation, decision.records, repair)
-    waiting.remember()
+    waiting.record_existing_objects()
     outcome, finding = await _run_helm(ctx, operation, waiting)
     for warning in outcome.warnings:
         ctx.emit(LogLine(step=step.id, cluster=step.cluster, source="helm", text=warning))

@@ -48,12 +48,12 @@ class EarlierFailures:
     """Tracks and restarts a release's pods and Jobs that had already failed when its step started."""
 
     objects: ReleaseObjects
-    #: The UIDs of the pods that were in back-off. None until `remember` is called.
+    #: The UIDs of the pods that were in back-off. None until `record_existing_objects` is called.
     _backed_off: frozenset[str] | None = None
     _failed_jobs: frozenset[str] = frozenset()
     _deleted: set[str] = field(default_factory=set)
 
-    def remember(self) -> None:
+    def record_existing_objects(self) -> None:
         """Record which pods and Jobs have already failed. Only the first call has an effect."""
         if self._backed_off is not None:
             return

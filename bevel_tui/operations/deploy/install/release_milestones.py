@@ -33,7 +33,7 @@ class ReleaseMilestones:
         """The objects that the milestones depend on, which must be watched."""
         return frozenset(ref for need in self.wanted for ref in need.objects)
 
-    def remember(self, find: Find) -> None:
+    def record_existing_objects(self, find: Find) -> None:
         """Record which objects already exist, so that they do not count as created by this installation."""
         existing_objects = [find(ref) for need in self.wanted if need.until == "made" for ref in need.objects]
         self._preexisting_uids = frozenset(obj.uid for obj in existing_objects if obj is not None)

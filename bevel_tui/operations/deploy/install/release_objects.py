@@ -113,7 +113,7 @@ class ReleaseObjects:
                 if error.status != 403 or kind in needed_kinds:
                     raise error
 
-    def remember_history(self) -> None:
+    def record_existing_objects(self) -> None:
         """Record the existing Jobs and pods in `history`. Call this before making any changes."""
         existing = self.object_cache.objects()
         self.history = frozenset(KubeObject(obj).uid for kind in ("Job", "Pod") for obj in existing.get(kind, ()))

@@ -73,15 +73,15 @@ class ReleaseWait:
     async def follow(self) -> None:
         """Start the watches and wait for the initial listing. Raises ApiError, for example on a 403."""
         await self.objects.follow(self.parts.objects)
-        self.earlier_failures.remember()
+        self.earlier_failures.record_existing_objects()
 
-    def remember(self) -> None:
+    def record_existing_objects(self) -> None:
         """Record the existing objects so that they are not mistaken for results.
 
         Call this before making any changes.
         """
-        self.objects.remember_history()
-        self.parts.remember(self.objects.find)
+        self.objects.record_existing_objects()
+        self.parts.record_existing_objects(self.objects.find)
 
     async def watch_helm(self, ended: asyncio.Event) -> Finding | None:
         """Watch the release and its hooks until `ended` is set.

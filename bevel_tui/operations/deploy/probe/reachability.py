@@ -50,7 +50,7 @@ if TYPE_CHECKING:  # `status` never writes or waits for records, so don't make i
     from bevel_tui.records.events import DnsRecord
 
 #: The name server timeout, in seconds, when only previewing the changes to the records.
-FORESEE = 2.0
+PREVIEW_TIMEOUT_SECONDS = 2.0
 #: Seconds between in-cluster probes. The cluster's resolvers may have cached a negative response from before the
 #: records existed.
 _RETRY_INTERVAL_SECONDS = 5.0
@@ -99,11 +99,11 @@ class _PodTest:
         about_health = self._health.evaluate(report, self._own, self._other_nodes) if self._health else ()
         return [*service_checks.evaluate(report, self._own, self._probes), *about_health]
 
-    def may_heal(self, report: PodReport) -> bool:
+    def should_retry(self, report: PodReport) -> bool:
         return (
-            cluster_paths.may_heal(report, self.paths, self.earlier)
-            or service_checks.may_heal(report, self._own, self._probes)
-            or (self._health is not None and self._health.may_heal(report, self._own, self._other_nodes))
+            cluster_paths.should_retry(report, self.paths, self.earlier)
+            or service_checks.should_retry(report, self._own, self._probes)
+            or (self._health is not None and self._health.should_retry(report, self._own, self._other_nodes))
         )
 
 
@@ -207,12 +207,12 @@ class LiveReachability:
         updater = self._make_updater(access, step, secret)
         return await updater.publish(step.domain, self.records(step, addresses), self._network.name, friends)
 
-    async def foresee(
+    async def preview_publish(
         self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], friends: frozenset[str]
     ) -> UpdateResult:
         """Return the changes that `publish` would make now. This does not need the update key."""
-        updater = self._make_updater(access, step, "", timeout=FORESEE)
-        return await updater.foresee(step.domain, self.records(step, addresses), self._network.name, friends)
+        updater = self._make_updater(access, step, "", timeout=PREVIEW_TIMEOUT_SECONDS)
+        return await updater.preview_publish(step.domain, self.records(step, addresses), self._network.name, friends)
 
     async def withdraw(
         self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], secret: str
@@ -474,7 +474,7 @@ class LiveReachability:
         is_repeated = False
         while True:
             report = await self._run_probe(access, test.list_questions())
-            is_last = not test.may_heal(report) or loop.time() + _RETRY_INTERVAL_SECONDS > deadline
+            is_last = not test.should_retry(report) or loop.time() + _RETRY_INTERVAL_SECONDS > deadline
             is_repeated |= not is_last
             if is_repeated and self.report_retry is not None:
                 for result in (

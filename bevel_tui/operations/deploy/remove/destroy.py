@@ -111,7 +111,7 @@ class Removal:
     _retained_namespaces: set[tuple[str, str]] = field(default_factory=set)
     _deleted_claims: set[tuple[str, ObjectRef]] = field(default_factory=set)
 
-    async def carry_out(self, order: tuple[Step, ...], needs: Mapping[str, tuple[str, ...]]) -> None:
+    async def remove_steps(self, order: tuple[Step, ...], needs: Mapping[str, tuple[str, ...]]) -> None:
         """Remove the steps in `order`, each after those it `needs`.
 
         The steps must already be registered with the run.

@@ -46,7 +46,7 @@ async def roll_back(run: Run, ctx: RunContext, before: Mapping[str, Mapping[str,
     async with run_tasks(_forward_abort(run.cancel, cancel)):
         installed_releases = await read_installed_releases(run, order)
         permit = await _issue_permit(run, renamed)
-        await Removal(run, ctx.tools.driver, installed_releases, permit, cancel).carry_out(renamed, needs)
+        await Removal(run, ctx.tools.driver, installed_releases, permit, cancel).remove_steps(renamed, needs)
     if all(run.progress.results[step.id].outcome in {"ok", "unchanged"} for step in renamed):
         kept = recorded_state_store.select_inventory(run.proposal.running.records.values())
         await gather_all(_restore_inventory(ctx, name, data, permit, kept) for name, data in before.items())

@@ -45,7 +45,7 @@ class Reachability(Protocol):
         """
         ...
 
-    async def foresee(
+    async def preview_publish(
         self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...], friends: frozenset[str]
     ) -> UpdateResult:
         """Return the change that `publish` would make now, without making it. Raises UpdateError."""

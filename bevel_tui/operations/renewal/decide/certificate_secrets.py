@@ -55,7 +55,7 @@ class CertificateSecret:
         return [(old, self.now[key]) for key, old in self.before.items()]
 
     @property
-    def lacks(self) -> tuple[str, ...]:
+    def missing_names(self) -> tuple[str, ...]:
         """The required DNS names that are missing from the server's certificate."""
         server_certificate = read_pem(self.pem.decode(errors="replace"))
         return tuple(
@@ -74,7 +74,7 @@ class CertificateSecret:
 
     def is_due(self, deadline: float) -> bool:
         """Return whether a renewal is unfinished, a DNS name is missing, or a certificate expires before the deadline."""
-        return bool(self.before or self.lacks) or min(map(read_expiry, self.now.values())) < deadline
+        return bool(self.before or self.missing_names) or min(map(read_expiry, self.now.values())) < deadline
 
     def report(self, state: State, text: str = "") -> Renewal:
         """Return a renewal report for this Secret."""

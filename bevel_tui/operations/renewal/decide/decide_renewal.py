@@ -39,8 +39,8 @@ class RenewalProposal:
             reason = ""
             if secret.before:
                 reason = "resuming an interrupted renewal"
-            elif secret.lacks:
-                reason = f"it is not valid for {', '.join(secret.lacks)}, so clients reject the server"
+            elif secret.missing_names:
+                reason = f"it is not valid for {', '.join(secret.missing_names)}, so clients reject the server"
             yield secret.report("due", reason)
         yield from self.unrenewable
 

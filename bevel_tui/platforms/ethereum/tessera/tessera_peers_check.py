@@ -77,7 +77,7 @@ def evaluate(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> l
     ]
 
 
-def may_heal(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
+def should_retry(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> bool:
     """Return whether a retry may help, because a manager has not responded or has not yet discovered all `others`.
 
     Managers exchange their addresses every few seconds.
