@@ -123,7 +123,7 @@ def _check_spelling(action: str, keys: list[str]) -> Iterator[PresetProblem]:
 
 
 def _translate_problem(e: ErrorDetails, texts: Mapping[YamlPath, str]) -> PresetProblem:
-    """Convert a validation error to the same kind of problem as for presets, without using the preset schema."""
+    """Convert a validation error in the settings to a `PresetProblem`, without using the preset schema."""
     path = tuple(e["loc"])
     if e["type"] == "extra_forbidden":
         key = str(path[-1])

@@ -71,8 +71,9 @@ class _Zone:
         return name == self.origin or any(owner.is_subdomain(name) for owner in self.records)
 
     def find(self, name: dns.name.Name) -> dict[str, tuple[int, set[str]]] | None:
-        """Return a name's records, falling back to a wildcard if the name does not exist, or None for NXDOMAIN (RFC
-        4592 3.3).
+        """Return a name's records, or None for NXDOMAIN.
+
+        If the name does not exist, a matching wildcard's records are returned instead (RFC 4592 3.3).
         """
         if self.exists(name):
             return self.records.get(name, {})
@@ -111,25 +112,25 @@ class NameServer:
 
     def add_zone(self, domain: str) -> None:
         """Add a zone for a domain, unless the domain or a parent already has one."""
-        origin = _absolute_name(domain)
+        origin = _make_absolute_name(domain)
         if self._find_zone(origin) is None:
             self._zones[origin] = _Zone(origin)
             self._resolved.clear()
 
     def add_address_zone(self, domain: str) -> None:
         """Add a zone in which each name resolves to the address embedded in it."""
-        origin = _absolute_name(domain)
+        origin = _make_absolute_name(domain)
         self._zones.setdefault(origin, _Zone(origin)).has_address_names = True
         self._resolved.clear()
 
     def block_address(self, domain: str, address: str, answer: str) -> None:
         """Resolve names that embed `address` to `answer` instead, as sslip.io does after abuse reports."""
         self.add_address_zone(domain)
-        self._zones[_absolute_name(domain)].blocked[address] = answer
+        self._zones[_make_absolute_name(domain)].blocked[address] = answer
 
     def add(self, name: str, rdtype: str, value: str, *, ttl: int = 300) -> None:
         """Add a record. If no zone covers it, create a zone for its name, or for the parent name if it is a wildcard."""
-        owner = _absolute_name(name)
+        owner = _make_absolute_name(name)
         zone = self._find_zone(owner)
         if zone is None:
             self.add_zone(str(owner.parent() if owner.is_wild() else owner))
@@ -142,7 +143,7 @@ class NameServer:
 
     def remove(self, name: str, rdtype: str | None = None) -> None:
         """Remove all records for a name, or only those of type `rdtype`."""
-        owner = _absolute_name(name)
+        owner = _make_absolute_name(name)
         zone = self._find_zone(owner)
         if zone is None or owner not in zone.records:
             return
@@ -161,7 +162,7 @@ class NameServer:
 
     def values(self, name: str, rdtype: str) -> frozenset[str]:
         """Return the record values for exactly this name and type, ignoring wildcards."""
-        owner = _absolute_name(name)
+        owner = _make_absolute_name(name)
         zone = self._find_zone(owner)
         records = zone.records.get(owner, {}) if zone is not None else {}
         return frozenset(records[rdtype][1] if rdtype in records else ())
@@ -169,7 +170,7 @@ class NameServer:
     def addresses(self, name: str) -> list[str]:
         """Resolve a name to its IPv4 addresses as a resolver inside the sandbox would, but without network traffic."""
         if name not in self._resolved:
-            response = self.respond(dns.message.make_query(_absolute_name(name), "A"))
+            response = self.respond(dns.message.make_query(_make_absolute_name(name), "A"))
             self._resolved[name] = [
                 str(item) for rrset in response.answer if rrset.rdtype == dns.rdatatype.A for item in rrset
             ]
@@ -245,7 +246,7 @@ class NameServer:
             name_records = zone.records.get(item.name, {})
             present = bool(name_records) if kind == "ANY" else kind in name_records
             if item.deleting is None:
-                required_values.setdefault((item.name, kind), set()).update(_rrset_values(item))
+                required_values.setdefault((item.name, kind), set()).update(_read_rrset_values(item))
             elif (item.deleting == dns.rdataclass.ANY) != present:
                 if kind == "ANY":
                     return dns.rcode.YXDOMAIN if present else dns.rcode.NXDOMAIN
@@ -260,7 +261,7 @@ class NameServer:
             elif item.deleting == dns.rdataclass.NONE:
                 self._remove_values(zone, item)
             else:
-                for value in _rrset_values(item):
+                for value in _read_rrset_values(item):
                     self.add(str(item.name), kind, value, ttl=item.ttl)
         return dns.rcode.NOERROR
 
@@ -268,7 +269,7 @@ class NameServer:
         """Remove individual records, keeping any others with the same name and type."""
         kind = dns.rdatatype.to_text(removed.rdtype)
         ttl, values = zone.records.get(removed.name, {}).get(kind, (0, set()))
-        self.set(str(removed.name), kind, values - _rrset_values(removed), ttl=ttl)
+        self.set(str(removed.name), kind, values - _read_rrset_values(removed), ttl=ttl)
 
     def _soa(self, zone: _Zone, ttl: int) -> dns.rrset.RRset:
         text = f"{SERVER_NAME} hostmaster.bevel-tui.sandbox. {zone.serial} 3600 600 86400 {NEGATIVE_TTL}"
@@ -346,7 +347,7 @@ class NameServer:
             writer.close()
 
 
-def _rrset_values(rrset: dns.rrset.RRset) -> set[str]:
+def _read_rrset_values(rrset: dns.rrset.RRset) -> set[str]:
     return {str(item) for item in rrset}
 
 
@@ -372,6 +373,6 @@ class _Udp(asyncio.DatagramProtocol):
                 data, addr = self._socket.recvfrom(65535)
 
 
-def _absolute_name(name: str | dns.name.Name) -> dns.name.Name:
+def _make_absolute_name(name: str | dns.name.Name) -> dns.name.Name:
     text = str(name)
     return dns.name.from_text(text.lower() if text.endswith(".") else f"{text.lower()}.")

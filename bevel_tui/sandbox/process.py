@@ -61,7 +61,7 @@ def reduce_tls_buffer_size() -> None:
     """Shrink asyncio's TLS buffers. Call this only in a process that runs nothing but a sandbox.
 
     asyncio allocates 256 KiB for each end of every TLS connection. This process holds both ends of about a hundred
-    watches, so the buffers would take 50 MB even though each line is only a few KiB.
+    watches, so the buffers would take 50 MB even though each watch event is only a few KiB.
     """
     import asyncio.sslproto
 

@@ -56,7 +56,7 @@ def load_faults() -> tuple[Fault, ...]:
 def _load_modules(name: str) -> Iterator[ModuleType]:
     """Import the module called `name` from each simulated ledger that has one.
 
-    Shared folders come first, so that a ledger can override them.
+    Packages that several ledgers share come first, so that a ledger can override their definitions.
     """
     folders = [package.name for package in iter_modules(ledgers.__path__) if package.ispkg]
     shared_folders = [folder for folder in folders if folder not in FOLDERS]

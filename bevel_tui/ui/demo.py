@@ -1,7 +1,8 @@
 """The guided demo, which adds a banner to the regular screens that explains each stage and which key to press next.
 
-It starts on the wizard's review step, one key press away from deploying. When the fault is injected, the dashboard
-stays on the Nodes tab and the banner does not reveal the cause, so the user has to find it as in a real incident.
+The demo starts on the wizard's review step, one key press away from deploying. It later injects a fault by cutting the
+link between the clusters. The dashboard then stays on the Nodes tab and the banner does not reveal the cause, so the
+user has to find it as in a real incident.
 """
 
 from __future__ import annotations
@@ -110,9 +111,9 @@ class DemoApp(BevelApp):
         return super().check_action(action, parameters)
 
     async def action_next(self) -> None:
-        """Advance the demo by cutting the link, restoring it, or quitting.
+        """Advance the demo by cutting the link between the clusters, restoring it, or quitting.
 
-        The user may skip the search for the cause.
+        The user can advance without having found the cause of the outage.
         """
         deployed = self._deployed
         if deployed is None or self.stage == "healed":

@@ -30,19 +30,19 @@ class Commands(Provider):
     Using a single provider preserves this order, because Textual lists the results of several providers as they arrive.
     """
 
-    def _unique_commands(self) -> Iterable[PaletteCommand]:
+    def _list_unique_commands(self) -> Iterable[PaletteCommand]:
         global_commands = (PaletteCommand(*command[:3]) for command in self.app.get_system_commands(self.screen))
         by_title: dict[str, PaletteCommand] = {}
         for command in (
             *getattr(self.screen, "commands", tuple)(),
-            *self._key_commands(),
-            *self._unbound_commands(),
+            *self._list_key_commands(),
+            *self._list_unbound_commands(),
             *global_commands,
         ):
             by_title.setdefault(command.title, command)
         return by_title.values()
 
-    def _key_commands(self) -> Iterator[PaletteCommand]:
+    def _list_key_commands(self) -> Iterator[PaletteCommand]:
         listed_actions = {"app.command_palette", "command_palette"}
         for active in self.screen.active_bindings.values():
             binding = active.binding
@@ -55,10 +55,11 @@ class Commands(Provider):
             run = partial(self.app.run_action, binding.action, active.node)
             yield PaletteCommand(binding.description, active.tooltip if binding.key == NO_KEY else with_key, run)
 
-    def _unbound_commands(self) -> Iterator[PaletteCommand]:
+    def _list_unbound_commands(self) -> Iterator[PaletteCommand]:
         """Yield the screen's actions that have no key.
 
-        They are read from the screen's classes because Textual only lists one active binding per key.
+        They all share the placeholder `NO_KEY`, and Textual lists only one active binding per key, so they are read
+        from the `BINDINGS` of the screen's classes instead.
         """
         screen = self.screen
         for owner in type(screen).__mro__:
@@ -72,13 +73,13 @@ class Commands(Provider):
 
     async def discover(self) -> Hits:
         """Yield all commands, for display before the user has typed anything."""
-        for command in self._unique_commands():
+        for command in self._list_unique_commands():
             yield DiscoveryHit(command.title, command.run, help=command.help)
 
     async def search(self, query: str) -> Hits:
         """Yield the commands whose title or help text matches the query."""
         matcher = self.matcher(query)
-        for command in self._unique_commands():
+        for command in self._list_unique_commands():
             score = max(matcher.match(command.title), 0.8 * matcher.match(command.help))
             if score > 0:
                 yield Hit(score, matcher.highlight(command.title), command.run, help=command.help)

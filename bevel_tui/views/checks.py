@@ -18,7 +18,10 @@ _CHECK_ORDER = (
 
 
 def place(result: CheckResult) -> tuple[int, int, str, str, str]:
-    """Return the sort key for a result within its cluster, ordered from the address to the ledger."""
+    """Return the sort key for a result within its cluster.
+
+    Checks are ordered like the stages of a connection, from the gateway's address to the ledger.
+    """
     category = CATEGORIES.index(result.category)
     chain = _CHECK_ORDER.index(result.id) if result.id in _CHECK_ORDER else len(_CHECK_ORDER)
     return (category, chain, result.id, result.target, result.vantage)
@@ -40,7 +43,7 @@ def ledger(results: Iterable[CheckResult]) -> CheckResult | None:
 
 
 def choose_ledger_state(line: CheckResult) -> str:
-    """Return the state that selects the symbol on the Ledger line.
+    """Return the state whose symbol is shown on the Ledger line, which reports whether the ledger works.
 
     The state is based on the result's ``answer`` fact, because `status` is meant for the exit code.
     """
@@ -99,7 +102,10 @@ def list_exposures(results: Iterable[CheckResult]) -> list[CheckResult]:
 
 
 def is_closable(results: Iterable[CheckResult]) -> bool:
-    """Return whether `bevel-tui close` would fix any of the exposures. Only those exposures have a command."""
+    """Return whether `bevel-tui close` would fix any of the exposures.
+
+    A result has a `command` only if `close` would fix it.
+    """
     return any(result.command for result in list_exposures(results))
 
 

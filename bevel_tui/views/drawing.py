@@ -142,7 +142,10 @@ class Drawing:
 def dim_blocked_links(
     links: Mapping[tuple[str, str], str], clusters: Sequence[ClusterBox]
 ) -> dict[tuple[str, str], str]:
-    """Mark all links to a cluster with a failed gateway or DNS name as affected, regardless of their last test."""
+    """Return `links` with every link to a blocked cluster marked as `AFFECTED`, whatever its last test showed.
+
+    A cluster is blocked if its gateway or DNS name has failed.
+    """
     blocked = [box.name for box in clusters if "failed" in (box.gateway_state, box.domain_state)]
     return {**links, **{(box.name, end): AFFECTED for end in blocked for box in clusters if box.name != end}}
 
@@ -205,7 +208,7 @@ def draw(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None = None) 
         if len(picture.lines) <= canvas.height:
             picture.lines.extend(_list_captions(drawing, canvas)[: canvas.height - len(picture.lines)])
             return picture
-    return _draw_words(drawing, canvas, selected)
+    return _draw_names_only(drawing, canvas, selected)
 
 
 def _draw_topics(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> RenderedDrawing:
@@ -405,7 +408,7 @@ def _draw_roles(nodes: Sequence[DrawnNode], canvas: Canvas, detail: _Detail) -> 
     for role, same_nodes in by_role.items():
         label = role.ljust(10 if detail is _Detail.ROOMY and inner.width > 20 else 0) + " "
         words.append(inner.fit((label, "dim"), *_draw_nodes(same_nodes, inner.width - len(label))))
-    return [(("  ", ""), *line) for line in (words if detail is _Detail.ROOMY else _flow(words, inner.width))]
+    return [(("  ", ""), *line) for line in (words if detail is _Detail.ROOMY else _wrap_items(words, inner.width))]
 
 
 def _draw_nodes(nodes: Sequence[DrawnNode], width: int) -> Line:
@@ -455,7 +458,7 @@ def _list_captions(drawing: Drawing, canvas: Canvas) -> list[Line]:
     return [((" " * ((canvas.width - measure(line)) // 2), ""), *line) for line in captions]
 
 
-def _draw_words(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> RenderedDrawing:
+def _draw_names_only(drawing: Drawing, canvas: Canvas, selected: DrawingPart | None) -> RenderedDrawing:
     """Draw each cluster as just its name and node symbols, in columns, on as few lines as possible."""
     picture = RenderedDrawing([], {})
     clusters = drawing.clusters
@@ -494,7 +497,7 @@ def _spread(canvas: Canvas, left: Sequence[Span | str], right: Line) -> Line:
     return canvas.fit(*start, " " * (canvas.width - measure(start) - measure(right)), *right)
 
 
-def _flow(words: Iterable[Line], width: int) -> list[Line]:
+def _wrap_items(words: Iterable[Line], width: int) -> list[Line]:
     """Lay out the words side by side, wrapping onto new lines as needed."""
     lines: list[Line] = []
     for word in words:

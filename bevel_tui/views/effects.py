@@ -48,7 +48,7 @@ def format_effect(effect: Effect) -> str:
 
 
 def list_needed_names(preview: Preview) -> tuple[str, ...]:
-    """Return the names that the user must type to confirm that the run may destroy their data."""
+    """Return the names of everything whose data the run would destroy. The user must type them to give consent."""
     return tuple(dict.fromkeys(change.needs for change in preview.changes if change.needs))
 
 

@@ -51,7 +51,7 @@ def list_consequences(diagnosis: Diagnosis, finding: Finding) -> Iterator[Findin
 def describe_cause(diagnosis: Diagnosis, group: Sequence[Finding], *, is_brief: bool = False) -> Problem:
     """Describe a group of findings as one problem, including its consequences.
 
-    If `is_brief` is true and the details are long, keep only the first one.
+    If `is_brief` is true and the problem's `details` are long, keep only the first detail.
     """
     kinds = _count_kinds(below for finding in group for below in list_consequences(diagnosis, finding))
     consequences = [plural(kinds[kind], noun) for kind, noun in _COUNTED.items() if kinds[kind]]
@@ -67,9 +67,9 @@ def _is_about_nodes(group: Sequence[Finding]) -> bool:
 
 
 def _describe_nodes(group: Sequence[Finding]) -> Problem:
-    """Merge findings about ledger nodes into one problem and repair command.
+    """Merge findings about ledger nodes into one problem with one repair command.
 
-    A single node keeps its Kubernetes object's name.
+    If there is only one node, the problem names its Kubernetes object as the location.
     """
     first = group[0]
     problem = from_finding(first, describe_locations(group) if len(group) > 1 or first.kind == "Ledger" else None)

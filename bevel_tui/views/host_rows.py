@@ -297,7 +297,10 @@ def _build_pod_row(path: CheckResult, host: str, words: Sequence[str]) -> HostRo
 
 
 def _complete_pod_row(row: HostRow, local_row: HostRow | None, checks: Sequence[CheckResult]) -> HostRow:
-    """Add this machine's results for the hostname to a pod's row, along with what the pod learned from the node itself."""
+    """Complete a row from a probe pod with other results for the same hostname.
+
+    These are this machine's results (`local_row`) and the `checks` that the pod ran against the node itself.
+    """
     row = replace(row, addresses=local_row.addresses) if local_row is not None else row
     if row.state != "ok":
         return row
@@ -337,7 +340,10 @@ def _merge_rows(rows: Sequence[HostRow]) -> HostRow:
 
 
 def find_domain(cluster: str, rows: Sequence[HostRow]) -> str:
-    """Return the common domain suffix of a cluster's hostnames, or an empty string if it has fewer than two labels."""
+    """Return the domain suffix that a cluster's hostnames share.
+
+    Return an empty string if that suffix has fewer than two labels.
+    """
     parents = [row.host.split(".")[:0:-1] for row in rows if row.host and not row.host[-1].isdigit()]
     shared = takewhile(lambda level: len(set(level)) == 1, zip(*parents, strict=False))
     labels = [level[0] for level in shared][::-1]

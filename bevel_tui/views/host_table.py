@@ -66,9 +66,9 @@ def evaluate_origin(rows: Iterable[HostRow]) -> str:
 def summarize_reachability(rows_by_origin: RowsByOrigin, *, is_running: bool = False) -> tuple[str, str]:
     """Return a state and a sentence that summarize whether the hostnames are reachable."""
     rows = [row for own_rows in rows_by_origin.values() for row in own_rows]
-    names = _list_names(rows)
-    reached = _list_names(rows, "ok", "warning")
-    failed_names = _list_names(rows, "failed")
+    names = _collect_host_keys(rows)
+    reached = _collect_host_keys(rows, "ok", "warning")
+    failed_names = _collect_host_keys(rows, "failed")
     if failed_names:
         return "failed", _describe_failure(rows_by_origin, f"{len(failed_names)} of {plural(len(names), 'hostname')}")
     failed_checks = sum(row.state == "failed" for row in rows)
@@ -82,7 +82,7 @@ def summarize_reachability(rows_by_origin: RowsByOrigin, *, is_running: bool = F
     return _describe_success(rows_by_origin, len(reached), len(names))
 
 
-def _list_names(rows: Iterable[HostRow], *states: str) -> set[tuple[str, ...]]:
+def _collect_host_keys(rows: Iterable[HostRow], *states: str) -> set[tuple[str, ...]]:
     """Return the keys of the hostnames that are in one of `states`, or of all hostnames if no states are given."""
     return {row.key for row in rows if row.host and (row.state in states or not states)}
 
@@ -93,7 +93,9 @@ def _describe_success(rows_by_origin: RowsByOrigin, reached: int, names: int) ->
     if not reached:
         return "skipped", "No hostname can be checked from outside its cluster"
     count = f"{reached} of {names} hostnames" if reached != names else f"All {names} hostnames"
-    origins = _name_origins([origin for origin, rows in rows_by_origin.items() if _list_names(rows, "ok", "warning")])
+    origins = _name_origins(
+        [origin for origin, rows in rows_by_origin.items() if _collect_host_keys(rows, "ok", "warning")]
+    )
     return "ok", f"{count if names > 1 else 'The hostname'} can be reached from {origins}"
 
 
@@ -333,9 +335,9 @@ def _merge_checks(first: CheckResult, *others: CheckResult) -> Problem:
 
 
 def _list_other_targets(first: CheckResult, others: Iterable[CheckResult]) -> list[str]:
-    """Return the targets other than the first check's.
+    """Return the distinct targets of `others`, excluding the target of `first`.
 
-    A host, ``host:port`` and a URL can all refer to the same target.
+    Targets are compared by host and port, because a host, ``host:port`` and a URL can all refer to the same target.
     """
     named = [split_target(first.target)]
     targets = []

@@ -223,7 +223,10 @@ def fold_blocks(blocks: Iterable[LedgerBlock]) -> list[list[LedgerBlock]]:
 
 
 def describe_row(blocks: Sequence[LedgerBlock]) -> tuple[str, str, str, str]:
-    """Return the time, block numbers, proposer and content for a row from `fold_blocks`, with its newest block first."""
+    """Return the time, block numbers, proposer and content for a row from `fold_blocks`.
+
+    `blocks` must be ordered newest first.
+    """
     newest = blocks[0]
     count = len(blocks[0].transactions)
     time = "" if newest.time is None else time_of_day(newest.time, None)

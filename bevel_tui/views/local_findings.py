@@ -1,5 +1,7 @@
-"""Adapt findings to this machine by adding locally recorded logs, using the user's preset, and avoiding Helm if it is
-not installed.
+"""Adapt findings to this machine.
+
+This adds locally recorded logs, makes commands refer to the user's preset, and replaces Helm commands if Helm is not
+installed.
 """
 
 from __future__ import annotations
@@ -39,7 +41,10 @@ def adapt_findings(diagnosis: Diagnosis, snapshot: Snapshot, *, preset_option: s
 
 
 def add_node_names(diagnosis: Diagnosis, snapshot: Snapshot) -> Diagnosis:
-    """Return the diagnosis with the node added to the facts of each root cause that affects a single ledger node."""
+    """Return the diagnosis with node names added.
+
+    If a root cause affects a single ledger node, that node's name and organization are added to its facts.
+    """
     named = {}
     for cause in locate_faults(snapshot, diagnosis).causes:
         root = cause.finding
@@ -53,7 +58,7 @@ def _advise_without_helm(finding: Finding, snapshot: Snapshot) -> tuple[str, str
     """Return a (command, remedy) pair that restores a network's objects as a Helm rollback would, but without Helm.
 
     Return None if the finding does not need Helm or is not part of a network. Redeploying is not always an option,
-    because it repairs no adopted releases and only some manual changes.
+    because it does not repair adopted releases, and it only reverts some manual changes.
     """
     cluster = snapshot.cluster(finding.cluster)
     command = finding.command or ""

@@ -87,7 +87,7 @@ def _list_planned_nodes(draft: Draft, index: int) -> tuple[DrawnNode, ...]:
 def describe_snapshot(snapshot: Snapshot, overview: Overview, diagnosis: Diagnosis) -> Drawing:
     """Return a drawing of a snapshot's networks.
 
-    Faults come only from the diagnosis, and ticks only from passed checks.
+    A part is marked as faulty only if the diagnosis says so, and gets a check mark only if a check has passed.
     """
     marks = locate_faults(snapshot, diagnosis)
     # a cluster without organizations only hosts a network that is not shown
@@ -183,9 +183,9 @@ def list_running_nodes(
 
 
 def _mark_node(state: str, step: SnapshotStep, ledger_node: LedgerNode | None, marks: FaultMarks) -> str:
-    """Apply any fault mark to the state of a node's workloads.
+    """Return the state to draw for a node, which is its fault mark if it has one and otherwise its workloads' `state`.
 
-    For a node such as a CA, the fault is recorded on its organization.
+    A component that is not a ledger node, such as a CA, has no mark of its own, so its organization's mark is used.
     """
     if ledger_node is not None:
         mark = marks.mark_node(ledger_node)

@@ -37,8 +37,10 @@ StateName = Literal[
 
 
 class NextAction(NamedTuple):
-    """The suggested next action. `label` is shown on screens, `verb` is the bevel-tui command, and `purpose` introduces
-    it.
+    """The suggested next action.
+
+    `label` is shown on screens, and `verb` is the bevel-tui subcommand. `purpose` is the phrase printed before the
+    command, such as "To resume it".
     """
 
     label: str
@@ -170,7 +172,7 @@ def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bo
     has_pending_releases = _has_pending_releases(snapshot, diagnosis, health)
     was_cut_short = _was_cut_short(snapshot, network)
     if (has_pending_releases or was_cut_short) and (domains := _list_missing_domains(network, diagnosis)):
-        return _await_records(domains)
+        return _describe_awaited_records(domains)
     if has_pending_releases:
         return _describe_unfinished(health)
     state = _evaluate_deployed(snapshot, diagnosis, health, is_asking=is_asking)
@@ -214,7 +216,7 @@ def evaluate_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
     finished = view.finished
     domains = [event.domain for event in view.list_missing_domains() if view.needs_manual_records(event)]
     if finished is None:
-        return _await_records(domains) if domains else _DEPLOYING
+        return _describe_awaited_records(domains) if domains else _DEPLOYING
     if refused(finished) or view.rolling_back:
         return None
     if view.command == "destroy":
@@ -224,11 +226,11 @@ def evaluate_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
     if finished.outcome in ("ok", "unreachable"):
         return _evaluate_ledger(ledger(view.checks), "", has_errors=finished.outcome != "ok")
     if domains:
-        return _await_records(domains)
+        return _describe_awaited_records(domains)
     return _UNFINISHED_CHANGE if finished.was_deployed else _UNFINISHED
 
 
-def _await_records(domains: Sequence[str]) -> NetworkState:
+def _describe_awaited_records(domains: Sequence[str]) -> NetworkState:
     return NetworkState("waiting", f"The deployment needs DNS records for {join_names(sorted(set(domains)), most=3)}")
 
 
@@ -245,7 +247,7 @@ def _list_missing_domains(network: NetworkFacts, diagnosis: Diagnosis) -> list[s
 def _has_pending_releases(snapshot: Snapshot, diagnosis: Diagnosis, health: Health) -> bool:
     """Return whether releases are missing because no run has installed them yet.
 
-    Removed releases are a fault instead.
+    Releases that were installed and later removed do not count, because that is a fault.
     """
     reports = [finding for finding in diagnosis.findings if finding.code == "HELM-MISSING"]
     if not reports or any(map(is_lost_organization, reports)) or list_refusals(snapshot, snapshot.networks[0]):
@@ -277,8 +279,9 @@ def _are_missing_releases_new(snapshot: Snapshot, health: Health) -> bool:
 
 
 def _has_lost_nodes(snapshot: Snapshot, health: Health) -> bool:
-    """Return whether a ledger that has produced blocks has installed nodes that are down, which always counts as an
-    outage.
+    """Return whether any installed node is down in a ledger that has already produced blocks.
+
+    This always counts as an outage rather than an unfinished deployment.
     """
     return any(figures.height for figures in snapshot.ledgers) and any(
         one.state == "down" for one in health.failed_nodes
@@ -303,9 +306,9 @@ def _is_awaiting_responses(snapshot: Snapshot, health: Health) -> bool:
 
 
 def _evaluate_ledger(line: CheckResult | None, reason: str, *, has_errors: bool) -> NetworkState:
-    """Return a deployed network's state, based on its Ledger line.
+    """Return a deployed network's state, based on the result of the ``ledger-works`` check (`line`).
 
-    A working ledger is degraded if there are any errors.
+    If the ledger works but there are errors, the state is "degraded".
     """
     answer = line.facts.get("answer") if line is not None else None
     if answer == "no":

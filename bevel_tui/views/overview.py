@@ -112,7 +112,7 @@ def overview(snapshot: Snapshot, diagnosis: Diagnosis, *, unfinished: Collection
     For the networks in `unfinished`, components that have not been installed yet do not count as failed.
     """
     stopped = tuple(network.name for network in snapshot.networks if is_stopped(snapshot, network))
-    findings = [f for f in diagnosis.findings if not _awaits_resumption(snapshot, diagnosis, f, unfinished)]
+    findings = [f for f in diagnosis.findings if not _is_awaiting_resume(snapshot, diagnosis, f, unfinished)]
     rows = tuple(_build_cluster_row(snapshot, cluster, findings, stopped, unfinished) for cluster in snapshot.clusters)
     rows += tuple(_build_missing_cluster_row(name, context) for name, context in snapshot.unseen.items())
     return Overview(
@@ -124,7 +124,9 @@ def overview(snapshot: Snapshot, diagnosis: Diagnosis, *, unfinished: Collection
     )
 
 
-def _awaits_resumption(snapshot: Snapshot, diagnosis: Diagnosis, finding: Finding, unfinished: Collection[str]) -> bool:
+def _is_awaiting_resume(
+    snapshot: Snapshot, diagnosis: Diagnosis, finding: Finding, unfinished: Collection[str]
+) -> bool:
     if not unfinished:
         return False
     root = diagnosis.chain(finding)[-1]
@@ -244,7 +246,8 @@ def _evaluate_counts(pods: tuple[int, int], releases: tuple[int, int], *, has_st
 def _is_blocked(snapshot: Snapshot, cluster: ClusterSnapshot, place: OverviewPlace) -> bool:
     """Return whether the organization's clients are blocked.
 
-    A partition affects both sides, but its finding has only one location.
+    The findings are not enough to tell, because a network partition affects both sides but its finding names only one
+    location.
     """
     blocked = evaluate_health(snapshot, find_network(snapshot, place)).blocked
     return cluster.access.state == "ok" and place.organization in blocked

@@ -137,7 +137,8 @@ def list_paragraphs(
 ) -> list[Paragraph]:
     """Return the paragraphs of a problem in reading order.
 
-    `heading` replaces the symbol before the cause and the code after it.
+    By default, the cause is preceded by a symbol and followed by the problem's code. If `heading` is given, it replaces
+    the symbol, and the code is omitted.
     """
     margin = " " * indent
     hang = indent + len(labels.remedy)

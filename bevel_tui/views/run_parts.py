@@ -60,9 +60,9 @@ class ResourceView:
     since: float = 0.0
 
     def evaluate(self, *, has_failed: bool) -> tuple[str, str]:
-        """Return the state for the object's symbol, and its label.
+        """Return the object's display state (which selects its symbol) and its label.
 
-        `has_failed` means that its step has stopped waiting for it.
+        `has_failed` means that the object's step has failed and is no longer waiting for the object.
         """
         if has_failed and self.state in ("pending", "progressing"):
             return "failed", "not ready"

@@ -157,7 +157,7 @@ class RunView:
 
     @property
     def open_findings(self) -> tuple[tuple[str | None, Finding], ...]:
-        """The findings for steps that have not succeeded since, with errors before warnings."""
+        """The (step ID, finding) pairs that are still open because their step has not succeeded, errors first."""
         done = {step.id for step in self.list_steps(*DONE)}
         still_open = [(step, finding) for step, finding in self.findings if step not in done]
         order = {"error": 0, "warning": 1, "info": 2}

@@ -117,9 +117,9 @@ def _split_name(name: str, room: int, patterns: Sequence[str] = _NAME_PARTS) -> 
 
 
 def draw_headline(canvas: Canvas, state: str, sentence: str, *, badge: str = "") -> list[Line]:
-    """Draw a view's headline after its state symbol.
+    """Draw a view's headline, preceded by the symbol for `state`.
 
-    On a wide canvas, the symbol and the `badge` label form a badge.
+    If `badge` is given and the canvas is wide enough, the symbol and that text are drawn on a coloured background.
     """
     sign = glyph(state, unicode=canvas.unicode)
     if badge and canvas.width >= _BADGE_FROM:

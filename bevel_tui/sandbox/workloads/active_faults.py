@@ -24,13 +24,14 @@ At = Literal[
 class FaultEffect:
     """Describes how a fault affects objects.
 
+    - `at` is the stage at which the fault takes effect, such as "pull" or "mount".
     - `reason` and `message` appear in an event or a waiting state, with {image}, {name} and {namespace} substituted.
     - `lines` are logged by the container before it exits with `exit_code`.
     - `part` selects which containers of a pod are affected. If it is "init" and the pod has no init containers, the
       first container is affected instead.
     - `address` is the incorrect address to put in DNS records. If it is empty, no record is created.
-    - `fills` marks a full volume, so the effect stops once the pod's volume is expanded. Similarly, "OOMKilled" stops
-      once the memory limit is raised.
+    - `fills` means that the fault simulates a full volume, so the effect stops once the pod's volume is expanded.
+      Similarly, an "OOMKilled" effect stops once the memory limit is raised.
 
     If `at` is "answer", the processes listening on `ports` (all ports if empty) accept connections but never respond,
     as if stopped with SIGSTOP. The pod stays ready because probes are not simulated, and a replacement pod works
@@ -39,7 +40,7 @@ class FaultEffect:
     If `at` is "vote", a validator still responds but is stuck in a late consensus round until its pod is replaced.
 
     If `at` is "serve", a server logs `lines` repeatedly, with an increasing ``{count}``. The effect that was active
-    when the server started persists until it restarts.
+    when the server started persists until the server restarts.
     """
 
     at: At
@@ -93,7 +94,7 @@ class ActiveFaults:
             listener()
 
     def unannounced(self, cluster: str) -> bool:
-        """Return whether a fault stops the annotations on a cluster's Services from being processed."""
+        """Return whether a fault disables the external-dns that the sandbox provides for a cluster."""
         return any(t.at == "announce" and fnmatch.fnmatch(cluster, target) for t, target in self.active.values())
 
     def is_load_balancer_disabled(self, cluster: str) -> bool:

@@ -282,7 +282,10 @@ class ContainerRun:
         return code
 
     async def _run_server(self) -> int:
-        """Run a server until it is terminated, repeatedly logging any fault that was active when it started."""
+        """Run a server until it is terminated, and return its exit code.
+
+        If a "serve" fault was active when the server started, the server logs that fault's lines repeatedly.
+        """
         world = self.world
         count = 0
         effect = world.active_faults.at("serve", self.site.name, self.pod.pod)
@@ -297,9 +300,9 @@ class ContainerRun:
         return code
 
     def _is_volume_full(self, effect: FaultEffect) -> bool:
-        """Return whether the pod's volumes have not been expanded since they filled up.
+        """Return whether the pod's volumes are still full, because they have not been expanded since the fault began.
 
-        Always true for other faults.
+        If `effect` does not simulate a full volume, return True, because expanding a volume would not end it.
         """
         view = self.site.view
         key = (self.pod.namespace, self.pod.name)
@@ -392,8 +395,9 @@ class ContainerRun:
         )
 
     async def _await_secrets(self, part: ContainerBehaviourMatch) -> bool:
-        """Poll for Secrets once per second until a timeout, like certificates-init with bevel-tui's `healthCheck`
-        values.
+        """Poll once per second for the Secrets that the container needs, and return False on timeout.
+
+        This simulates the certificates-init container, configured with bevel-tui's `healthCheck` values.
         """
         secret_names = [part.fill(name) for name in part.behaviour.waits_for]
         view = self.site.view

@@ -32,7 +32,10 @@ class Controller:
         self.view.listen([self.kind], self._handle_change)
 
     async def reconcile(self, key: Key) -> None:
-        """Move the object with the key ``(namespace, name)`` toward its desired state. It may no longer exist."""
+        """Move an object toward its desired state.
+
+        `key` is ``(namespace, name)``. The object may have been deleted since it was queued.
+        """
         raise NotImplementedError
 
     async def run(self) -> None:

@@ -10,9 +10,9 @@ from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 class Fault(NamedTuple):
     """A fault that the sandbox can inject.
 
-    `code` is the root cause that diagnosis should report, and `target` is the default target. `effect` is the effect
-    on individual objects. If it is None, `script` is the name of a function in `cluster_faults` or `namespace_faults`
-    that modifies the cluster instead.
+    `code` is the root cause that diagnosis should report, and `target` is the default target. `effect` describes how
+    the fault affects individual objects. A fault without an effect modifies the cluster instead, by calling the
+    function in `cluster_faults` or `namespace_faults` that `script` names.
     """
 
     name: str

@@ -132,7 +132,8 @@ def seconds_until_deadline(job: Object, started: str, speed: float) -> float | N
 def _choose_speed(job: Object, sandbox_speed: float) -> float:
     """Return the speed factor for a Job's time limits.
 
-    bevel-tui's own Jobs are not sped up, because it interacts with them and reads their logs in real time.
+    Jobs that bevel-tui creates itself are not sped up, because bevel-tui interacts with them and reads their logs in
+    real time.
     """
     return 1.0 if ROLE in Workload(job).labels else sandbox_speed
 

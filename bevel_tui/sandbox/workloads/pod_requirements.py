@@ -23,7 +23,7 @@ _POD_FIELDS = {
 }
 
 
-def _data_keys(obj: Object) -> set[str]:
+def _list_data_keys(obj: Object) -> set[str]:
     return {*(obj.get("data") or ()), *(obj.get("binaryData") or ())}
 
 
@@ -65,7 +65,7 @@ def find_mount_error(view: WatchCache, pod: Object) -> str | None:
             if source_object is None:
                 return f'MountVolume.SetUp failed for volume "{volume["name"]}" : {kind_name} "{name}" not found'
             for item in source.get("items") or ():
-                if item["key"] not in _data_keys(source_object):
+                if item["key"] not in _list_data_keys(source_object):
                     return (
                         f'MountVolume.SetUp failed for volume "{volume["name"]}" : '
                         f"references non-existent {'config' if kind == 'ConfigMap' else 'secret'} key: {item['key']}"
@@ -90,7 +90,7 @@ def find_environment_error(view: WatchCache, pod: Object, container: Object) -> 
             source_object = view.get(kind, namespace, reference["name"])
             if source_object is None:
                 return f'{kind.lower()} "{reference["name"]}" not found'
-            if reference["key"] not in _data_keys(source_object):
+            if reference["key"] not in _list_data_keys(source_object):
                 return f"couldn't find key {reference['key']} in {kind} {namespace}/{reference['name']}"
     return None
 
@@ -102,7 +102,7 @@ def environment(view: WatchCache, pod: Object, container: Object) -> dict[str, s
     for source in container.get("envFrom") or ():
         for field, kind in _SOURCES:
             if field in source and (obj := view.get(kind, namespace, source[field]["name"])):
-                for key in _data_keys(obj):
+                for key in _list_data_keys(obj):
                     variables[source.get("prefix", "") + key] = (read_value(obj, key) or b"").decode(errors="replace")
     for variable in container.get("env") or ():
         origin = JsonView(variable).part("valueFrom")
@@ -141,7 +141,7 @@ def files(view: WatchCache, pod: Object, container: Object) -> dict[str, bytes]:
             obj = view.get(kind, namespace, name)
             if obj is None:
                 continue
-            items = source.get("items") or [{"key": key, "path": key} for key in _data_keys(obj)]
+            items = source.get("items") or [{"key": key, "path": key} for key in _list_data_keys(obj)]
             for item in items:
                 data = read_value(obj, item["key"])
                 if data is not None:
@@ -172,7 +172,8 @@ def get_pod_script(pod: Object) -> str:
 def is_restored(view: WatchCache, pod: Object, claim: Object) -> bool:
     """Return whether a claim is older than the pod's StatefulSet.
 
-    If the ledger has not seen such a claim before, it was restored from a backup.
+    The simulated ledgers use this to detect a restore: a claim that is new to them but older than its StatefulSet was
+    restored from a backup.
     """
     owners = (view.get("StatefulSet", pod["metadata"]["namespace"], owner.name) for owner in KubeObject(pod).owners)
     owner_created = min((str(owner["metadata"]["creationTimestamp"]) for owner in owners if owner), default="")

@@ -116,7 +116,10 @@ class Volumes(Controller):
             await self._provision_volume(claim, storage_class)
 
     def _has_driver(self, provisioner: str) -> bool:
-        """Return whether the cluster has a provisioner's driver. Another cloud's driver never creates a volume."""
+        """Return whether the driver for a provisioner is installed in the cluster.
+
+        A cluster has the driver of only one cloud, so a claim for another cloud's driver never gets a volume.
+        """
         driver = CLOUD_DRIVERS.get(provisioner, provisioner)
         if driver not in CLOUD_DRIVERS.values():
             return True

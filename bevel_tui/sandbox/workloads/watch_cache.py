@@ -77,7 +77,7 @@ def build_object(
     return {"apiVersion": API_VERSIONS[kind], "kind": kind, "metadata": identity | dict(metadata or ()), **fields}
 
 
-def _resource_version(obj: Object) -> int:
+def _read_resource_version(obj: Object) -> int:
     try:
         return int(obj["metadata"].get("resourceVersion", 0))
     except (TypeError, ValueError):
@@ -133,7 +133,10 @@ class WatchCache:
         return result
 
     async def follow_problem(self, kinds: Iterable[str], find_problem: Callable[[], str | None]) -> AsyncIterator[str]:
-        """Yield each new result of `find_problem` until it reports no problem, rechecking whenever `kinds` change."""
+        """Yield each new result of `find_problem` until it reports no problem.
+
+        `find_problem` is called again whenever an object of one of `kinds` changes.
+        """
 
         def has_changed() -> bool:
             return find_problem() != problem
@@ -158,7 +161,7 @@ class WatchCache:
         key = (meta.get("namespace"), meta["name"])
         old = self._objects[kind].get(key)
         if old is not None:
-            if _resource_version(obj) <= _resource_version(old):
+            if _read_resource_version(obj) <= _read_resource_version(old):
                 return
             if meta.get("deletionTimestamp") and _is_deleted(obj):
                 self.drop(obj)
@@ -205,10 +208,10 @@ class WatchCache:
         return synced
 
     async def _watch(self, kind: str, api_version: str, synced: asyncio.Future[None]) -> None:
-        """Keep the cache updated until the server no longer serves the kind.
+        """Keep the cache updated until the server no longer serves the kind (404).
 
-        After the initial list, any other error reopens the watch, because a busy or unavailable API server will
-        recover.
+        Once the initial list has succeeded, the watch is reopened after any other error, because a busy or unavailable
+        API server will recover.
         """
         while True:
             try:
@@ -225,9 +228,9 @@ class WatchCache:
                 return
 
     async def _consume_watch(self, kind: str, api_version: str, synced: asyncio.Future[None]) -> None:
-        """Update the cache from a single watch, dropping objects deleted before it started.
+        """Open one watch and apply its events to the cache. Raise ApiError on failure.
 
-        Raise ApiError on failure.
+        Cached objects that were deleted before the watch started are dropped.
         """
         old_objects = {obj["metadata"].get("uid"): obj for obj in self.all(kind)}
         async for change, obj in self.client.watch(api_version, kind, fields=_FIELD_SELECTORS.get(kind)):

@@ -65,7 +65,11 @@ class FindingScreen(SourceScreen):
         return self.finding
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Enable "Root cause" only if the finding has one, and the object keys only if it refers to a viewable object."""
+        """Enable only the keys that apply to this finding.
+
+        "Root cause" requires that another finding caused this one. The keys that open the finding's object require a
+        kind of object that can be displayed.
+        """
         if action in ("inspect", "object"):
             return self.finding.kind in OBJECTS
         return self.finding.caused_by is not None if action == "root" else super().check_action(action, parameters)

@@ -73,7 +73,7 @@ def _get_key(widget: Widget, action: str) -> str:
 def draw_cause(widget: Widget, source: SnapshotSource, group: Sequence[Finding], canvas: Canvas) -> list[Line]:
     """Render a summary of findings that share a cause.
 
-    If a key can apply the fix, the key is shown instead of the command.
+    If the user can apply the fix by pressing a key, that key is shown instead of the command.
     """
     problem = replace(describe_cause(source.diagnosis, group, is_brief=True), code="")
     action, label = _suggest_action(source, group)

@@ -165,7 +165,7 @@ class LogBox(Log):
             self._append([self._format_line(entry)])
 
     def _sort_by_time(self) -> None:
-        """Merge the containers' logs, whose older lines arrive one container after another."""
+        """Sort the lines by timestamp, because the existing logs are received one container at a time."""
         self._is_sort_pending = False
         in_order = sorted(self._entries, key=lambda entry: (not entry.time, entry.time))
         self._entries = deque(in_order, maxlen=LINES)
@@ -195,7 +195,10 @@ class LogBox(Log):
         return f"{self.redraw()} of {len(self._entries)} lines"
 
     def _is_shown(self, entry: LogEntry) -> bool:
-        """Return whether an entry matches the selected container and the filter, which also searches hidden headers."""
+        """Return whether an entry is from the selected container and matches the filter.
+
+        The filter searches the whole line, including a header that is not displayed.
+        """
         pattern = self._highlighter.pattern
         is_selected = self.source in (None, entry.source)
         return is_selected and (not pattern or is_match(f"{self._format_line(entry)} {entry.text}", pattern))

@@ -31,7 +31,7 @@ class NetworkScreen(SourceScreen):
         super().__init__(source)
         self._tools = tools
         self._setup = tools.setup if tools is not None else None
-        source.manage = self._manage_place if self._setup is not None else None
+        source.manage = self._manage_network_in_namespace if self._setup is not None else None
 
     def get_selected_network_name(self) -> str:
         """Return the name of the selected network, or an empty string if there is no network."""
@@ -83,7 +83,7 @@ class NetworkScreen(SourceScreen):
             return None
         return NetworkActions(self.app, self._setup, network, simulated=self.source.overview.simulated)
 
-    def _manage_place(self, verb: str, cluster: str, namespace: str | None) -> None:
+    def _manage_network_in_namespace(self, verb: str, cluster: str, namespace: str | None) -> None:
         if self.source.snapshot is not None:
             self.action_manage(verb, find_network_name(self.source.snapshot, cluster, namespace))
 

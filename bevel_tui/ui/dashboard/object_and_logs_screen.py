@@ -235,7 +235,10 @@ class ObjectScreen(SourceScreen):
 
 
 def object_yaml(obj: MutableObject) -> str:
-    """Return an object as YAML without `managedFields`, masking values set by others and escaping control characters."""
+    """Return an object as YAML, without `managedFields` and with control characters escaped.
+
+    Values that third parties have set, such as environment variables and annotations, are masked.
+    """
     obj = mask_foreign_values(obj)
     get_mutable(obj, "metadata").pop("managedFields", None)
     return yaml.dump(obj, Dumper=getattr(yaml, "CSafeDumper", yaml.SafeDumper), sort_keys=False, width=110)

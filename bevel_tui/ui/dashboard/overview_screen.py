@@ -182,7 +182,7 @@ class DashboardScreen(NetworkScreen):
         self.action_tab("checks")
 
     def action_filter(self) -> None:
-        """Toggle between all hostnames and problems only in the Checks tab, or switch to that tab if it is hidden."""
+        """Switch to the Checks tab. If it is already shown, toggle between showing all hostnames and only problems."""
         if self._tabs.current == "checks":
             self.query_one(ReachabilityPanel).toggle_problems()
         self.action_tab("checks")
@@ -217,8 +217,8 @@ class DashboardScreen(NetworkScreen):
     def _select_host(self, row: HostRow) -> _Selection:
         """Return the selection for a hostname row.
 
-        Logs come from the node behind the hostname. Actions apply to the root cause if there is one, and otherwise
-        rerun the check.
+        Logs come from the node behind the hostname. The target for actions is the root cause of the hostname's problem.
+        If there is none, the target is the hostname itself, whose action reruns the check.
         """
         diagnosis = self.source.diagnosis
         nodes = self.query_one(NodesTab).rows.values()

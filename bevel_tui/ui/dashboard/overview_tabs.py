@@ -77,7 +77,10 @@ class OverviewTabs(TabbedBox):
             self.query_one(NodesTab).draw()
 
     def draw_footnote(self) -> None:
-        """Show the age of the checks, rounded down to 10 seconds because each update repaints the whole panel."""
+        """Show how long ago the checks ran.
+
+        The age is rounded down to a multiple of 10 seconds, because each change to the text repaints the whole panel.
+        """
         age = self._source.age_of_checks if self._source.has_nodes else None
         if age is None:
             text = ""

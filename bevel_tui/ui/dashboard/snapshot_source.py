@@ -73,7 +73,8 @@ def _load_preset(path: str, _modified: int) -> Network:
 def is_fix(action: Action, finding: Finding) -> bool:
     """Return whether an action fixes a finding.
 
-    Any pod can be restarted and any release reinstalled, but this only counts as a fix if the remedy recommends it.
+    Restarting a pod or reinstalling a release is always possible, but only counts as a fix if the finding's remedy
+    recommends it.
     """
     if action.kind == "restart-pod":
         return finding.effect == "restarts"
@@ -225,7 +226,10 @@ class SnapshotSource:
 
     @property
     def age_of_checks(self) -> float | None:
-        """Seconds since the last check result, or None if there is none yet. Watched objects are always current."""
+        """Seconds since the last check result, or None if there is none yet.
+
+        Only check results go stale, because the watch keeps the Kubernetes objects up to date.
+        """
         return None if self._checked_at is None else self._clock() - self._checked_at
 
     def network(self, name: str) -> Network | None:

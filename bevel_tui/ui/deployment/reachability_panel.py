@@ -135,7 +135,10 @@ class ReachabilityPanel(Lines):
 
     @property
     def _has_details_beside(self) -> bool:
-        """Whether the details are shown beside the table. A failure's fix needs the full width, so it goes below."""
+        """Whether the details are shown beside the table rather than below it.
+
+        If a check has failed, they always go below, because the fix needs the full width.
+        """
         return self.room >= _MIN_SIDE_BY_SIDE_WIDTH and not (self.rows_by_origin and self._has_failure(self.origin))
 
     @property
@@ -245,7 +248,10 @@ class ReachabilityPanel(Lines):
     # ------------------------------------------------------------ keys and mouse
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
-        """Hide keys that would have no effect, including "next match", because the filter hides all other rows."""
+        """Hide keys that would have no effect.
+
+        "Next match" is always hidden, because the filter removes the rows that do not match.
+        """
         if action == "open":
             row = self.selected
             return row is not None and bool(row.checks)

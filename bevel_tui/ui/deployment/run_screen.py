@@ -172,7 +172,10 @@ class DeployScreen(BaseScreen):
     # ------------------------------------------------------------ drawing
 
     def _redraw_throttled(self) -> None:
-        """Redraw, limiting drawing to a quarter of the time so that the UI stays responsive when drawing is slow."""
+        """Redraw, unless it is too soon after the last redraw.
+
+        Drawing may take up at most a quarter of the time, so that the UI stays responsive when drawing is slow.
+        """
         started = monotonic()
         if started < self._next_redraw_at:
             return
@@ -208,7 +211,7 @@ class DeployScreen(BaseScreen):
             lines = draw_progress(view, current_time, canvas, has_badge=True, purges=purges)
         progress.styles.height = len(lines)
         progress.show(lines)
-        needed_lines = self._draw_needs()
+        needed_lines = self._draw_action_items()
         if self._shows_steps:
             self._draw_step()
         else:
@@ -228,13 +231,13 @@ class DeployScreen(BaseScreen):
             templates["copy"] = "Press {} to copy the records, optionally in your DNS provider's format."
             if write_sandbox_update(view):
                 templates["copy"] = "Press {} for a command that sets the records in the sandbox."
-        if view.finished is not None and view.finished.outcome not in ("ok", "unreachable") and self._from_wizard:
+        if view.finished is not None and view.finished.outcome not in ("ok", "unreachable") and self._is_from_wizard:
             templates["back"] = "To resume, press {} and deploy again."
         hints = [text.format(key) for action, text in templates.items() if (key := self.get_key_label(action))]
         with_help(self.query_one(NetworkMap), f"{''.join(hints[:1])}\n\n{NetworkMap.help_text}")
         self._show_hint(self.focused)
 
-    def _draw_needs(self) -> int:
+    def _draw_action_items(self) -> int:
         """Show the required user actions or the result, and return the number of lines that they take up."""
         view = self.session.view
         needs = self.query_one("#needs", Lines)
@@ -246,11 +249,11 @@ class DeployScreen(BaseScreen):
         result = run_panels.draw_result(view, canvas, example=self._build_example_call())
         is_deployed = view.finished is not None and view.finished.outcome == "ok"
         lines = [*result, *problems] if is_deployed else [*problems, *result]
-        self._lay_out_needs(len(lines), is_idle=view.finished is not None or bool(view.held))
+        self._lay_out_action_items(len(lines), is_idle=view.finished is not None or bool(view.held))
         needs.show(lines)
         return len(lines)
 
-    def _lay_out_needs(self, line_count: int, *, is_idle: bool) -> None:
+    def _lay_out_action_items(self, line_count: int, *, is_idle: bool) -> None:
         self.set_class(line_count > 0, "-needed")
         self.set_class(line_count > 0 and not self._chose_tab, "-needs-first")
         self.set_class(is_idle, "-ended")
@@ -303,7 +306,7 @@ class DeployScreen(BaseScreen):
         self._go_to(f"o/{cluster}/{organization}" if organization else f"c/{cluster}")
 
     @property
-    def _from_wizard(self) -> bool:
+    def _is_from_wizard(self) -> bool:
         """Whether this screen was opened from the wizard, so that the user can go back and change their answers."""
         stack = self.app.screen_stack
         return self in stack[1:] and hasattr(stack[stack.index(self) - 1], "draft")
@@ -311,18 +314,18 @@ class DeployScreen(BaseScreen):
     def _draw_step(self) -> None:
         detail = self.query_one("#detail", TabbedLines)
         row = self.query_one(RunTree).chosen
-        step = self._selected_step()
+        step = self._get_selected_step()
         names = (row.cluster.name if row else None, step.namespace if step else None)
         self.header.crumbs = crumbs = tuple(name for name in names if name)
         tab = self._tab if self._tab in _TABS else "step"
         detail.show_tabs(("State", "Events", "Logs"), _TABS.index(tab))
         first_crumb = crumbs[0] if crumbs else ""
         detail.border_subtitle = clean(qualify_step_name(step) if step is not None else first_crumb)
-        lines = self._detail_lines(step, tab, Canvas(detail.room, detail.content_region.height))
+        lines = self._draw_detail_lines(step, tab, Canvas(detail.room, detail.content_region.height))
         detail.show(lines, (row and row.key, tab), tail=tab != "step")
         self.session.control.watched = step.id if step is not None and tab == "logs" else None
 
-    def _detail_lines(self, step: StepView | None, tab: str, canvas: Canvas) -> list[Line]:
+    def _draw_detail_lines(self, step: StepView | None, tab: str, canvas: Canvas) -> list[Line]:
         if step is None:
             row = self.query_one(RunTree).chosen
             return run_panels.describe_cluster(row.cluster, canvas) if row is not None else []
@@ -348,7 +351,7 @@ class DeployScreen(BaseScreen):
 
     # ------------------------------------------------------------ controlling the run
 
-    def _selected_step(self) -> StepView | None:
+    def _get_selected_step(self) -> StepView | None:
         row = self.query_one(RunTree).chosen
         return row.step if row is not None else None
 
@@ -394,7 +397,7 @@ class DeployScreen(BaseScreen):
     def action_retry(self) -> None:
         """Retry the selected step if it has failed, and otherwise retry all failed steps."""
         steps = self.session.view.list_steps(*BAD)
-        selected = self._selected_step()
+        selected = self._get_selected_step()
         if self._shows_steps and selected is not None and selected.state in BAD:
             steps = [selected]
         for step in steps:
@@ -402,7 +405,7 @@ class DeployScreen(BaseScreen):
         self.notify(clean(f"Retrying {join_names(map(qualify_step_name, steps))}."))
 
     def action_extend(self) -> None:
-        step = self._selected_step()
+        step = self._get_selected_step()
         step_id = None
         subject = "the whole run"
         advice = "\n\nTo give one step more time, select a running step that has a time limit."

@@ -58,7 +58,11 @@ class RunTree(Lines):
 
     @property
     def line_count(self) -> int:
-        """The number of rows. Rows are only rendered when they are visible, so `_shown` is not used."""
+        """The number of rows.
+
+        The base class counts the lines in `_shown`, which this widget does not fill because it renders only visible
+        rows.
+        """
         return len(self._rows)
 
     @property

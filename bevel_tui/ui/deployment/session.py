@@ -1,4 +1,4 @@
-"""Runs that are owned by the application and collect their events in a `RunView`, regardless of which screen is open.
+"""Manages runs, which belong to the application and collect their events in a `RunView` whichever screen is open.
 
 Screens poll `view` several times a second and only redraw when `view.revision` has changed, which keeps them fast even
 with thousands of events. User commands are sent through `control`.
@@ -195,7 +195,10 @@ class Session:
         self.control.stop()
 
     def list_planned_hosts(self) -> list[tuple[str, str]]:
-        """Return the (cluster, host) pairs that this machine will check, except hostnames derived from an address."""
+        """Return the (cluster, host) pairs that this machine will check.
+
+        Hostnames that are derived from a gateway's address are left out.
+        """
         if self.deployment is None or not self.view.steps or (self.deployment.is_stored and not self._used):
             return []
         if self._planned_hosts is None:

@@ -30,8 +30,8 @@ class Card(VerticalGroup):
 def group_into_cards(groups: Iterable[FieldGroup]) -> list[tuple[Content, list[Field]]]:
     """Group fields into cards, and return the title and fields of each card.
 
-    A question shares its card with the fields that follow it in the same group. Adjacent groups without a heading share
-    a card.
+    A field that is phrased as a question starts a new card, which also holds the fields that follow it in the same
+    group. Adjacent groups without a heading share a card.
     """
     cards: list[tuple[Content, list[Field]]] = []
     has_heading = True

@@ -116,9 +116,9 @@ class Dialog(_TextDialog[DialogButton]):
         self.on_screen_resume()
 
     def on_screen_resume(self) -> None:
-        """Close the dialog if it is obsolete.
+        """Close the dialog if it became obsolete while another screen was covering it.
 
-        This has to wait until it is on top, as Textual can only close that screen.
+        It could not be closed earlier, because Textual can only close the topmost screen.
         """
         if self._is_obsolete and self.is_active:
             self.dismiss(None)

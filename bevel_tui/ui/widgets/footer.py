@@ -136,12 +136,12 @@ class KeyFooter(Widget):
 
     # ------------------------------------------------------------ mouse
 
-    def _key_at(self, column: int) -> _Key | None:
+    def _find_key_at(self, column: int) -> _Key | None:
         return next((key for columns, key in self._spans if column in columns), None)
 
     def on_mouse_move(self, event: events.MouseMove) -> None:
         """Show a tooltip for the key under the mouse."""
-        self._highlight_key(self._key_at(event.x))
+        self._highlight_key(self._find_key_at(event.x))
 
     def on_leave(self) -> None:
         self._highlight_key(None)
@@ -153,7 +153,7 @@ class KeyFooter(Widget):
             self.refresh()
 
     def on_mouse_down(self, event: events.MouseDown) -> None:
-        key = self._key_at(event.x)
+        key = self._find_key_at(event.x)
         if key is not None and key.enabled:
             self.app.simulate_key(key.key)
         elif key is not None:

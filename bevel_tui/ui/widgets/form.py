@@ -161,7 +161,10 @@ class FieldRow(Widget):
             yield self._problem
 
     def render(self) -> Content:
-        """Render the label to the left of the control. A question has no label because it is its card's title."""
+        """Render the label to the left of the control.
+
+        A field that is phrased as a question has no label, because the question is the title of its card.
+        """
         if self.field.question:
             return Content("")
         is_wrong = self.has_class("-wrong")
@@ -326,7 +329,7 @@ class Form(VerticalScroll, can_focus=False):
 
     def compose(self) -> ComposeResult:
         """Create the initial fields together with the screen, because mounting them later would cause a second layout."""
-        self._shown = self._form_shape()
+        self._shown = self._compute_shape()
         yield from self._make_widgets()
 
     def on_mount(self) -> None:
@@ -338,7 +341,7 @@ class Form(VerticalScroll, can_focus=False):
         """Show the given field groups, reusing the existing rows if the fields are of the same kinds as before."""
         async with self._rebuild_lock:
             self._groups = tuple(groups)
-            shape = self._form_shape()
+            shape = self._compute_shape()
             if shape == self._shown:
                 rows = iter(self.query(FieldRow))
                 for card, (title, fields) in zip(self.query(Card), self._group_into_cards(), strict=True):
@@ -350,7 +353,7 @@ class Form(VerticalScroll, can_focus=False):
         self.evaluate()
 
     async def _rebuild_rows(self) -> None:
-        self._shown = self._form_shape()
+        self._shown = self._compute_shape()
         focused = self.screen.focused.id if self.screen.focused is not None and self.has_focus_within else None
         with self.app.batch_update():
             await self.remove_children()
@@ -372,14 +375,16 @@ class Form(VerticalScroll, can_focus=False):
         return widgets
 
     def _group_into_cards(self) -> list[tuple[Content, list[Field]]]:
-        return group_into_cards(replace(group, fields=tuple(self._visible_fields(group))) for group in self._groups)
+        return group_into_cards(
+            replace(group, fields=tuple(self._list_visible_fields(group))) for group in self._groups
+        )
 
-    def _visible_fields(self, group: FieldGroup) -> list[Field]:
+    def _list_visible_fields(self, group: FieldGroup) -> list[Field]:
         fields = [f for f in group.fields if f.path not in self._skip]
         self._revealed.update(f.path for f in fields if self._draft.find_answer(f.path) is not None)
         return [f for f in fields if self._opened or not f.advanced or f.path in self._revealed]
 
-    def _form_shape(self) -> object:
+    def _compute_shape(self) -> object:
         """Return the kinds and labels of the visible fields. Rows can be reused as long as this does not change."""
         return [[(f.kind, f.label, f.question and f.choices) for f in fields] for _, fields in self._group_into_cards()]
 
@@ -458,9 +463,9 @@ class Form(VerticalScroll, can_focus=False):
         for row in self.query(FieldRow):
             row.follow()
             path = row.field.path
-            row.show_feedback(self._problems_at(validation, path), self._notes.get(path))
+            row.show_feedback(self._list_problems_at(validation, path), self._notes.get(path))
 
-    def _problems_at(self, validation: ValidationResult, path: YamlPath) -> list[PresetProblem]:
+    def _list_problems_at(self, validation: ValidationResult, path: YamlPath) -> list[PresetProblem]:
         problems = sorted(validation.at(path), key=lambda p: p.severity != "error")
         return problems if self.strict or self._is_touched(path) else [p for p in problems if "missing" not in p.code]
 

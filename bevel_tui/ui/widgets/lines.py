@@ -126,20 +126,20 @@ class Lines(ScrollView, can_focus=True):
         self.pattern = pattern
         self._match = None
         self.refresh()
-        matching = self._matching_lines()
+        matching = self._find_matching_lines()
         if pattern and matching:
             following = next((number for number in matching if number >= self.scroll_offset.y), matching[0])
             return self._go_to_match(following)
         return "no match"
 
-    def _matching_lines(self) -> list[int]:
+    def _find_matching_lines(self) -> list[int]:
         return [n for n, line in enumerate(self._shown) if is_match(strip_styles(line), self.pattern)]
 
     def _go_to_match(self, number: int) -> str:
         self._match = number
         if not self.scroll_offset.y <= number < self.scroll_offset.y + self.content_region.height:
             self.scroll_to(y=max(0, number - 2), animate=False)
-        matching = self._matching_lines()
+        matching = self._find_matching_lines()
         return f"line {matching.index(number) + 1} of {len(matching)}, n next, N previous"
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
@@ -150,7 +150,7 @@ class Lines(ScrollView, can_focus=True):
 
     def action_match(self, direction: int) -> None:
         """Go to the next (1) or previous (-1) matching line."""
-        matching = self._matching_lines()
+        matching = self._find_matching_lines()
         if matching:
             index = matching.index(self._match) + direction if self._match in matching else 0
             self._go_to_match(matching[index % len(matching)])
@@ -171,7 +171,10 @@ class Lines(ScrollView, can_focus=True):
         return self.get_component_rich_style(_CLASSES.get(kind, "lines--plain"), partial=True)
 
     def choose_cursor_style(self, *, has_failed: bool) -> Style:
-        """Return the style of the selected row. It hides the row's own colours, so failed rows get a distinct style."""
+        """Return the style of the selected row.
+
+        The cursor hides the row's own colours, so it has a distinct style when it is on a failed row.
+        """
         if not self.has_focus:
             return self.style_of("cursor-blurred")
         return self.style_of("cursor-failed" if has_failed else "cursor")

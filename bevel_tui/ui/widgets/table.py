@@ -106,7 +106,7 @@ class Table(DataTable[Text]):
 
     @on(DataTable.RowHighlighted)
     def _mark_failure(self) -> None:
-        """Use the error colour for the cursor when it is on a failed row, because it hides the row's own colours."""
+        """Use the error colour for the cursor when it is on a failed row, because the cursor hides the row's colours."""
         is_on_row = 0 <= self.cursor_row < self.row_count
         cells = self.get_row_at(self.cursor_row) if is_on_row else ()
         self.set_class(any(str(cell).startswith(glyph("failed")) for cell in cells), "-on-failure")
@@ -199,7 +199,7 @@ class Table(DataTable[Text]):
     def _sort_rows(self, rows: tuple[Row, ...]) -> tuple[Row, ...]:
         column = self._sorted_column
         if column is not None:
-            rows = tuple(sorted(rows, key=lambda row: _natural_key(row[1][column].plain)))
+            rows = tuple(sorted(rows, key=lambda row: _make_natural_key(row[1][column].plain)))
         return rows[::-1] if self._inverted else rows
 
 
@@ -219,13 +219,16 @@ def _truncate_cell(cell: Text, width: int) -> Text:
 
 
 def _keep_matching(rows: tuple[Row, ...], pattern: str) -> tuple[Row, ...]:
-    """Return the rows that match `pattern`, together with their ancestors in the key hierarchy."""
+    """Return the rows that match `pattern`, together with their ancestors.
+
+    For example, the row with the key ``a`` is an ancestor of the row with the key ``a/b``.
+    """
     if not pattern:
         return rows
     keys = {key for key, cells in rows if is_match(" ".join((key, *(cell.plain for cell in cells))), pattern)}
     return tuple(row for row in rows if row[0] in keys or any(key.startswith(f"{row[0]}/") for key in keys))
 
 
-def _natural_key(text: str) -> list[tuple[bool, int, str]]:
+def _make_natural_key(text: str) -> list[tuple[bool, int, str]]:
     """Return a natural sort key, which puts `node-2` before `node-10`."""
     return [(part.isdigit(), int(part) if part.isdigit() else 0, part.lower()) for part in re.split(r"([0-9]+)", text)]

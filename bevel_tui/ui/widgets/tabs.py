@@ -26,7 +26,10 @@ class TabChosen(Message):
 
 
 class _Tabs(Widget):
-    """A mixin that adds tabs to a widget. List it as the last base class, as Textual inherits styles from the first."""
+    """A mixin that adds tabs to a widget.
+
+    List it as the last base class, because Textual inherits styles from the first base class.
+    """
 
     _titles: tuple[str, ...] = ()
 

@@ -67,7 +67,10 @@ class ContextTable(Table):
             move_focus(self, -1)
 
     def on_click(self, event: events.Click) -> None:
-        """Move the cursor to the clicked row, and toggle the row if its checkbox was clicked or it had the cursor."""
+        """Move the cursor to the clicked row.
+
+        Toggle the row if its checkbox was clicked or the cursor was already on it.
+        """
         event.prevent_default()
         event.stop()
         row = event.style.meta.get("row", -1)
@@ -157,7 +160,7 @@ class ClustersScreen(StepScreen):
     def select_entry(self, root: YamlPath) -> None:
         """Move the cursor to the context of the cluster at the preset path `root`."""
         context = self.draft.contexts[int(root[1])]
-        order = self._context_order()
+        order = self._list_visible_contexts()
         if context in order:
             self.table.move_cursor(row=order.index(context))
 
@@ -165,7 +168,7 @@ class ClustersScreen(StepScreen):
         table = self.table
         self._widths = columns
         with self.prevent(DataTable.RowHighlighted):
-            order = self._context_order()
+            order = self._list_visible_contexts()
             current = self.current
             # If the user has not moved the cursor, keep it at the top.
             is_followed = current in order and (table.cursor_row > 0 or current in self.draft.contexts)
@@ -201,7 +204,7 @@ class ClustersScreen(StepScreen):
         if any(not row.complete for row in self.setup.rows.values()):
             self.survey()
 
-    def _context_order(self) -> list[str]:
+    def _list_visible_contexts(self) -> list[str]:
         """Return the contexts that match the filter, in display order."""
         pattern = self.table.pattern
         rows = self.setup.rows.values()
@@ -221,7 +224,10 @@ class ClustersScreen(StepScreen):
 
     @work(group="source")
     async def _switch_source(self, choice: SourceChoice) -> None:
-        """Switch to the selected cluster source. The user may change it again while simulated clusters are starting."""
+        """Switch to the selected cluster source.
+
+        Switches run one at a time, because the user may select another source while simulated clusters are starting.
+        """
         async with self._switching:
             source = cast("Source", choice.value)
             if source == self.setup.source:
@@ -315,29 +321,29 @@ class ClustersScreen(StepScreen):
     async def on_form_completed(self, event: Form.Completed) -> None:  # type: ignore[override]
         """Go to the next selected cluster, or to the next step after the last cluster."""
         event.stop()
-        index = self._cluster_index()
+        index = self._find_cluster_index()
         if index is None or index + 1 >= len(self.draft.contexts):
             self.action_next()
             return
         following = self.draft.contexts[index + 1]
         with self.prevent(DataTable.RowHighlighted):
-            if following not in self._context_order():
+            if following not in self._list_visible_contexts():
                 self.table.filter_by("")
-            self.table.move_cursor(row=self._context_order().index(following))
+            self.table.move_cursor(row=self._list_visible_contexts().index(following))
         await self._show_fields()
         self.query_one(Form).focus_first()
 
     @on(DataTable.RowHighlighted)
     async def _show_fields(self) -> None:
         self._show_context()
-        index = self._cluster_index()
+        index = self._find_cluster_index()
         groups = self.section.groups(self.draft)
         form = self.query_one(Form)
         await form.show([replace(groups[index], title="")] if index is not None else ())
         form.display = index is not None
         self.table.call_after_refresh(self.table.show_cursor_row)  # the details may now cover the cursor's row
 
-    def _cluster_index(self) -> int | None:
+    def _find_cluster_index(self) -> int | None:
         return self.draft.contexts.index(self.current) if self.current in self.draft.contexts else None
 
     def _show_context(self) -> None:
@@ -350,7 +356,7 @@ class ClustersScreen(StepScreen):
     async def answered(self, path: YamlPath) -> None:
         """Update the checkboxes, details and fields after an answer has changed."""
         table = self.table
-        for context in self._context_order():
+        for context in self._list_visible_contexts():
             if context in table.rows:
                 table.update_cell(context, "Use", self._make_cells(context)[0])
         await self._show_fields()
@@ -425,7 +431,7 @@ class ClustersScreen(StepScreen):
             is_about_domain = "domain" in problem.path or problem.code == "domain-missing"
             if problem.path[:1] == ("clusters",) and problem.path[1:] and not is_about_domain:
                 context = self.draft.contexts[int(problem.path[1])]
-                if context != self.current and context in self._context_order():
+                if context != self.current and context in self._list_visible_contexts():
                     self.select_entry(problem.path)
                     return
 

@@ -55,7 +55,7 @@ def context_cells(row: SurveyRow, columns: dict[str, int], *, used: bool) -> tup
         "Context": Text(shortened(row.context, columns["Context"]), grey if is_dead else selected_style),
         "State": Text(_format_state(row), "yellow" if _format_warning(row) else _STATE_STYLES.get(row.state, grey)),
     }
-    facts = {} if is_dead else _context_facts(row)
+    facts = {} if is_dead else _list_context_facts(row)
     cells |= {name: Text(_truncate(facts.get(name, ""), columns[name]), grey) for name in columns if name not in cells}
     return tuple(cells[name] for name in columns)
 
@@ -73,7 +73,7 @@ def _format_warning(row: SurveyRow) -> str:
     return f"! {_PROBLEM_LABELS[row.problems[0].code][0]}" if row.problems else ""
 
 
-def _context_facts(row: SurveyRow) -> dict[str, str]:
+def _list_context_facts(row: SurveyRow) -> dict[str, str]:
     unknown = "?" if row.complete and row.state == "reachable" else ""
     return {
         "Version": re.split(r"[-+]", row.version, maxsplit=1)[0],
@@ -88,8 +88,8 @@ def _context_facts(row: SurveyRow) -> dict[str, str]:
 
 def column_widths(room: int, rows: Iterable[SurveyRow] = ()) -> dict[str, int]:
     """Return the columns that fit in `room` cells and their widths. Any spare width goes to the context names."""
-    texts = [{**_context_facts(row), "Context": row.context, "State": _format_state(row)} for row in rows]
-    widths = _narrow_columns(texts) if texts else dict(_COLUMNS)
+    texts = [{**_list_context_facts(row), "Context": row.context, "State": _format_state(row)} for row in rows]
+    widths = _measure_narrow_columns(texts) if texts else dict(_COLUMNS)
     for name in _OPTIONAL_COLUMNS:
         if sum(widths.values()) + 2 * len(widths) > room:
             widths.pop(name, None)
@@ -101,7 +101,7 @@ def column_widths(room: int, rows: Iterable[SurveyRow] = ()) -> dict[str, int]:
     return widths | {"Context": context}
 
 
-def _narrow_columns(texts: Sequence[Mapping[str, str]]) -> dict[str, int]:
+def _measure_narrow_columns(texts: Sequence[Mapping[str, str]]) -> dict[str, int]:
     """Return column widths that are no larger than each column's title and contents require."""
     widths = {
         name: min(width, max(len(name), *(len(row.get(name, "")) for row in texts))) for name, width in _COLUMNS.items()

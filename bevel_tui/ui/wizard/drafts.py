@@ -95,7 +95,11 @@ class DraftStore:
 
 
 def export_answers(draft: Draft) -> str:
-    """Return the answers as JSON, removing any secrets that the user typed instead of a reference or as part of a URL."""
+    """Return the answers as JSON, without secrets.
+
+    This removes credentials from URLs, and any secret value that the user typed into a field meant for a secret
+    reference.
+    """
     from bevel_tui.network.wizard.fields import field
 
     def is_secret(path: YamlPath, platform: str) -> bool:

@@ -50,9 +50,10 @@ class FileDialog(ModalScreen[Path | None]):
     def __init__(
         self, title: str, path: str, *, saving: bool, names: Mapping[str, str] | None = None, own: Path | None = None
     ) -> None:
-        """`names` maps the presets to list to their descriptions.
+        """Create the dialog.
 
-        `own` is a file that may be overwritten without asking.
+        `names` holds the presets that the dialog lists, as a mapping from name to description. `own` is a file that may
+        be overwritten without asking.
         """
         super().__init__()
         self._own = own

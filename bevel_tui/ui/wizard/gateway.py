@@ -50,7 +50,7 @@ class GatewayScreen(StepScreen):
         labels = {name: label for offers in groups.values() for name, label in offers.items()}
         headings = {next(iter(offers)): heading for heading, offers in groups.items() if offers}
         options = ListedChoice(
-            list(labels), self._chosen_option(), describe=labels.__getitem__, headings=headings, id="gateways"
+            list(labels), self._get_chosen_option(), describe=labels.__getitem__, headings=headings, id="gateways"
         )
         reasons = [f"{choices.GATEWAYS[name].title}: {reason}" for name, reason in refusals.items() if reason]
         with_help(options, "\n\n".join((_HELP, *reasons)))
@@ -91,7 +91,7 @@ class GatewayScreen(StepScreen):
             if known.kind == gateway
         ]
 
-    def _chosen_option(self) -> str:
+    def _get_chosen_option(self) -> str:
         name = self.draft.gateway
         if any(map(self.draft.list_existing_keys, range(len(self.draft.clusters)))):
             return f"{name}:{_EXISTING}"

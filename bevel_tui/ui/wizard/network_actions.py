@@ -261,7 +261,7 @@ class NetworkActions:
     # ------------------------------------------------------------ close, destroy and resume
 
     def close(self) -> None:
-        """Close the network by replacing its insecure defaults, after asking for confirmation."""
+        """Ask for confirmation, then replace the network's insecure defaults, as `bevel-tui close` does."""
         if all(each.state == "existing" for each in self._network.organizations if each.managed):
             text = "These organizations were adopted. Close them with the tool that deployed them."
             self._app.notify(text, severity="warning")
@@ -275,7 +275,11 @@ class NetworkActions:
         self._start(self._deploy_stored("Resume", self._setup.make_options()), "preview")
 
     def _show_records(self) -> None:
-        """Resume a deployment that is waiting for DNS records. The user has already confirmed what it adds."""
+        """Resume a deployment that is waiting for DNS records.
+
+        Effects that are only notes need no confirmation, because the user has already confirmed what this deployment
+        adds.
+        """
         self._start(self._deploy_stored("Resume", self._setup.make_options(), confirms_notes=False), "preview")
 
     async def _deploy_stored(

@@ -142,7 +142,7 @@ class OrganizationsScreen(StepScreen):
 
     @on(DataTable.RowHighlighted)
     async def _edit_selected(self) -> None:
-        """Show the selected row in the form, along with any problem that no visible field shows."""
+        """Show the selected row in the form. If a problem has no visible field to appear under, show it as a note."""
         root = self._selected_root
         note = self.query_one("#organization-note", Static)
         await self.query_one(Form).show((questions.entry(self.draft, root),) if root is not None else ())
@@ -159,7 +159,7 @@ class OrganizationsScreen(StepScreen):
         self.refresh_bindings()
 
     def _list_other_errors(self, selected: YamlPath) -> Iterator[Content]:
-        """Yield the errors of the other rows, so that the screen explains why the table marks them."""
+        """Yield the errors of the rows that are not selected, so that the user can see why the table marks those rows."""
         for root in tables.list_entries(self.draft, self._list):
             for problem in self.draft.evaluate().at(root):
                 if root != selected and problem.severity == "error":

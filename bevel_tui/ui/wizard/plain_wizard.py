@@ -292,7 +292,7 @@ class PlainWizard:
         if field.kind == "flag":
             draft.set(field.path, self.ask.confirm(f"{label}: {field.help}", current_answer == "yes"))
         elif field.kind == "choice":
-            choices = self._field_choices(field)
+            choices = self._list_field_choices(field)
             if field.default is None and value is None and current_answer not in dict(choices):
                 choices = [("", "none"), *choices]
             draft.set(field.path, self.ask.choice(label, choices, current_answer) or None)
@@ -310,7 +310,7 @@ class PlainWizard:
                 return problem.message
         return True
 
-    def _field_choices(self, field: Field) -> list[Choice]:
+    def _list_field_choices(self, field: Field) -> list[Choice]:
         draft = self.setup.draft
         if field.path == ("platform", "type"):
             from bevel_tui.platforms.registry import PLATFORMS

@@ -51,7 +51,9 @@ def _draw_stage(
 ) -> list[Content]:
     lead, continuation = ("  └─ ", "     ") if is_last else ("  ├─ ", "  │  ")
     first, *others = (
-        Content.styled(f"◆ {_step_name(step)}", "bold") if step.id in critical else Content(_step_name(step))
+        Content.styled(f"◆ {_format_step_name(step)}", "bold")
+        if step.id in critical
+        else Content(_format_step_name(step))
         for step in steps
     )
     lines = [Content.styled("  ┌─ " if is_first else lead, "$text-muted") + first]
@@ -64,7 +66,7 @@ def _draw_stage(
     return lines
 
 
-def _step_name(step: Step) -> str:
+def _format_step_name(step: Step) -> str:
     if isinstance(step, ReleaseStep):
         return step.release
     if step.kind == "namespace":

@@ -147,7 +147,10 @@ class ReviewScreen(StepScreen):
                     self.setup.learn(row)
 
     def _poll_for_changes(self) -> None:
-        """Refresh the screen if a cluster has responded, and reload a changed file if no answers are unsaved."""
+        """Refresh the screen if a cluster has responded or the preset file has changed on disk.
+
+        A changed file is only reloaded if there are no unsaved answers.
+        """
         if not self.is_current:
             return
         file = self.setup.file
@@ -170,7 +173,7 @@ class ReviewScreen(StepScreen):
         answers = self.query_one("#answers", OptionList)
         selected_index = answers.highlighted
         answers.clear_options()
-        answers.add_options(self._answer_options())
+        answers.add_options(self._list_answer_options())
         answers.highlighted = min(selected_index or 0, answers.option_count - 1)
         self._compare_if_running()
         self._show_view()
@@ -255,7 +258,7 @@ class ReviewScreen(StepScreen):
 
     # ------------------------------------------------------------ answers
 
-    def _answer_options(self) -> list[Option]:
+    def _list_answer_options(self) -> list[Option]:
         def fact(label: str, words: str) -> FactList:
             return FactList([(f"{label:<13}", words)])
 
@@ -302,13 +305,13 @@ class ReviewScreen(StepScreen):
         self.query_one("#views", TabbedScroll).show_tabs(titles, names.index(self._view))
         view = self.query_one("#view", Static)
         view.set_class(self._view == "document", "-whole-lines")
-        view.update(self._view_content())
+        view.update(self._build_view_content())
 
     def on_resize(self) -> None:
         if self._view != "command":
             self._show_view()
 
-    def _view_content(self) -> Content:
+    def _build_view_content(self) -> Content:
         network = self.draft.evaluate().network
         if network is None:
             return Content.assemble(

@@ -462,7 +462,10 @@ class Setup:
             self.learn(replace(row, networks=tuple(other for other in row.networks if other != name)))
 
     def aim(self, network: Network) -> Network:
-        """Return the network adjusted for deployment to simulated or local clusters, which use their own kubeconfig."""
+        """Return the network adjusted for deployment to simulated or local clusters, which have their own kubeconfig.
+
+        For any other clusters, the network is returned unchanged.
+        """
         if network.vault is None and self._are_planned([cluster.context for cluster in network.clusters]):
             from bevel_tui.clusters.local.preset import use_local_clusters
 

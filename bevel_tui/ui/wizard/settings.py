@@ -174,7 +174,10 @@ class SettingsScreen(BaseScreen):
         self._describe_selected()
 
     def _is_listed(self, key: str) -> bool:
-        """Return whether a setting should have a row. During a search all do, because the table does the filtering."""
+        """Return whether a setting should have a row.
+
+        During a search, every setting has a row, because the table does the filtering.
+        """
         if self.table.pattern or self._list_notes(key) or (self._edit is not None and self._edit.key == key):
             return True
         return self._settings[key].is_common and not self._is_locked(key)

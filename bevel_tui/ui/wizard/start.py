@@ -101,7 +101,10 @@ class _ListedNetwork(NamedTuple):
 
 
 class StartList(DescribedOptions):
-    """The home screen's list. The first click on a network only selects it, so that its footer keys can be clicked."""
+    """The home screen's list.
+
+    The first click on a network selects it without opening it, so that the user can click its actions in the footer.
+    """
 
     BINDINGS: ClassVar[list[BindingType]] = [Binding("enter", "select", "Open", id="start.open")]
 
@@ -156,13 +159,16 @@ class StartScreen(BaseScreen):
         return {name: entry for name, entry in _ENTRIES.items() if name != "demo" or self.setup.hooks.demo is not None}
 
     def _draw_entry(self, entry: _Entry) -> Content:
-        """Render a fixed entry. Narrow terminals have no preview, so there the help text goes beside the title."""
+        """Render a fixed entry. On narrow terminals, which have no preview, the help text goes beside the title."""
         help_text = entry.help if self.app.size.width < 100 else ""
         sign = (f"  {entry.sign} ", "bold $primary")
         return Content.assemble(sign, entry.title.ljust(_TITLE_WIDTH), (help_text, "$text-muted"))
 
     def _draw_row(self, sign: str, name: str, state: str, colour: str, *, remark: str, action: str) -> Content:
-        """Render a network or draft. Narrow terminals have no preview, so there the row includes `remark` and `action`."""
+        """Render a network or draft.
+
+        On narrow terminals, which have no preview, the row also includes `remark` and `action`.
+        """
         names = [each.summary.facts.name for each in self._networks.values()]
         names += [draft.name for draft in self._drafts.values()]
         name = clean(name).ljust(max(map(len, names)))
@@ -198,7 +204,11 @@ class StartScreen(BaseScreen):
         return (option.id if option is not None else None) or ""
 
     def _refill_list(self, selected_id: str = "") -> None:
-        """Rebuild the list. The cursor moves to `selected_id`, or stays on its entry if the user has moved it."""
+        """Rebuild the list and put the cursor on `selected_id`.
+
+        Without `selected_id`, the cursor stays on the same entry if the user has moved it, and otherwise goes to the
+        top.
+        """
         selected_id = selected_id or (self._selected_id if self._has_moved else "")
         options = self._list_options()
         ids = [option.id for option in options]
@@ -329,9 +339,9 @@ class StartScreen(BaseScreen):
             self._show_drafts()
 
     def _add_run(self, network: _ListedNetwork) -> _ListedNetwork:
-        """Attach this process's active run to a network, if it has one.
+        """Attach the run that this process is performing on a network, if there is one.
 
-        The clusters only reveal that a run is active, while the run itself also reports when it is waiting for the
+        The clusters only reveal that a run is active, whereas the run itself also reports when it is waiting for the
         user.
         """
         from bevel_tui.views.network_state import evaluate_run

@@ -46,15 +46,15 @@ class Steps(Widget):
 
     def render(self) -> Content:
         """Render the steps by name if they fit, and otherwise by number."""
-        full_line = self._step_line(names=True)
-        return full_line if full_line.cell_length <= self.size.width else self._step_line(names=False)
+        full_line = self._draw_step_line(names=True)
+        return full_line if full_line.cell_length <= self.size.width else self._draw_step_line(names=False)
 
     def on_click(self, event: events.Click) -> None:
         for columns, section in self._spans:
             if event.x - 1 in columns:
                 cast("StepScreen", self.screen).visit(section)
 
-    def _step_line(self, *, names: bool) -> Content:
+    def _draw_step_line(self, *, names: bool) -> Content:
         line = Content("")
         self._spans = []
         position = [section.id for section in questions.SECTIONS].index(self._current_id)
@@ -194,7 +194,7 @@ class StepScreen(BaseScreen):
     def _show_other_error(self, errors: list[tuple[questions.Section, PresetProblem]]) -> None:
         """Show the first error from another step, to explain the error marks in the progress line or the preview.
 
-        The line is hidden in the review step, which lists all errors itself.
+        Nothing is shown in the review step, which lists all errors itself.
         """
         earlier = questions.SECTIONS[: self._position]
         texts = [
@@ -298,7 +298,7 @@ class StepScreen(BaseScreen):
         self.visit(questions.SECTIONS[self._position + 1].id)
 
     def visit(self, section_id: str) -> None:
-        """Go to the given step, or return to the review instead if this step was opened from there."""
+        """Go to the given step. If the current step was opened from the review, return to the review instead."""
         if self.editing:
             self.dismiss()
         elif section_id != self.section_id:

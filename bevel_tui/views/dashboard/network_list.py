@@ -55,7 +55,8 @@ class NetworkSummary:
     def enter_label(self) -> str:
         """The label for the Enter key.
 
-        The dashboard opens on the root causes, if any, and also shows connection details.
+        "Show cause" needs no separate screen, because the dashboard opens on the root causes. "Connect" is labelled
+        "Dashboard", because the dashboard also shows the connection details.
         """
         return self.state.action.label if self.state.action in (RESUME, SHOW_CAUSE) else "Dashboard"
 

@@ -172,7 +172,7 @@ def _evaluate_ready_node(state: NodeState, health: Health) -> Condition:
 
 
 def _evaluate_link(broken: BrokenLink) -> str:
-    """Return the state of a node with a broken link.
+    """Return the state to show for a node that has a fault (`broken`) on the path to it.
 
     A node that is lagging or cannot vote still responds, so it only gets a warning.
     """
@@ -203,7 +203,7 @@ def _find_cause(diagnosis: Diagnosis, step: SnapshotStep, pods: Sequence[Pod]) -
 def _find_main_container(pod: Pod, platform: str, role: str) -> ContainerSpec:
     """Return the container that runs the node.
 
-    Unlike the sidecars, its image is named after the ledger and the role.
+    It is told apart from the sidecars by its image, which is named after the ledger and the role.
     """
     ledger = platform.partition("-")[0]
 

@@ -45,7 +45,7 @@ def draw_notes(snapshot: Snapshot, diagnosis: Diagnosis, canvas: Canvas) -> list
 def _draw_state(state: NetworkState, name: str, note: str, canvas: Canvas) -> list[Line]:
     """Draw a network's state, dropping the note if there is no room.
 
-    The sentence and its reason are never truncated.
+    The state's `sentence` and `reason` are wrapped rather than truncated.
     """
     badge = state.draw_badge()
     line = (badge, (f"  {name}{state.sentence}", "bold"), (f": {state.reason}" if state.reason else "", ""))

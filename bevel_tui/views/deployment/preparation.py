@@ -1,4 +1,4 @@
-"""Present the work before a run, such as starting local clusters, as events for the same views as the run itself.
+"""Turn the work that precedes a run, such as starting local clusters, into events that the run's views can show.
 
 The work reports progress through a callback, but the views read a stream, so this module adapts one to the other.
 """
@@ -29,9 +29,9 @@ class Preparation(Generic[_T]):
         self._cancel = cancel
 
     async def follow(self) -> AsyncIterator[AnyEvent]:
-        """Run the work and yield its events.
+        """Run `work` and yield its events.
 
-        Its exceptions propagate, and BevelError is raised if the user stops it.
+        Any exception from `work` propagates. Raise BevelError if the user interrupts it.
         """
         events: asyncio.Queue[AnyEvent | None] = asyncio.Queue()
 

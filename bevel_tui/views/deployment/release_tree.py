@@ -122,8 +122,9 @@ class _ReleaseObjects:
         return tuple(sorted(rows.values(), key=lambda row: (KINDS.index(row.kind), row.name)))
 
     def _evaluate_object(self, kind: str, obj: KubeObject) -> ObjectHealth:
-        """Return an object's health, taking findings into account, because a workload scaled to 0, for example, looks
-        healthy.
+        """Return an object's health, taking its findings into account.
+
+        The object's own status is not enough. For example, a workload that was scaled to 0 looks healthy.
         """
         own_health = health(obj, kind)
         finding = self._findings.get((kind, obj.namespace or "", obj.name))

@@ -185,7 +185,8 @@ def _describe_checks(view: RunView, cluster: str, steps: Sequence[StepView], sta
 def _counts_for(check: CheckResult, cluster: str) -> bool:
     """Return whether a check counts towards a cluster.
 
-    A check from a pod counts towards the pod's cluster, like its step. The Ledger line is shown separately.
+    A check that ran in a pod counts towards the pod's cluster, as does the step that ran it. The ``ledger-works`` check
+    counts towards no cluster, because it is shown on its own line.
     """
     return (check.cluster if check.vantage == HERE else check.vantage) == cluster and check.id != "ledger-works"
 

@@ -45,9 +45,9 @@ def outline(view: RunView, shut: Collection[str], opened: Collection[str], patte
     matching rows and their ancestors are visible.
     """
     if not pattern:
-        return list(_outline_rows(view, shut, opened))
+        return list(_list_outline_rows(view, shut, opened))
     kept_rows: list[OutlineRow] = []
-    for row in reversed(list(_outline_rows(view, (), {f"s/{step}" for step in view.steps}))):
+    for row in reversed(list(_list_outline_rows(view, (), {f"s/{step}" for step in view.steps}))):
         if is_match(_build_search_text(row), pattern) or (kept_rows and row.depth < kept_rows[-1].depth):
             kept_rows.append(row)
     return kept_rows[::-1]
@@ -61,7 +61,7 @@ def _build_search_text(row: OutlineRow) -> str:
     return str(row.organization.name) if row.organization is not None else row.cluster.name
 
 
-def _outline_rows(view: RunView, shut: Collection[str], opened: Collection[str]) -> Iterator[OutlineRow]:
+def _list_outline_rows(view: RunView, shut: Collection[str], opened: Collection[str]) -> Iterator[OutlineRow]:
     for cluster in view.clusters.values():
         key = f"c/{cluster.name}"
         yield OutlineRow(key, 0, key not in shut if cluster.organizations else None, cluster)
@@ -168,7 +168,7 @@ def _describe_activity(view: RunView, step: StepView) -> tuple[str, str]:
     earlier = view.list_needs(step)
     if view.command == "destroy":  # a removal runs in reverse order
         earlier = [other for other in view.steps.values() if step.id in other.needs]
-    return "planned", next((_name_need(need, step) for need in earlier if need.state not in DONE), "its turn")
+    return "planned", next((_name_dependency(need, step) for need in earlier if need.state not in DONE), "its turn")
 
 
 def _describe_wait(view: RunView, step: StepView) -> str:
@@ -192,7 +192,7 @@ def _describe_check(view: RunView, step: StepView) -> str:
     return step.waiting_for[0] if step.waiting_for and is_current else "the results"
 
 
-def _name_need(need: StepView, step: StepView) -> str:
+def _name_dependency(need: StepView, step: StepView) -> str:
     """Return the name of the step `need`, omitting the cluster or organization if it is the same as that of `step`."""
     if need.kind == "namespace":
         return "its namespace"
@@ -201,7 +201,11 @@ def _name_need(need: StepView, step: StepView) -> str:
 
 
 def _shorten(text: str, step: StepView, width: int, canvas: Canvas) -> str:
-    """Fit a "waiting for" text into a column, preferring an object's status message to its truncated name."""
+    """Shorten the text that says what a step is waiting for, so that it fits in `width`.
+
+    If the text is too long, the status message of an unready object is used instead, rather than truncating the
+    object's name.
+    """
     if len(text) > width and step.state == "running":
         reasons = (each.message for each in step.resources.values() if each.state in ("pending", "progressing"))
         text = next(filter(None, reasons), text)

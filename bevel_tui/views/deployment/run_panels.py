@@ -78,7 +78,7 @@ def _list_addresses(view: RunView, canvas: Canvas) -> list[Line]:
 
 
 def _draw_example(example: str, canvas: Canvas) -> list[Line]:
-    """Draw the example command if the terminal is large enough. It is always available through the copy key."""
+    """Draw the example command if the terminal is large enough. The user can copy it even if it is not shown."""
     has_room = canvas.height > TALL and all(len(part) + 4 <= canvas.width for part in example.split())
     return [(), *command(canvas, example, indent=0)] if example and has_room else []
 

@@ -78,7 +78,11 @@ def list_run_problems(view: RunView) -> list[Problem]:
 
 
 def _list_problems_of_steps(view: RunView) -> Iterator[Problem]:
-    """Yield the steps' problems. Those that differ only by node reuse the first one's text, so that they share a frame."""
+    """Yield the problems of the running and failed steps.
+
+    Problems that differ only in the node they name all get the text of the first one, so that they are drawn in a
+    single frame.
+    """
     first_problems: dict[tuple[str, ...], Problem] = {}
     has_failed_checks = any(check.status == "failed" for check in view.checks)
     for step in view.list_steps("running", *BAD):
@@ -106,7 +110,10 @@ def list_failed_checks(view: RunView) -> list[tuple[str, Problem]]:
 
 
 def _explain_checks(checks: Sequence[CheckResult]) -> list[Problem]:
-    """Return the problems behind the checks. The Ledger line is included only if no other check has failed."""
+    """Return the problems behind the checks.
+
+    A failed ``ledger-works`` check is included only if no other check has failed.
+    """
     problems = list_check_problems(check for check in checks if check.id != "ledger-works")
     line = ledger(checks)
     if line is not None and line.status == "failed" and all(problem.severity != "error" for problem in problems):

@@ -22,7 +22,7 @@ _REASONS = {"failed": "the run failed", "timed-out": "the time limit was reached
 def _summarize_run(view: RunView) -> tuple[str, str, str]:
     """Return a run's state, a sentence about it, and its badge label.
 
-    An empty label means to show the network's state.
+    If the label is empty, the badge should show the network's state instead.
     """
     noun = _NOUNS.get(view.command, "Run")
     if view.finished is not None:
@@ -136,7 +136,10 @@ def draw_progress(
 
 
 def draw_past_result(view: RunView, finished: RunFinished, canvas: Canvas, zone: tzinfo | None) -> list[Line]:
-    """Draw the result of an earlier run with its time instead of a state, because the network may have changed since."""
+    """Draw the result of an earlier run.
+
+    The badge shows when the run finished instead of the network's state, which may have changed since then.
+    """
     badge = f" RESULT OF {time_of_day(finished.time, zone)} ", "reverse"
     return wrap_badge(canvas, badge, summarize_result(view, finished, names_network=False)[1], "")
 

@@ -1,7 +1,7 @@
 """Format findings for the user's AI assistant, with secrets masked, the size limited, and cluster text marked as data.
 
-Logs and messages can contain instructions planted by an attacker, so every line of them gets a prefix that they cannot
-escape.
+Logs and messages can contain instructions planted by an attacker, so each of their lines gets a prefix that marks it as
+data. The text itself has no way to start a line without that prefix.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ def mask_lines(lines: Iterable[str], redaction: Redaction) -> list[str]:
 def bound_lines(lines: Iterable[str], size: int, *, keeps_end: bool = False) -> BoundedLines:
     """Return the first lines (or the last, with `keeps_end`) that fit in `size` bytes.
 
-    Mask the lines first, because truncation can split a secret.
+    Callers must mask secrets beforehand, because a secret that has been truncated may no longer be recognized.
     """
     masked = list(lines)
     kept: list[str] = []

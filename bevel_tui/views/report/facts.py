@@ -46,16 +46,16 @@ def of(view: RunView) -> dict[str, object]:
         "started": _format_time(run_start),
         "finished": _format_time(finished.time) if finished else None,
         "duration": round(view.elapsed(), 2),
-        **_outcome_facts(finished),
+        **_describe_outcome(finished),
         "ledger": {"status": ledger_check.status, "summary": ledger_check.summary} if ledger_check else None,
         "counts": dict(sorted(view.counts().items())),
-        "clusters": [_cluster_facts(cluster) for cluster in view.clusters.values() if cluster.name],
+        "clusters": [_describe_cluster(cluster) for cluster in view.clusters.values() if cluster.name],
         "drawing": [list(map(list, line)) for line in _draw_network(view)],
-        "timeline": [_step_facts(step, run_start, critical=step.id in path) for step in steps],
-        "critical_path": _path_facts(view),
+        "timeline": [_describe_step(step, run_start, critical=step.id in path) for step in steps],
+        "critical_path": _describe_critical_path(view),
         "endpoints": [endpoint.model_dump(mode="json") for endpoint in view.endpoints],
         "checks": [check.model_dump(mode="json") for check in sorted(view.checks, key=_order_check)],
-        **_trouble_facts(view, steps),
+        **_describe_problems_and_failures(view, steps),
         "handoffs": [
             {"step": h.step, "source": h.source, "target": h.target, "bytes": h.bytes, "held_back": list(h.stripped)}
             for h in view.handoffs
@@ -65,7 +65,7 @@ def of(view: RunView) -> dict[str, object]:
     }
 
 
-def _outcome_facts(finished: RunFinished | None) -> dict[str, object]:
+def _describe_outcome(finished: RunFinished | None) -> dict[str, object]:
     if finished is None:
         return {"outcome": "unfinished", "exit_code": None, "error": None, "remedy": None}
     return {name: getattr(finished, name) for name in ("outcome", "exit_code", "error", "remedy")}
@@ -75,9 +75,9 @@ def _order_check(check: CheckResult) -> tuple[str, int, str, str]:
     return check.cluster, CATEGORIES.index(check.category), check.id, check.target
 
 
-def _trouble_facts(view: RunView, steps: list[StepView]) -> dict[str, object]:
+def _describe_problems_and_failures(view: RunView, steps: list[StepView]) -> dict[str, object]:
     return {
-        "problems": _problem_facts(view),
+        "problems": _list_unresolved_problems(view),
         "findings": [
             {"step": step, "open": (step, finding) in view.open_findings, **finding.model_dump(mode="json")}
             for step, finding in view.findings
@@ -89,7 +89,7 @@ def _trouble_facts(view: RunView, steps: list[StepView]) -> dict[str, object]:
     }
 
 
-def _problem_facts(view: RunView) -> list[dict[str, object]]:
+def _list_unresolved_problems(view: RunView) -> list[dict[str, object]]:
     """Return the unresolved problems of steps and checks, with one entry per cause."""
     return [
         {name: list(value) if isinstance(value, tuple) else value for name, value in asdict(problem).items()}
@@ -125,7 +125,7 @@ def _find_last(steps: Iterable[StepView]) -> StepView | None:
     return max(ended, key=lambda step: (step.finished, step.id), default=None)
 
 
-def _path_facts(view: RunView) -> list[dict[str, object]]:
+def _describe_critical_path(view: RunView) -> list[dict[str, object]]:
     """Return the critical path, with the number of seconds that each step added to the duration.
 
     Steps on the path can overlap, because a step may start as soon as part of another step is ready.
@@ -144,7 +144,7 @@ def _sort_by_start(view: RunView) -> list[StepView]:
     return sorted(view.steps.values(), key=lambda step: (step.started is None, step.started or 0.0))
 
 
-def _step_facts(step: StepView, run_start: float, *, critical: bool) -> dict[str, object]:
+def _describe_step(step: StepView, run_start: float, *, critical: bool) -> dict[str, object]:
     return {
         "step": step.id,
         "label": step.label,
@@ -161,8 +161,8 @@ def _step_facts(step: StepView, run_start: float, *, critical: bool) -> dict[str
     }
 
 
-def _cluster_facts(cluster: ClusterProgress) -> dict[str, object]:
-    releases = {name: _release_facts(own.steps.values()) for name, own in cluster.organizations.items()}
+def _describe_cluster(cluster: ClusterProgress) -> dict[str, object]:
+    releases = {name: _describe_releases(own.steps.values()) for name, own in cluster.organizations.items()}
     return {
         "name": cluster.name,
         "simulated": cluster.simulated,
@@ -176,7 +176,7 @@ def _cluster_facts(cluster: ClusterProgress) -> dict[str, object]:
     }
 
 
-def _release_facts(steps: Iterable[StepView]) -> list[dict[str, object]]:
+def _describe_releases(steps: Iterable[StepView]) -> list[dict[str, object]]:
     """Describe the steps' releases, except those that this run uninstalled."""
     return [
         {"name": step.label, "namespace": step.namespace, "chart": step.chart, "state": step.state}

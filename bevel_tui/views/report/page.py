@@ -79,19 +79,19 @@ def render(run_facts: Mapping[str, object]) -> str:
     ]
     ledger_check = report["ledger"]
     if ledger_check:
-        state = f'<b class="{_state_colour(ledger_check["status"])}">{word(ledger_check["status"])}</b>'
+        state = f'<b class="{_choose_state_colour(ledger_check["status"])}">{word(ledger_check["status"])}</b>'
         parts.append(f"<p><b>Ledger</b> {state}: {escape_text(ledger_check['summary'])}</p>")
     if report["simulated"]:
         note = f"Simulated clusters: {escape_text(', '.join(report['simulated']))}. No containers were started."
         parts.append(f'<div class="card"><b>Rehearsal.</b> {note}</div>')
     parts += [
-        _main_numbers(report),
-        _drawing_section(report),
-        _problems_section(report),
-        _clusters_section(report),
-        _endpoints_section(report),
-        _checks_section(report),
-        _timeline_section(report),
+        _render_totals(report),
+        _render_drawing(report),
+        _render_problems(report),
+        _render_clusters(report),
+        _render_endpoints(report),
+        _render_checks(report),
+        _render_timeline(report),
         *_list_support_details(report),
     ]
     body = "\n".join(part for part in parts if part)
@@ -106,7 +106,7 @@ def render(run_facts: Mapping[str, object]) -> str:
 # ---------------------------------------------------------------- main sections
 
 
-def _main_numbers(report: JsonView) -> str:
+def _render_totals(report: JsonView) -> str:
     steps = report["timeline"]
     counts = report["counts"]
     finished_steps = counts.get("ok", 0) + counts.get("unchanged", 0)
@@ -123,7 +123,7 @@ def _main_numbers(report: JsonView) -> str:
     return f'<div class="numbers">{cells}</div>'
 
 
-def _drawing_section(report: JsonView) -> str:
+def _render_drawing(report: JsonView) -> str:
     """Render the same drawing that the screens show, as preformatted text."""
     colours = {"dim": "dim", "green": "ok", "cyan": "busy", "yellow": "warn", "bold red": "bad", "bold": "strong"}
     lines = [
@@ -136,14 +136,14 @@ def _drawing_section(report: JsonView) -> str:
     return '<pre class="card drawing">' + "\n".join(lines) + "</pre>" if lines else ""
 
 
-def _problems_section(report: JsonView) -> str:
+def _render_problems(report: JsonView) -> str:
     """Render each unresolved problem with its cause and remedy. The evidence is collapsed."""
     problems = [Problem(**fields) for fields in report["problems"]]
     title = "Problems" if any(problem.severity == "error" for problem in problems) else "Warnings"
-    return f"<h2>{title} ({len(problems)})</h2>\n" + "\n".join(map(_problem_card, problems)) if problems else ""
+    return f"<h2>{title} ({len(problems)})</h2>\n" + "\n".join(map(_render_problem_card, problems)) if problems else ""
 
 
-def _problem_card(problem: Problem) -> str:
+def _render_problem_card(problem: Problem) -> str:
     edge = "bad-edge" if problem.severity == "error" else "warn-edge"
     cause, *paragraphs = format_problem(problem).splitlines() or [""]
     body = "".join(f"<p>{escape_text(paragraph.strip())}</p>" for paragraph in paragraphs)
@@ -152,18 +152,18 @@ def _problem_card(problem: Problem) -> str:
     return f'<div class="card {edge}"><h3>{escape_text(cause)}</h3><p class="dim">{escape_text(problem.code)}</p>{body}{proof}</div>'
 
 
-def _clusters_section(report: JsonView) -> str:
-    cards = "".join(map(_cluster_card, report.parts("clusters")))
+def _render_clusters(report: JsonView) -> str:
+    cards = "".join(map(_render_cluster_card, report.parts("clusters")))
     return f'<h2>Clusters</h2>\n<div class="cards">{cards}</div>' if cards else ""
 
 
-def _cluster_card(cluster: JsonView) -> str:
+def _render_cluster_card(cluster: JsonView) -> str:
     """Render a card with a cluster's gateway, its release states by organization, and its domains."""
     rows = []
     for organization in cluster.parts("organizations"):
         states = Counter(release.text("state") for release in organization.parts("releases"))
         state_counts = ", ".join(
-            f'<span class="{_state_colour(state)}">{plural(count, "release")} {word(state)}</span>'
+            f'<span class="{_choose_state_colour(state)}">{plural(count, "release")} {word(state)}</span>'
             for state, count in states.items()
         )
         rows.append(f"<dt>{escape_text(organization['name'] or 'gateway')}</dt><dd>{state_counts}</dd>")
@@ -176,42 +176,44 @@ def _cluster_card(cluster: JsonView) -> str:
     return f'<div class="card"><h3>{escape_text(cluster["name"])}</h3>{gateway}<dl>{"".join(rows)}</dl></div>'
 
 
-def _state_colour(state: str) -> str:
+def _choose_state_colour(state: str) -> str:
     return _COLOURS.get(state, "dim")
 
 
 # ---------------------------------------------------------------- collapsible sections
 
 
-def _foldable_section(title: str, note: str, body: str) -> str:
+def _render_collapsible_section(title: str, note: str, body: str) -> str:
     note_text = f' <span class="dim">{escape_text(note)}</span>' if note else ""
     return f"<details><summary>{title}{note_text}</summary>\n{body}</details>" if body else ""
 
 
-def _fold_table(title: str, head: Sequence[str], rows: Sequence[Sequence[object]], note: str | None = None) -> str:
+def _render_collapsible_table(
+    title: str, head: Sequence[str], rows: Sequence[Sequence[object]], note: str | None = None
+) -> str:
     """Render a collapsible table. If `note` is None, the row count is shown next to the title."""
     body = "".join(f"<tr>{''.join(f'<td>{escape_text(cell)}</td>' for cell in row)}</tr>" for row in rows)
     table = f"<table><tr>{''.join(f'<th>{name}</th>' for name in head)}</tr>{body}</table>" if body else ""
-    return _foldable_section(title, str(len(rows)) if note is None else note, table)
+    return _render_collapsible_section(title, str(len(rows)) if note is None else note, table)
 
 
-def _endpoints_section(report: JsonView) -> str:
+def _render_endpoints(report: JsonView) -> str:
     endpoints = sorted(report["endpoints"], key=lambda e: not e["exposed"])
     rows = [(e["organization"], "" if e["exposed"] else "inside the cluster", e["url"]) for e in endpoints]
-    return _fold_table("Endpoints", ("Organization", "Reachable from", "Address"), rows)
+    return _render_collapsible_table("Endpoints", ("Organization", "Reachable from", "Address"), rows)
 
 
-def _checks_section(report: JsonView) -> str:
-    """Render the checks table, with a row that counts the results for each kind of check and status."""
+def _render_checks(report: JsonView) -> str:
+    """Render the checks table. Results with the same cluster, check, origin and status share a row with their count."""
     kinds = Counter((c["cluster"], c["id"], c["vantage"], c["status"]) for c in report["checks"])
     rows = [
         (word(status), cluster, "this machine" if vantage == "here" else f"cluster {vantage}", f"{name}: {count}")
         for (cluster, name, vantage, status), count in kinds.items()
     ]
-    return _fold_table("Checks", ("State", "Cluster", "From", "Check"), rows, note=str(kinds.total()))
+    return _render_collapsible_table("Checks", ("State", "Cluster", "From", "Check"), rows, note=str(kinds.total()))
 
 
-def _timeline_section(report: JsonView) -> str:
+def _render_timeline(report: JsonView) -> str:
     """Render the timeline, with a bar from each step's start to its end."""
     steps = [step for step in report["timeline"] if step["begin"] is not None]
     total_seconds = max([step["begin"] + step["seconds"] for step in steps] + [report["duration"], 0.1])
@@ -222,12 +224,14 @@ def _timeline_section(report: JsonView) -> str:
         label = f"{step['cluster']} {step['label']}"
         rows.append(
             f'<div class="bar"><span title="{escape_text(step["step"], 200)}">{escape_text(label, 200)}</span>'
-            f'<div class="{_state_colour(step["state"])}"><i style="margin-left:{offset:.1f}%;width:{min(width, 100 - offset):.1f}%"></i></div>'
+            f'<div class="{_choose_state_colour(step["state"])}"><i style="margin-left:{offset:.1f}%;width:{min(width, 100 - offset):.1f}%"></i></div>'
             f"<b>{duration(step['seconds'])}</b></div>"
         )
     path = " → ".join(f"{part['step']} ({duration(part['seconds'])})" for part in report["critical_path"])
     path_text = f'<p class="dim">Critical path: {escape_text(path)}</p>' if path else ""
-    return _foldable_section("Timeline", plural(len(steps), "step"), path_text + "".join(rows) if rows else "")
+    return _render_collapsible_section(
+        "Timeline", plural(len(steps), "step"), path_text + "".join(rows) if rows else ""
+    )
 
 
 def _list_support_details(report: JsonView) -> list[str]:
@@ -241,10 +245,14 @@ def _list_support_details(report: JsonView) -> list[str]:
     keys = {"Run": "run", "Plan": "plan", "Exit code": "exit_code", "bevel-tui": "bevel_tui", "Helm": "helm"}
     run = [(title, report[key]) for title, key in keys.items() if report.text(key)]
     return [
-        _fold_table("Resolved problems", ("Code", "Cause"), resolved),
-        _fold_table("Skipped steps", ("Step", "Reason"), skipped),
-        _fold_table("Public material exchanged between clusters", ("Bytes", "Withheld", "From / to"), handoffs),
-        _fold_table("Charts", ("Chart", "Version", "Source and digest"), charts),
-        _fold_table("Notices", ("Level", "Text"), [(n["level"], n["text"]) for n in report.parts("notices")]),
-        _fold_table("About this run", ("", ""), run, note=""),
+        _render_collapsible_table("Resolved problems", ("Code", "Cause"), resolved),
+        _render_collapsible_table("Skipped steps", ("Step", "Reason"), skipped),
+        _render_collapsible_table(
+            "Public material exchanged between clusters", ("Bytes", "Withheld", "From / to"), handoffs
+        ),
+        _render_collapsible_table("Charts", ("Chart", "Version", "Source and digest"), charts),
+        _render_collapsible_table(
+            "Notices", ("Level", "Text"), [(n["level"], n["text"]) for n in report.parts("notices")]
+        ),
+        _render_collapsible_table("About this run", ("", ""), run, note=""),
     ]

@@ -30,7 +30,8 @@ def render(report: Mapping[str, object], form: Form) -> str:
 def save(view: RunView) -> Path | None:
     """Write a run's report in all formats next to its journal, and return the folder.
 
-    Return None if the run has no journal or the report cannot be written, because that must not fail a deployment.
+    Return None if the run has no journal or the report cannot be written. No error is raised, because a missing report
+    must not fail a deployment.
     """
     folder = locations.runs() / view.run
     if not view.run or not (folder / locations.JOURNAL).is_file():

@@ -23,7 +23,7 @@ from bevel_tui.sandbox.workloads.fake_containers import PodContext
 async def genesis(context: PodContext) -> None:
     """Simulate generate-genesis, which creates the genesis file and the validator keys.
 
-    A secondary genesis release creates nothing.
+    A secondary genesis release uses existing files, so nothing is generated for it.
     """
     await vault_token(context)
     if "quorum-genesis-tool" not in context.args:

@@ -116,7 +116,10 @@ async def generate_genesis(context: PodContext) -> None:
 
 
 def _encode_keys(authorities: list[str]) -> str:
-    """SCALE-encode a list of fewer than 64 public keys as its length times four, followed by the keys."""
+    """SCALE-encode a list of fewer than 64 public keys.
+
+    The encoding is one byte that holds the number of keys times four, followed by the keys.
+    """
     return "0x" + bytes([len(authorities) << 2]).hex() + b"".join(map(decode_ss58, authorities)).hex()
 
 
