@@ -75,11 +75,11 @@ async def break_something(kubeconfig: str, turn: int = 0) -> str:
     for context in reversed(read(kubeconfig).contexts):
         async with await KubeClient.connect(context.name, kubeconfig) as client:
             services = {(s.namespace, s.name): s for s in map(KubeObject, await client.list("v1", "Service"))}
-            nodes = [
-                (node, services[key])
-                for node in map(KubeObject, reversed(await client.list("apps/v1", "StatefulSet")))
-                if (key := (node.namespace, node.spec.text("serviceName") or node.name)) in services
-            ]
+            nodes = []
+            for node in map(KubeObject, reversed(await client.list("apps/v1", "StatefulSet"))):
+                key = (node.namespace, node.spec.text("serviceName") or node.name)
+                if key in services:
+                    nodes.append((node, services[key]))
             if not nodes:
                 continue
             node, service = nodes[turn // 2 % len(nodes)]

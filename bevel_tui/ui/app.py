@@ -404,5 +404,7 @@ def _list_quit_warnings(screen: Screen[None], running: list[Session]) -> Iterabl
     While runs are active, the warning about simulated clusters is omitted because the quit dialog already includes it.
     """
     for describe in (getattr(screen, "unsaved", None), None if running else getattr(screen, "ends", None)):
-        if describe is not None and (sentence := describe()):
+        if describe is None:
+            continue
+        if sentence := describe():
             yield sentence

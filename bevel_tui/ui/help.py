@@ -25,7 +25,10 @@ def with_help(widget: W, text: str) -> W:
 def get_help_text(widget: Widget | None) -> str:
     """Return the help text of a widget or its closest ancestor that has one, or an empty string."""
     nodes = widget.ancestors_with_self if widget is not None else ()
-    return next((str(text) for node in nodes if (text := getattr(node, "help_text", None))), "")
+    for node in nodes:
+        if text := getattr(node, "help_text", None):
+            return str(text)
+    return ""
 
 
 class Hint(Static):

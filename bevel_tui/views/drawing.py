@@ -450,9 +450,11 @@ def _list_captions(drawing: Drawing, canvas: Canvas) -> list[Line]:
     """
     has_many = len(drawing.clusters) > 2
     captions = _list_broken_links(drawing, canvas) if has_many else []
-    if has_many and not captions and (working := list(drawing.links.values()).count("ok")):
-        count = len(drawing.clusters) * (len(drawing.clusters) - 1)
-        captions.append(canvas.fit(("✓ ", "green"), (f"{working} of {count} links between clusters work", "dim")))
+    if has_many and not captions:
+        working = list(drawing.links.values()).count("ok")
+        if working:
+            count = len(drawing.clusters) * (len(drawing.clusters) - 1)
+            captions.append(canvas.fit(("✓ ", "green"), (f"{working} of {count} links between clusters work", "dim")))
     if drawing.facts:
         captions.append(canvas.fit((" · ".join(drawing.facts), "dim")))
     return [((" " * ((canvas.width - measure(line)) // 2), ""), *line) for line in captions]

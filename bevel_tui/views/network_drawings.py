@@ -126,7 +126,8 @@ def _describe_cluster(snapshot: Snapshot, row: ClusterRow, marks: FaultMarks) ->
     else:
         own_marks = (marks.mark_part("cluster", name), gateway_mark, domain_mark)
         state = find_worst((*own_marks, *(organization.state for organization in organizations)))
-    domains = dict.fromkeys(domain for network in snapshot.networks if (domain := network.domains.get(name)))
+    network_domains = (network.domains.get(name) for network in snapshot.networks)
+    domains = dict.fromkeys(domain for domain in network_domains if domain)
     return ClusterBox(
         name,
         organizations,

@@ -171,8 +171,10 @@ def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bo
     health = evaluate_health(snapshot, network)
     has_pending_releases = _has_pending_releases(snapshot, diagnosis, health)
     was_cut_short = _was_cut_short(snapshot, network)
-    if (has_pending_releases or was_cut_short) and (domains := _list_missing_domains(network, diagnosis)):
-        return _describe_awaited_records(domains)
+    if has_pending_releases or was_cut_short:
+        domains = _list_missing_domains(network, diagnosis)
+        if domains:
+            return _describe_awaited_records(domains)
     if has_pending_releases:
         return _describe_unfinished(health)
     state = _evaluate_deployed(snapshot, diagnosis, health, is_asking=is_asking)

@@ -89,7 +89,8 @@ def _evaluate_service(obj: KubeObject) -> ObjectHealth:
 
 def list_addresses(service: KubeService) -> list[str]:
     """Return the IP addresses or hostnames of a Service's load balancer."""
-    return [address for entry in service.balancer_entries if (address := entry.text("ip") or entry.text("hostname"))]
+    addresses = (entry.text("ip") or entry.text("hostname") for entry in service.balancer_entries)
+    return [address for address in addresses if address]
 
 
 _EVALUATORS: dict[str, Callable[[KubeObject], ObjectHealth]] = {

@@ -143,9 +143,12 @@ def _compare_values(old: object, new: object, path: YamlPath, owner: str, platfo
         yield DifferenceRow("~", str(path[0]), "off → on" if old is None else "on → off")
     elif isinstance(old_section, dict) and isinstance(new_section, dict):
         yield from _compare_sections(old_section, new_section, path, owner, platform)
-    elif (old_text := _show_value(old, path, platform)) != (new_text := _show_value(new, path, platform)):
-        subject = f"{owner}: {path[-1]}" if owner else ".".join(map(str, path))
-        yield DifferenceRow("~", subject, f"{old_text} → {new_text}")
+    else:
+        old_text = _show_value(old, path, platform)
+        new_text = _show_value(new, path, platform)
+        if old_text != new_text:
+            subject = f"{owner}: {path[-1]}" if owner else ".".join(map(str, path))
+            yield DifferenceRow("~", subject, f"{old_text} → {new_text}")
 
 
 def _index_entries(value: object) -> _Entries | None:

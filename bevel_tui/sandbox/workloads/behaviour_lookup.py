@@ -35,11 +35,9 @@ class Catalogue:
     def _search(self, kind: str, workload: str, container: str) -> ContainerBehaviourMatch | None:
         """Return the behaviour of `container` in the given workload, or None if no known chart matches."""
         for behaviour, name, container_pattern in self._table:
-            if (
-                behaviour.kind == kind
-                and container_pattern.fullmatch(container)
-                and (match := name.fullmatch(workload))
-            ):
+            if behaviour.kind != kind or not container_pattern.fullmatch(container):
+                continue
+            if match := name.fullmatch(workload):
                 return ContainerBehaviourMatch(behaviour, match.groupdict())
         return None
 

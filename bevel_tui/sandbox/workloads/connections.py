@@ -79,7 +79,10 @@ def _connect_through_gateway(
     if addresses is None:
         addresses = [host] if is_ip(host) else sorted(world.names.addresses(host))
     reachable_addresses = (address for address in addresses if faults.path(f"{address}:{port}") is None)
-    return next((component for address in reachable_addresses if (component := route(address, port, host))), None)
+    for address in reachable_addresses:
+        if component := route(address, port, host):
+            return component
+    return None
 
 
 #: The address of cluster DNS, and the labels of its pods and namespace.

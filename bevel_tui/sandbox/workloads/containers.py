@@ -357,11 +357,12 @@ class ContainerRun:
         if part is None and own_role(self.pod.pod) == ROLE_PROBE:
             await clock.sleep(TASK_SECONDS)
             return await simulate(self.world, self.site, self.spec, self._log)
-        if part is None and (program := self.world.programs.get(f"role {own_role(self.pod.pod)}")) is not None:
-            await clock.sleep(TASK_SECONDS)
-            await program(self._build_context({}))
-            return 0
         if part is None:
+            program = self.world.programs.get(f"role {own_role(self.pod.pod)}")
+            if program is not None:
+                await clock.sleep(TASK_SECONDS)
+                await program(self._build_context({}))
+                return 0
             await clock.sleep(TASK_SECONDS if task and not self.init else SERVER_SECONDS)
             self._log("simulated: nothing runs here")
             return _guess_exit_code(" ".join(get_container_command(self.spec)).strip(), task)

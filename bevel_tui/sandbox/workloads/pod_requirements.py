@@ -101,7 +101,9 @@ def environment(view: WatchCache, pod: Object, container: Object) -> dict[str, s
     variables: dict[str, str] = {}
     for source in container.get("envFrom") or ():
         for field, kind in _SOURCES:
-            if field in source and (obj := view.get(kind, namespace, source[field]["name"])):
+            if field not in source:
+                continue
+            if obj := view.get(kind, namespace, source[field]["name"]):
                 for key in _list_data_keys(obj):
                     variables[source.get("prefix", "") + key] = (read_value(obj, key) or b"").decode(errors="replace")
     for variable in container.get("env") or ():

@@ -54,12 +54,12 @@ class WorkloadController(Controller):
 
     def _list_dependents(self, owner: Object) -> list[MutableObject]:
         meta = owner["metadata"]
-        candidates = self.view.all(self.dependent, meta["namespace"])
-        return [
-            obj
-            for obj in candidates
-            if (reference := get_controller_reference(obj)) and reference["uid"] == meta["uid"]
-        ]
+        dependents = []
+        for obj in self.view.all(self.dependent, meta["namespace"]):
+            reference = get_controller_reference(obj)
+            if reference and reference["uid"] == meta["uid"]:
+                dependents.append(obj)
+        return dependents
 
     async def _write_status(self, owner: Object, status: Object) -> None:
         await self.writer.status(owner, {"observedGeneration": owner["metadata"].get("generation", 1), **status})

@@ -86,9 +86,11 @@ def offer_actions(screen: Screen[None], source: SnapshotSource, about: Subject) 
 
     If no action is available, show a message instead.
     """
-    if isinstance(about, Finding) and source.manage is not None and (verb := find_managed_verb(about)):
-        source.manage(verb, about.cluster, about.namespace)
-        return
+    if isinstance(about, Finding) and source.manage is not None:
+        verb = find_managed_verb(about)
+        if verb:
+            source.manage(verb, about.cluster, about.namespace)
+            return
     actions = source.actions(about)
     advice = "\n".join(map(clean, (source.advice(about) or "").splitlines()))
     confirm = partial(_preview_and_confirm, screen, source)

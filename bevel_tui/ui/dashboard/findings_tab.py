@@ -93,7 +93,8 @@ def _suggest_action(source: SnapshotSource, group: Sequence[Finding]) -> tuple[s
         return "", ""
     if finding.code == "NET-PARTITION":  # checks from this machine cannot detect a partition
         return "test_paths", "Test the connections from a pod in each cluster"
-    if source.manage is not None and (verb := find_managed_verb(finding)):
+    verb = find_managed_verb(finding) if source.manage is not None else ""
+    if verb:
         return "act", verb.capitalize()
     fixes = list_common_fixes(source, group)
     if len(fixes) > 1:

@@ -66,7 +66,10 @@ class NetworkScreen(SourceScreen):
     def action_menu(self) -> None:
         name = self.get_selected_network_name()
         snapshot = self.source.snapshot
-        if snapshot is not None and (actions := self._make_actions(name)) is not None:
+        if snapshot is None:
+            return
+        actions = self._make_actions(name)
+        if actions is not None:
             actions.show_menu(self.source.states[name], can_close=is_closable(snapshot.checks))
 
     def action_manage(self, verb: str, name: str | None = None) -> None:
@@ -79,7 +82,10 @@ class NetworkScreen(SourceScreen):
     def _make_actions(self, name: str | None) -> NetworkActions | None:
         from bevel_tui.ui.wizard.network_actions import NetworkActions
 
-        if self._setup is None or (network := self._find_network(name)) is None:
+        if self._setup is None:
+            return None
+        network = self._find_network(name)
+        if network is None:
             return None
         return NetworkActions(self.app, self._setup, network, simulated=self.source.overview.simulated)
 
@@ -97,7 +103,11 @@ class NetworkScreen(SourceScreen):
         """Test the connections between the clusters, asking for confirmation first because the test starts pods."""
         if self.source.readonly:
             self.notify("The dashboard was started with --readonly and cannot start pods.", severity="warning")
-        elif self._tools is not None and (network := self._find_network()) is not None:
+            return
+        if self._tools is None:
+            return
+        network = self._find_network()
+        if network is not None:
             text = f"This starts a short-lived pod in each cluster that hosts network {clean(network.name)}."
             test = DialogButton("t", "Test", partial(self._test_paths, self._tools, network))
             show_choice_dialog(self.app, "Test the connections between the clusters?", text, NOT_NOW, test)
@@ -122,7 +132,10 @@ class NetworkScreen(SourceScreen):
         from bevel_tui.ui.dashboard.connection_screen import ConnectionScreen
 
         overview = self.source.overview
-        if self._tools is None or (network := self._find_network()) is None:
+        if self._tools is None:
+            return
+        network = self._find_network()
+        if network is None:
             return
         gateways = {row.cluster: row.addresses for row in overview.clusters}
         screen = ConnectionScreen(

@@ -203,12 +203,18 @@ class DashboardScreen(NetworkScreen):
 
     def _read_selection(self) -> _Selection:
         tab = self._tabs.current
-        if tab == "nodes" and (node := self.query_one(NodesTab).selected) is not None:
-            return _select_node(node)
-        if tab == "checks" and (row := self.query_one(ReachabilityPanel).selected) is not None:
-            return self._select_host(row)
-        if tab == "timeline" and (change := self.query_one(ChangesTab).selected) is not None:
-            return _select_change(change)
+        if tab == "nodes":
+            node = self.query_one(NodesTab).selected
+            if node is not None:
+                return _select_node(node)
+        if tab == "checks":
+            row = self.query_one(ReachabilityPanel).selected
+            if row is not None:
+                return self._select_host(row)
+        if tab == "timeline":
+            change = self.query_one(ChangesTab).selected
+            if change is not None:
+                return _select_change(change)
         finding = self.query_one(Findings).selected if self.source.diagnosis.findings else None
         if tab == "findings" and finding is not None:
             return _Selection(finding, subject_of(finding))

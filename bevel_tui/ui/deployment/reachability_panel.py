@@ -298,7 +298,9 @@ class ReachabilityPanel(Lines):
             for origin, columns in self._origin_at.items():
                 if offset.x in columns:
                     self._show_origin(origin)
-        elif (row := self._row_at.get(offset.y)) is not None and offset.x <= self._table_width:
+            return
+        row = self._row_at.get(offset.y)
+        if row is not None and offset.x <= self._table_width:
             if row.key == self._shown_key:
                 self.action_open()
             self._origin = self.origin

@@ -233,7 +233,8 @@ class DeployScreen(BaseScreen):
                 templates["copy"] = "Press {} for a command that sets the records in the sandbox."
         if view.finished is not None and view.finished.outcome not in ("ok", "unreachable") and self._is_from_wizard:
             templates["back"] = "To resume, press {} and deploy again."
-        hints = [text.format(key) for action, text in templates.items() if (key := self.get_key_label(action))]
+        keys = {action: self.get_key_label(action) for action in templates}
+        hints = [templates[action].format(key) for action, key in keys.items() if key]
         with_help(self.query_one(NetworkMap), f"{''.join(hints[:1])}\n\n{NetworkMap.help_text}")
         self._show_hint(self.focused)
 

@@ -75,7 +75,8 @@ class RunTree(Lines):
         self._view = view
         self._now = now
         self._rebuild_rows()
-        if self.following and (urgent_row := urgent(view)) is not None:
+        urgent_row = urgent(view) if self.following else None
+        if urgent_row is not None:
             self._go_to(urgent_row)
         top = self.scroll_offset.y
         height = self.scrollable_content_region.height
@@ -196,7 +197,10 @@ class RunTree(Lines):
     def on_click(self, event: events.Click) -> None:
         """Select the clicked row. Clicking its arrow or double-clicking expands or collapses it."""
         offset = event.get_content_offset(self)
-        if offset is None or not 0 <= (number := offset.y + self.scroll_offset.y) < len(self._rows):
+        if offset is None:
+            return
+        number = offset.y + self.scroll_offset.y
+        if not 0 <= number < len(self._rows):
             return
         self.following = False
         self._move_cursor(number)

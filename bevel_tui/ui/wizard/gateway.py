@@ -83,13 +83,15 @@ class GatewayScreen(StepScreen):
         return groups | {"Neither": _list_editions("none") if "none" in possible else {}}
 
     def _list_found(self, gateway: str) -> list[str]:
-        return [
-            f"{cluster} ({known.namespace}/{known.service})"
-            for index, cluster in enumerate(self.draft.list_names("clusters"))
-            if (row := self.draft.facts(index)) is not None
-            for known in row.gateways or ()
-            if known.kind == gateway
-        ]
+        found = []
+        for index, cluster in enumerate(self.draft.list_names("clusters")):
+            row = self.draft.facts(index)
+            if row is None:
+                continue
+            for known in row.gateways or ():
+                if known.kind == gateway:
+                    found.append(f"{cluster} ({known.namespace}/{known.service})")
+        return found
 
     def _get_chosen_option(self) -> str:
         name = self.draft.gateway

@@ -262,11 +262,10 @@ class ReviewScreen(StepScreen):
         def fact(label: str, words: str) -> FactList:
             return FactList([(f"{label:<13}", words)])
 
-        options = [
-            Option(fact(section.title, summary), id=section.id)
-            for section in questions.SECTIONS
-            if (summary := summarize_section(self.draft, section.id))
-        ]
+        options = []
+        for section in questions.SECTIONS:
+            if summary := summarize_section(self.draft, section.id):
+                options.append(Option(fact(section.title, summary), id=section.id))
         file_settings = ", ".join(questions.unasked(self.draft))
         if file_settings:
             options.append(Option(fact("Only in file", file_settings), disabled=True))

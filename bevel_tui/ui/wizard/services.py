@@ -54,7 +54,10 @@ class ServicesScreen(StepScreen):
         """Show below each secret reference whether it resolves, and return whether there were any references."""
         has_references = False
         for field in fields:
-            if field.kind == "secret" and isinstance(value := self.draft.get(field.path), dict):
+            if field.kind != "secret":
+                continue
+            value = self.draft.get(field.path)
+            if isinstance(value, dict):
                 with suppress(ValueError):  # the field already shows this error
                     problem = api.secret_problem(SecretRef.model_validate(value))
                     form.note(field.path, "ok" if problem is None else "failed", problem or "found")

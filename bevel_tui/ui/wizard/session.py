@@ -424,12 +424,13 @@ class Setup:
 
     def _find_runs(self, sessions: Iterable[Session]) -> dict[str, Session]:
         """Return the latest deployment of each submitted draft, by draft ID."""
-        return {
-            draft_id: session
-            for session in sessions
-            for draft_id, network in self._submitted.items()
-            if (run := session.deployment) is not None and run.network == network and not (run.check or run.destroy)
-        }
+        runs = {}
+        for session in sessions:
+            for draft_id, network in self._submitted.items():
+                run = session.deployment
+                if run is not None and run.network == network and not (run.check or run.destroy):
+                    runs[draft_id] = session
+        return runs
 
     def unsaved(self) -> str | None:
         """Return a warning if quitting would lose the answers. All of the wizard's screens use this same message."""
@@ -444,7 +445,8 @@ class Setup:
         """Whether all selected clusters are simulated."""
         if self._draft is None or not self._draft.clusters:
             return self.simulated is not None
-        return all((row := self.rows.get(context)) and row.simulated for context in self._draft.contexts)
+        rows = (self.rows.get(context) for context in self._draft.contexts)
+        return all(row and row.simulated for row in rows)
 
     @property
     def is_running(self) -> bool:

@@ -39,7 +39,8 @@ def draw_result(view: RunView, canvas: Canvas, *, example: str = "") -> list[Lin
     if verified:
         note = "simulated: no containers were started" if view.simulated else ""
         lines += draw_frame(verified, canvas, [("Checks" if finished.exit_code else "Verified", "bold")], note=note)
-    if finished.exit_code == 0 and (addresses := _list_addresses(view, inner)):
+    addresses = _list_addresses(view, inner) if finished.exit_code == 0 else []
+    if addresses:
         lines += draw_frame(addresses + _draw_example(example, inner), canvas, [("Connect", "bold")])
     return lines
 

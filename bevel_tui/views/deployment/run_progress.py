@@ -58,8 +58,10 @@ def summarize_result(view: RunView, finished: RunFinished, *, names_network: boo
         if finished.outcome == "interrupted":
             return state, f"Interrupted. {subject} was not changed."
         return state, f"{subject} could not be {done}. Nothing was changed."
-    if finished.outcome == "ok" and view.command == "destroy" and (kept := view.count_kept_releases()):
-        return "warning", f"{subject} is still partly running: other tools manage {plural(kept, 'release')}."
+    if finished.outcome == "ok" and view.command == "destroy":
+        kept = view.count_kept_releases()
+        if kept:
+            return "warning", f"{subject} is still partly running: other tools manage {plural(kept, 'release')}."
     return state, f"{subject} {_describe_outcome(view, finished, done)}."
 
 
@@ -158,7 +160,8 @@ def _draw_with_badge(view: RunView, canvas: Canvas, *, purges: bool) -> list[Lin
     state, sentence, own_word = _summarize_run(view)
     text = own_word or {"warning": "Partly done"}.get(state, word(state))
     badge = f" {glyph(state)} {text.upper()} ", f"reverse {style(state)}"
-    if not own_word and (network := evaluate_run(view, purges=purges)) is not None:
+    network = None if own_word else evaluate_run(view, purges=purges)
+    if network is not None:
         badge = network.draw_badge()
         if view.finished is not None and view.finished.outcome in _REASONS and network.action == RESUME:
             sentence = f"{network.sentence}: {_REASONS[view.finished.outcome]}"

@@ -39,11 +39,10 @@ class RunTopic(NamedTuple):
 def assign_topics(view: RunView) -> dict[str, RunTopic]:
     """Return the topic of each step, by step ID."""
     with_gateway = {step.cluster for step in view.steps.values() if step.kind == "address"}
-    topics = {
-        step.id: RunTopic(title)
-        for step in view.steps.values()
-        if (title := _find_title(step, has_gateway=step.cluster in with_gateway))
-    }
+    topics: dict[str, RunTopic] = {}
+    for step in view.steps.values():
+        if title := _find_title(step, has_gateway=step.cluster in with_gateway):
+            topics[step.id] = RunTopic(title)
     _assign_preparations(view, topics)
     for step in view.steps.values():
         if step.id not in topics:  # for example, a copy for another cluster takes the topic of its source
