@@ -42,8 +42,9 @@ def explain_api_errors(client: ClusterClient | None) -> Iterator[None]:
 async def open_clusters(
     network: Network, names: Iterable[str], kubeconfig: str | None, connect: Connect = connect_client
 ) -> AsyncIterator[dict[str, ConnectedCluster]]:
-    """Connect to the clusters with `connect_all`, and close them on exit, including any that the block adds to the
-    dict.
+    """Connect to the clusters with `connect_all`, and yield the connections by cluster name.
+
+    All connections are closed on exit, including any that the `with` block has added to the dict.
     """
     clusters = await connect_all(network, names, kubeconfig, connect)
     try:

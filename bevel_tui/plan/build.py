@@ -1,7 +1,8 @@
 """Build the plan of a network from its platform and gateway steps.
 
-This module adds what neither of them provides: it orders the releases within each lane, drops dependencies on steps
-that don't exist, and adds a check for each cluster. It does not read a kubeconfig or resolve secret references.
+This module adds what neither the platform nor the gateway provides. It orders the releases that must be installed one
+at a time (`ReleaseStep.lane`), drops dependencies on steps that don't exist, and adds a check for each cluster. It does
+not read a kubeconfig or resolve secret references.
 """
 
 from __future__ import annotations
@@ -168,9 +169,9 @@ def mark_founding_genesis(network: Network, steps: Iterable[Step]) -> list[Step]
 
 
 def mark_release_forms(network: Network, steps: Iterable[Step]) -> list[Step]:
-    """Mark each release with its exposure and its set of defaults.
+    """Mark each release with whether its organization is closed and whether the network uses the current defaults.
 
-    Both can then be recovered from the Helm release records if the network's own records are lost.
+    Both settings can then be recovered from the Helm release records if the network's own records are lost.
     """
     closed = {organization.name for organization in network.organizations if organization.is_closed}
     return [
@@ -223,7 +224,7 @@ def without_empty_barriers(network: Network, steps: Sequence[Step]) -> list[Step
 
 
 def order_lanes(steps: Sequence[Step]) -> list[Step]:
-    """Make each release in a lane depend on the previous one, so that they run one at a time.
+    """Make the releases that have the same `lane` run one at a time, by making each depend on the previous one.
 
     To avoid cycles, releases keep their declaration order only as far as their other dependencies allow.
     """

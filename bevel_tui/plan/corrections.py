@@ -1,8 +1,8 @@
-"""Determine which corrections an installed release is missing, based on the revisions stored with it.
+"""Determine which corrections an installed release is missing, based on the revision numbers stored with it.
 
-A release stores the revision of each marked correction, and of each patch whose revision is greater than 1. A missing
-entry therefore means revision 1 for a patch and "not applied" for a correction, so releases from versions that stored
-no revisions need no special handling.
+A release stores the revision of each correction in `ReleaseStep.corrections`, and of each patch whose revision is
+greater than 1. A missing entry therefore means revision 1 for a patch and "not applied" for a correction. As a result,
+releases installed by older bevel-tui versions, which stored no revisions, need no special handling.
 """
 
 from __future__ import annotations
@@ -82,7 +82,7 @@ def group_corrections(missing_by_step: Mapping[str, Iterable[Correction]]) -> tu
 
 
 def revert_missing_corrections(step: ReleaseStep, stored: Revisions) -> ReleaseStep:
-    """Return the step with all corrections reverted that the installed release does not have yet."""
+    """Return a copy of the step without the corrections that the installed release does not have yet."""
     missing = [change for change in step.corrections if change.correction.name not in stored]
     if not missing:
         return step

@@ -84,7 +84,7 @@ async def run_volume_pod(
 
 
 async def delete_leftover_pods(access: ConnectedCluster, namespace: str, network: str) -> None:
-    """Delete copy pods left behind by killed runs, because they keep volumes in use.
+    """Delete the volume pods that killed runs left behind, because those pods keep the volumes in use.
 
     The caller must hold the network's Lease. Raises BevelError.
     """

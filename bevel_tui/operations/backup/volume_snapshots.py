@@ -147,7 +147,7 @@ async def _create_snapshot_objects(
 ) -> None:
     """Create a VolumeSnapshot and a VolumeSnapshotContent for a snapshot that the provider has stored.
 
-    The content gets a new name each time, because the content from an earlier restore stays bound to its old
+    The VolumeSnapshotContent gets a new name each time, because one from an earlier restore stays bound to its old
     VolumeSnapshot.
     """
     name = snapshot["name"]

@@ -35,7 +35,7 @@ def _register_extra_steps(run: Run, proposal: Proposal) -> tuple[Step, ...]:
 
 
 def announce_decisions(run: Run, proposal: Proposal) -> None:
-    """Make the completed proposal the run's current one, and report any placeholder charts."""
+    """Set the finished proposal as the one that the run executes, and report any placeholder charts."""
     run.emit.hide(list_kept_secrets(proposal.decisions))
     run.adopt(proposal)
     if proposal.decisions or proposal.error is None:

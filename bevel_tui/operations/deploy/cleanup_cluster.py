@@ -1,6 +1,7 @@
-"""The `cleanup` command, which empties a cluster that holds a copy of a network or that the network has moved out of.
+"""The `cleanup` command, which removes a network from a cluster that is not one of its live clusters.
 
-The run connects only to that cluster and skips chart hooks, so it cannot affect Vault, a DNS server or the ledger.
+The cluster either holds a copy of the network, or is one that the network has moved out of. The run connects only to
+that cluster and skips chart hooks, so it cannot affect Vault, a DNS server or the ledger.
 """
 
 from __future__ import annotations

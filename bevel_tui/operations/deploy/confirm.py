@@ -20,7 +20,7 @@ from bevel_tui.records.errors import BevelError, Code
 
 
 async def confirm_proposal(run: Run, locked: Iterable[str]) -> None:
-    """Recompute the proposal from the current cluster state, and switch the run to the new permit.
+    """Recompute the proposal from the current cluster state, and update the run's `Permit` to match.
 
     `locked` lists the clusters whose Lease the run holds. Raises BevelError in the same cases as `merge_decisions`.
     """

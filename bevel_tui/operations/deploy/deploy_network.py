@@ -78,9 +78,10 @@ async def _observe_and_decide(run: Run) -> Proposal:
 
 
 async def _start_steps(run: Run, proposal: Proposal) -> StepTools:
-    """Open the tools and show the steps as soon as the plan is ready, since loading charts can be slow.
+    """Set up the run's `StepTools` and announce its steps. Raises BevelError.
 
-    Raises BevelError.
+    This is called as soon as the plan is ready, so that the user sees the steps while the charts load, which can be
+    slow.
     """
     run.adopt(proposal)
     await run.open_tools()

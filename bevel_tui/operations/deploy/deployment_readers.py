@@ -1,4 +1,7 @@
-"""The readers that a deployment uses. Helm, charts and passwords are loaded only when `decide` first needs a chart."""
+"""The readers that fetch the data for a deployment's queries.
+
+Helm, charts and passwords are loaded only when `decide` first needs a chart.
+"""
 
 from __future__ import annotations
 

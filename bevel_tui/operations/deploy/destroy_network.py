@@ -97,7 +97,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
 
 
 def _list_emptied_clusters(proposal: Proposal) -> list[str]:
-    """Return the clusters whose inventory will be deleted or, in a purge, whose founding record will be."""
+    """Return the clusters in which the run will delete the inventory or, in a purge, the founding record."""
     kept_ids = loss_gate.list_kept_steps(proposal.refusals)
     running = proposal.running
     stored = {name: running.records_in(name) for name in running.clusters if records_id(name) not in kept_ids}

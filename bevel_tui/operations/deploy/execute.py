@@ -131,7 +131,8 @@ def _leaves_unfinished(proposal: Proposal) -> bool:
 async def _finish_revocations(run: Run) -> None:
     """Apply the pending revocations. Raises BevelError.
 
-    A stop also raises, because no step has failed and the run would otherwise be reported as successful.
+    The error is also raised if the run is stopped before they are complete. No step has failed in that case, so the run
+    would otherwise be reported as successful.
     """
     from bevel_tui.operations.deploy.revoke_users import apply_revocations
 
@@ -162,7 +163,7 @@ async def _delete_dead_lease(access: ConnectedCluster, network: str) -> None:
 
 
 async def _mark_pending(run: Run, ctx: RunContext, names: set[str]) -> frozenset[str]:
-    """Mark the in-cluster checks as pending in the clusters in `names`, and return the marked ones.
+    """Mark the in-cluster checks as pending in each of the named clusters, and return the clusters that were marked.
 
     Raises BevelError.
     """

@@ -113,9 +113,10 @@ def _collect_awaited_parts(partial_needs: Iterable[Mapping[str, Hashable]]) -> d
 def list_needs_and_milestones(
     steps: tuple[Step, ...],
 ) -> tuple[dict[str, tuple[str, ...]], dict[str, dict[str, Hashable]]]:
-    """Return each step's dependencies, and the milestones that satisfy some of them before the other step finishes.
+    """Return each step's dependencies, and the milestones that the step waits for in them.
 
-    Checks wait for each component individually, so they can start together with the last releases. Other operators'
+    A step that only needs a milestone of a dependency can start before that dependency has finished. For example,
+    checks wait for each component individually, so they can start together with the last releases. Other operators'
     steps and handoffs through bundles have no milestones, because only their completion is visible.
     """
     by_id = {step.id: step for step in steps}

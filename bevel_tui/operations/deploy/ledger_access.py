@@ -75,9 +75,9 @@ class ClusterLedger(ClusterPods):
         return nodes
 
     async def _find_nodes(self, cluster: str, endpoints: Sequence[Endpoint]) -> list[NodeAccess]:
-        """Return access to one cluster's endpoints.
+        """Return a `NodeAccess` for each of one cluster's endpoints.
 
-        If the cluster cannot be read, they are reached by hostname instead.
+        If the cluster cannot be read, the endpoints are reached by hostname.
         """
         access = self._clusters.get(cluster)
         dialing_cluster = access or next(iter(self._clusters.values()))

@@ -133,7 +133,11 @@ async def _make_objects(
 
 
 async def _make_missing_namespaces(access: ConnectedCluster, names: set[str], steps: Iterable[Step]) -> list[Object]:
-    """Return manifests for the missing namespaces in `names`, or for all missing ones if the user cannot create them."""
+    """Return manifests for the namespaces in `names` that do not exist.
+
+    If the user is not allowed to create namespaces, all other missing namespaces that the deployment needs are included
+    too.
+    """
     labels = {str(step.namespace): dict(step.labels) for step in steps if isinstance(step, NamespaceStep)}
     if await find_missing_permissions(access.client, [CREATE_NAMESPACES]):
         names = {*names, HOME, *labels}

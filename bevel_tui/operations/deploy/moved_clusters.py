@@ -1,7 +1,7 @@
 """Find the old cluster that a deployment replaces, by its UID, and mark it as retired.
 
-Without the mark, a command that only connects to the old cluster could not know that the network has moved. That
-happens in single-cluster networks and with ``--as``, for example.
+Without the mark, a command that only connects to the old cluster could not know that the network has moved. A command
+connects to just one cluster if the network has no others, or if ``--as`` is used, for example.
 """
 
 from __future__ import annotations

@@ -79,7 +79,7 @@ async def list_images(
 def _describe_containers(step: ReleaseStep) -> tuple[object, ...]:
     """Return a key shared by releases with the same containers.
 
-    It includes the images in the values, because that is the only difference between chaincode releases.
+    The key includes the images named in the release's values, because chaincode releases differ in nothing else.
     """
     rules = pod_policy.read_policy(step.values).get("rules")
     return step.chart, step.patches, len(step.expects), str(rules), *_find_images(step.values)

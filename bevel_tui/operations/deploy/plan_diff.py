@@ -118,7 +118,10 @@ def _mask_unplanned(installed: object, planned: object) -> object:
 def value_differences(
     observed: object, wanted: object, secrets: Secrets | None = None, path: str = ""
 ) -> Iterator[Difference]:
-    """Yield the differences between two nested sets of values. Values that are read from the cluster count as equal."""
+    """Yield the differences between two nested sets of values.
+
+    A planned value that has to be looked up in a cluster, such as a gateway address, never counts as a difference.
+    """
     if isinstance(wanted, ClusterFact | ObjectValue):
         return
     if isinstance(wanted, SecretValue):

@@ -90,9 +90,10 @@ async def has_releases(network: Network, kubeconfig: str | None = None) -> bool:
 
 
 async def _read_first_inventory(network: Network, kubeconfig: str | None) -> Network | None:
-    """Return the network from the first live inventory to arrive, so that an unreachable cluster causes no delay.
+    """Return the network from the inventory of the first cluster that responds with a current one.
 
-    If there is no live inventory, fall back to that of a stopped network or a backup.
+    The other clusters are not waited for, so an unreachable cluster causes no delay. If no cluster has a current
+    inventory, fall back to the inventory of a stopped network or a backup.
     """
     used = list_own_clusters(network)
     reads = [

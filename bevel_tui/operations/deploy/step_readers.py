@@ -62,8 +62,8 @@ async def _locate_charts(tools: StepTools, question: PlannedCharts) -> dict[str,
 async def _keep_placeholders(running: ObservedState, tools: StepTools, releases: Sequence[ReleaseStep]) -> None:
     """Keep using placeholder charts for a network that was installed from them.
 
-    Simulated clusters normally use Bevel's charts as soon as they are cached, but an upgrade from a placeholder to the
-    real chart could never happen in a real cluster.
+    Simulated clusters normally use Bevel's charts as soon as they are cached. For this network, that would simulate an
+    upgrade from a placeholder to the real chart, which can never happen in a real cluster.
     """
     charts = tools.charts
     if not isinstance(charts, ReleaseCharts):  # API callers can supply their own chart provider

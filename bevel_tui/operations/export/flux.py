@@ -93,9 +93,9 @@ def build_release(export_plan: ExportPlan, step: ReleaseStep, *, held: bool) -> 
 
 
 def _remove_enclosing_list(plain: dict[str, Any], gap: MissingValue) -> None:
-    """Remove the list that contains a secret from the plain values.
+    """Remove the list that contains the secret `gap` from `plain`, the values written into the HelmRelease.
 
-    The Secret holds the complete list, and the plain values would otherwise override it.
+    The Secret holds the complete list, and a list in `plain` would override it.
     """
     place: Any = plain
     for part, following in pairwise(gap.path):

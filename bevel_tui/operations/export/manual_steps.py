@@ -1,7 +1,8 @@
-"""Find the releases that must be put on hold, because they depend on a manual step or on something the tool cannot see.
+"""Find the exported releases that must be put on hold until the user resumes them.
 
-The tool follows the plan's order where it can, using dependsOn within a cluster or sync waves across clusters. Releases
-that it cannot order are held, and README.md explains when to resume them.
+The deployment tool follows the plan's order where it can, using dependsOn within a cluster (Flux) or sync waves across
+clusters (Argo CD). A release is held if it depends on a manual step, or on a release that the tool cannot see because
+it is in another cluster. README.md explains when to resume each one.
 """
 
 from __future__ import annotations

@@ -256,8 +256,9 @@ def _build_certificate_command(kubectl: str, name: str, host: str) -> str:
 
 
 def _build_secret_command(kubectl: str, name: str, values: Sequence[object], fields: str) -> str:
-    """Return a command that creates a Secret from JSON on stdin, because arguments are visible to all users of the
-    machine.
+    """Return a command that creates a Secret from JSON on stdin.
+
+    The values are not passed as arguments, because those are visible to all users of the machine.
     """
     exports = " ".join(f"v{i}={_quote_value(value)}" for i, value in enumerate(values))
     secret_text = f'{{apiVersion: "v1", kind: "Secret", metadata: {{name: "{name}"}}, data: {{{fields}}}}}'

@@ -99,7 +99,7 @@ class ExportPlan:
         return [cluster.name for cluster in self.network.clusters if cluster.name in used]
 
     def before(self, step: ReleaseStep) -> tuple[ReleaseStep, ...]:
-        """Return the releases that `step` directly depends on, skipping over steps that are not releases."""
+        """Return the releases that `step` depends on, directly or through steps that are not releases."""
         earlier_ids = {earlier_step.id for earlier_step in self._find_earlier_steps(step)}
         return tuple(release for release in self.releases if release.id in earlier_ids)
 

@@ -56,9 +56,9 @@ def _find_copies(
 
 
 async def _write_values(access: ConnectedCluster, obj: KubeObject, new_values: Mapping[str, str]) -> None:
-    """Update an object's data, acting as the field manager that applied it if there is one.
+    """Update an object's data. If the data was written with server-side apply, use the same field manager.
 
-    Helm refuses to upgrade fields that another manager has changed.
+    Using a different manager would break later upgrades, because Helm refuses to overwrite another manager's fields.
     """
     for entry in obj.meta.parts("managedFields"):
         fields = entry.part("fieldsV1")

@@ -1,7 +1,8 @@
 """Maintain the alert for an organization's earliest certificate expiry.
 
-Nodes have no metric for this, so the date is written into the rule. A plan cannot know the date and `renew` does not
-run Helm, so the rule is a separate object. Kubernetes garbage-collects it together with the organization's other rules.
+Nodes have no metric for this, so the date is written into the alert rule. The rule is a separate object outside the
+Helm releases, because the date is unknown at planning time and `renew` does not run Helm. Kubernetes garbage-collects
+it together with the organization's other rules.
 """
 
 from __future__ import annotations

@@ -91,7 +91,10 @@ def _list_due_identities(org: OrganizationRenewal) -> list[EnrolledIdentity]:
 async def _split_due_nodes(
     organizations: Sequence[OrganizationRenewal], stops: NodeStops
 ) -> tuple[list[DueNode], list[DueNode]]:
-    """Split the due nodes into those that are down and those that are up, and record the former in each `org.down`."""
+    """Split the due nodes into those that are down and those that are up.
+
+    Also set each organization's `down` attribute to the names of its nodes that are down.
+    """
     nodes = {
         (node.organization, node.release): node
         for node in list_stoppable_nodes(organizations[0].network)
@@ -183,7 +186,7 @@ async def replace_node(
 
 
 async def require_working_orderers(org: OrganizationRenewal) -> None:
-    """Raise BevelError unless the running orderers have their channels.
+    """Raise BevelError unless the running orderers are serving their channels.
 
     Orderers with an interrupted renewal are skipped.
     """
@@ -216,7 +219,10 @@ async def _expect_node(org: OrganizationRenewal, identity: EnrolledIdentity, fin
 
 
 async def _require_accepted_certificates(org: OrganizationRenewal, nodes: Sequence[RenewedNode]) -> None:
-    """Raise BevelError unless the nodes serve the expected certificates and have their channels before their timeouts."""
+    """Check that each node presents the expected certificate and is serving its channels.
+
+    Raises BevelError if a node does not reach that state within its timeout.
+    """
     if not nodes:
         return
     results = await run_renewal_job(org, nodes)

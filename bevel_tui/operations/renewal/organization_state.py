@@ -68,9 +68,10 @@ async def read_own_organizations(
 
 
 async def reread_secrets(org: OrganizationRenewal) -> None:
-    """Reload the organization's Secrets after a change, because renewing the CA makes more copies outdated.
+    """Reload the organization's Secrets after a change. Raises BevelError.
 
-    Raises BevelError.
+    This is needed after renewing the CA, for example, which makes the copies of its certificate in other Secrets
+    outdated.
     """
     org.known = (await evaluate_in(org.access, partial(read_organization, org.network, org.organization))).known
     names = {identity.name for identity in org.due}

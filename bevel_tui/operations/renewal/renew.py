@@ -167,7 +167,10 @@ async def _replace_due_keys(org: OrganizationRenewal) -> list[Renewal]:
 
 
 async def _renew_expired_admins(org: OrganizationRenewal) -> AsyncGenerator[Renewal, None]:
-    """Renew expired administrators under the old CA certificate, because they have to sign the CA update."""
+    """Renew the administrator certificates that have expired, while the old CA certificate is still in use.
+
+    They cannot wait until the CA has been renewed, because the administrators have to sign that update.
+    """
     expired = [admin for admin in org.known.of("administrator") if admin.ends < time.time() and not admin.cut_off]
     if expired:
         await enrol_identities(org, expired)
@@ -179,8 +182,8 @@ async def _renew_expired_admins(org: OrganizationRenewal) -> AsyncGenerator[Rene
 async def _renew_user_or_admin(org: OrganizationRenewal, identity: EnrolledIdentity) -> Renewal:
     """Renew the certificate of an administrator or a user.
 
-    If the ledger identifies administrators by certificate, it accepts both the old and the new certificate until the
-    Secret has been updated.
+    If the ledger identifies administrators by certificate, the new certificate is added to the ledger before the old
+    one is removed, so the ledger accepts both in the meantime.
     """
     entries = [entry for entry in identity.held if not entry.profile]
     by_certificate = identity.role == "administrator" and org.own.is_administrator_in_ledger(org.organization)

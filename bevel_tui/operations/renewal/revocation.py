@@ -58,9 +58,10 @@ async def revoke(
     identities: Sequence[str] = (),
     serials: Sequence[int] = (),
 ) -> None:
-    """Revoke the users in `names`, along with any unknown `identities` and certificate `serials`.
+    """Revoke the users in `names`. Raises BevelError or ApiError.
 
-    Raises BevelError or ApiError.
+    `identities` and `serials` specify additional CA identities and certificates to revoke, which bevel-tui does not
+    know as users.
     """
     wanted = org.own.list_users(org.organization)
     users = [user for name, user in find_users(org).items() if name in names]
@@ -114,9 +115,9 @@ async def _revoke_at_ca(org: OrganizationRenewal, request: RevocationRequest) ->
 
 
 async def record_serials(org: OrganizationRenewal, user: EnrolledIdentity) -> None:
-    """Record the serial numbers of a user's certificates before a renewal, because the old certificates stay valid.
+    """Record the serial numbers of a user's certificates before a renewal. Raises BevelError.
 
-    Raises BevelError.
+    The old certificates stay valid after the renewal, so a later revocation has to include them.
     """
     serials = " ".join(f"{serial:x}" for serial in sorted(user.serials | user.earlier_serials))
     await patch_secret(org, user.held[0].secret, {}, {EARLIER_SERIALS: serials})
@@ -140,9 +141,9 @@ class _KeyChange:
 
 
 async def replace_passwords(org: OrganizationRenewal, users: Iterable[str]) -> None:
-    """Generate and store new passwords for the users, unless the organization is open.
+    """Generate and store new passwords for the users. Raises BevelError or ApiError.
 
-    Raises BevelError or ApiError.
+    Nothing is changed in an open organization, which is one that still uses Bevel's insecure defaults.
     """
     present = await evaluate_in(org.access, lambda running: running.namespace(org.access.name, org.namespace).secrets)
     for user in users:

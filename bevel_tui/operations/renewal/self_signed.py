@@ -187,8 +187,9 @@ def _find_step_id(steps: Sequence[ReleaseStep], cluster: str, workload: ObjectRe
 def _list_readers(
     network: Network, org: Organization, changed: Sequence[CertificateSecret], running: ObservedState
 ) -> list[str]:
-    """Return the names of the organization's StatefulSets that use a changed certificate, those with no ready pod
-    first.
+    """Return the names of the organization's StatefulSets that use a changed certificate.
+
+    StatefulSets that have no ready pod come first.
     """
     names = {secret.ref.name for secret in changed}
     vault_readers = {

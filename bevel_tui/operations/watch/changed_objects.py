@@ -44,9 +44,10 @@ class ClusterComparison:
     async def update(
         self, access: ConnectedCluster, snapshot: ClusterSnapshot, namespaces: Collection[str]
     ) -> tuple[ChangedObject, ...]:
-        """Refresh the comparison for these and all previously compared namespaces, and return all changed objects.
+        """Compare the objects in `namespaces` with their releases, and return all objects that differ.
 
-        Namespaces that have not changed are skipped. Errors are ignored.
+        Namespaces from earlier calls are included too. A namespace is only compared again if it has changed. Errors are
+        ignored.
         """
         async with self._lock:
             released = {release.namespace for release in snapshot.releases}

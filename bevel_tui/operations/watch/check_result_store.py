@@ -1,8 +1,8 @@
 """Store the results of reachability checks between rounds.
 
-A failure is ignored if it occurred during a deployment (the network was incomplete), before a deployment (which may
-have fixed it), or before the pod became ready. `CheckResultStore` reports such results as skipped until the checks run
-again.
+A failure is considered stale if it occurred during a deployment (when the network was incomplete), before the latest
+deployment (which may have fixed it), or before the checked pod became ready. `CheckResultStore` reports such results as
+skipped until the checks run again.
 """
 
 from __future__ import annotations

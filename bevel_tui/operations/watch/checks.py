@@ -230,7 +230,8 @@ async def examine_once(watching: CheckedClusters, network: Network) -> bool:
 def _can_skip_block_wait(health: Health) -> bool:
     """Return whether the nodes' responses already show what waiting for a new block would reveal.
 
-    This is false if a node is hung, because checking it again would cost another timeout.
+    Return False if a node is hung. Skipping the wait can require restarting the checks, and they would have to wait for
+    that node to time out again.
     """
     has_hung_node = any(state.unresponsive_processes or state.is_unreachable for state in health.nodes)
     return _has_current_nodes(health) or (bool(health.failed_nodes or health.is_split) and not has_hung_node)

@@ -65,9 +65,11 @@ Connect = Callable[[str, str | None], Awaitable[KubeClient]]
 class ClusterFeed:
     """Tracks the current state of the cluster behind one kubeconfig context.
 
-    `changed` is called when the snapshot changes, and `inventory` when the cluster's inventories or recorded network
-    state change. Only objects in `namespaces` are kept. It is None if the cluster has no known network, in which case
-    all objects are kept. If `follows_changes` is false, objects are listed once instead of watched.
+    The `changed` callback is called when the snapshot changes, and the `inventory` callback when the cluster's
+    inventories or recorded network state change.
+
+    Only objects in `namespaces` are kept. If the cluster has no known network, `namespaces` is None and all objects are
+    kept. If `follows_changes` is false, objects are listed once instead of watched.
     """
 
     def __init__(

@@ -22,8 +22,8 @@ from bevel_tui.records.snapshot import Access
 class WatchedCluster(Protocol):
     """A kubeconfig context, and what is known about the cluster it points to.
 
-    `roles` maps each network that the cluster belongs to onto the cluster's name in that network. `limits` is the
-    number of kinds that the user may not read.
+    `roles` holds the cluster's name in each network that it belongs to, keyed by network. `limits` is the number of
+    resource kinds that the user is not allowed to read.
     """
 
     way: ContextChoice
@@ -46,9 +46,9 @@ class WatchedNetwork:
     conflict: BevelError | None = None
 
     def choose_history(self) -> StoredHistory:
-        """Return the records to display, preferring the last site that a deployment wrote to.
+        """Return the records to display, preferring those from the last of the `sites` that a deployment wrote to.
 
-        `sites` must not be empty.
+        A site is the network's records in one context. `sites` must not be empty.
         """
         newest_first = reversed(list(self.sites.values()))
         return max(newest_first, key=lambda site: (site.is_deployed, bool(site.history.inventory))).history
@@ -67,10 +67,10 @@ def place_preset(sites: Mapping[ContextChoice, NetworkSite], ways: Mapping[str, 
 def place_found_network(
     sites: Mapping[ContextChoice, NetworkSite], named_ways: Collection[ContextChoice]
 ) -> WatchedNetwork:
-    """Return the sites that belong to a network discovered in the clusters. `named_ways` are the contexts passed to
-    ``--context``.
+    """Return the sites that belong to a network that was discovered in the clusters.
 
-    A watch can only track one network per name, so if several share a name, the one with the first context is used.
+    `named_ways` are the contexts passed to ``--context``. A watch can only track one network per name. If several
+    networks share a name, the one whose context comes first in alphabetical order is used.
     """
     ordered = sorted(sites, key=lambda way: way.context)
     named = [sites[way] for way in ordered if way in named_ways]
@@ -86,9 +86,9 @@ def match_clusters(
 ) -> dict[str, Seen]:
     """Return a network's observed clusters, keyed by their names in the network.
 
-    `ways` are the contexts listed in the network's preset or inventory, and `certain` is true if the user wrote them.
-    An inventory lists the contexts of whoever deployed the network, so those are only a fallback for clusters that
-    cannot be matched by their own inventory.
+    `ways` are the contexts listed in the network's preset or inventory. `certain` is true if the current user specified
+    them. An inventory lists the contexts of whoever deployed the network, which may be someone else. Those contexts are
+    therefore only a fallback for clusters that cannot be matched by their own inventory.
     """
     by_way = {cluster.way: cluster for cluster in clusters}
     if certain:

@@ -109,8 +109,10 @@ async def investigate(
 async def _read_controllers(
     client: KubeClient, snapshot: ClusterSnapshot, waits: tuple[Wait, ...]
 ) -> dict[str, tuple[Object, ...]]:
-    """Return the workloads and pods of the controllers that objects are waiting for, plus an `ACTOR` object per
-    controller.
+    """Return the workloads and pods of the controllers that objects are waiting for, by kind.
+
+    For each controller, the result also has a synthetic object of kind `ACTOR`, which links the waiting objects to the
+    controller's workloads (see `build_actor`).
     """
     workloads = await _list_workloads(client, waits) if waits else None
     if workloads is None:
@@ -163,7 +165,7 @@ async def _read_controller_pods(
 def _select_agents(snapshot: ClusterSnapshot, waits: tuple[Wait, ...], agent_pods: tuple[Pod, ...]) -> tuple[Pod, ...]:
     """Return the agent pods that run on the same Kubernetes node as a waiting pod.
 
-    An agent pod is only included if it is not ready, or if its log may mention the subject of the wait.
+    An agent pod is only included if it is not ready, or if the wait has a `subject` that the agent's log may mention.
     """
     has_subject_by_node: dict[str, bool] = {}
     for wait in waits:

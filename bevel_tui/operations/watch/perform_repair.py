@@ -68,9 +68,10 @@ async def execute(proposal: RepairProposal, access: ConnectedCluster, action: Ac
 
 @contextlib.asynccontextmanager
 async def _take_turn(action: Action, access: ConnectedCluster, kubeconfig: str | None) -> AsyncIterator[None]:
-    """Ensure that it is safe to restart the action's node inside the block.
+    """Check that the action's node can be restarted safely, and hold the network's Lease during the `with` block.
 
-    Raises ProblemError if the ledger needs the node now.
+    The Lease is skipped if the action restarts no node or the user has no permission for it. Raises ProblemError if the
+    ledger needs the node now.
     """
     network = None
     if action.node and action.network:

@@ -34,12 +34,11 @@ from bevel_tui.tasks import gather_or_stop
 def read_releases(
     objects: Mapping[str, tuple[Object, ...]], descriptions: Mapping[str, str]
 ) -> tuple[ReleaseState, ...]:
-    """Return the latest revision of every release, based on the labels of Helm's records in `objects`, which is keyed
-    by kind.
+    """Return the latest revision of every release, based on the labels of Helm's records.
 
-    The records are Secrets, or ConfigMaps with HELM_DRIVER=configmap. Flux may store them in the HelmRelease's
-    namespace instead; such a release is detected from its objects and gets revision 0. `descriptions` holds Helm's
-    descriptions, keyed by the record's ``namespace/name``.
+    `objects` is keyed by kind. The records are Secrets, or ConfigMaps with HELM_DRIVER=configmap. Flux may store them
+    in the HelmRelease's namespace instead; such a release is detected from its objects and gets revision 0.
+    `descriptions` holds Helm's descriptions, keyed by the record's ``namespace/name``.
     """
     newest: dict[tuple[str, str], ReleaseState] = {}
     for release in list_revisions((*objects.get("Secret", ()), *objects.get("ConfigMap", ())), descriptions):
@@ -82,10 +81,10 @@ async def read_helm_description(client: KubeClient, namespace: str, record: str)
 
 
 def find_certificate_secrets(snapshot: ClusterSnapshot) -> dict[str, tuple[str, str]]:
-    """Return the (namespace, name) of each Secret that may hold certificates, under a key that includes its resource
-    version.
+    """Return the (namespace, name) of each Secret that may hold certificates, keyed by ``namespace/name@version``.
 
-    This includes the Secrets that routes refer to, and all Secrets in the networks' namespaces if those are known.
+    The version is the Secret's resourceVersion. The result includes the Secrets that routes refer to, and all Secrets
+    in the networks' namespaces if those are known.
     """
     route_secrets = {(route.namespace, route.spec.text("tlsSecret", "name")) for route in snapshot.of("Host")}
     for route in snapshot.of("Ingress"):
@@ -93,8 +92,8 @@ def find_certificate_secrets(snapshot: ClusterSnapshot) -> dict[str, tuple[str, 
     certificate_secrets = {}
     for secret in snapshot.of("Secret"):
         place = (str(secret.namespace), secret.name)
-        is_network_kustomization = secret.namespace in snapshot.namespaces and not secret.name.startswith(SECRET_PREFIX)
-        if is_network_kustomization or place in route_secrets:
+        is_network_secret = secret.namespace in snapshot.namespaces and not secret.name.startswith(SECRET_PREFIX)
+        if is_network_secret or place in route_secrets:
             certificate_secrets[f"{secret.namespace}/{secret.name}@{secret.resource_version}"] = place
     return certificate_secrets
 

@@ -183,8 +183,9 @@ def _apply_stop_rule(snapshot: Snapshot, action: Action) -> Action:
 
 
 def _locate_node(snapshot: Snapshot, action: Action) -> dict[str, object]:
-    """Return the action fields needed to recheck the stop rule when the action runs, or none if no ready node is
-    restarted.
+    """Return the `Action` fields that are needed to check again, when the action runs, that its node can be stopped.
+
+    The result is empty if the action does not restart a ready node.
     """
     cluster = snapshot.cluster(action.cluster)
     release = action.name

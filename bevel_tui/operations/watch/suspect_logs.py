@@ -116,8 +116,10 @@ async def _read_complaints(
 async def read_rejections(
     reader: LogReader, snapshot: ClusterSnapshot, findings: tuple[Finding, ...]
 ) -> dict[str, tuple[str, ...]]:
-    """Return the latest rejections logged by servers in the same namespace as a client that was rejected without a
-    reason.
+    """Return the latest log lines in which servers explain why they rejected a client.
+
+    This is for clients that were rejected without being given a reason. Only servers in the same namespace as such a
+    client are read.
     """
     places = find_rejected_namespaces(findings)
     requests = list_running_containers(*(pod for pod in snapshot.of("Pod") if pod.namespace in places))

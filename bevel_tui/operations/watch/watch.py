@@ -237,10 +237,11 @@ class Watching:
                 await asyncio.sleep(DEBOUNCE)
 
     def refuse_conflicts(self) -> None:
-        """Raise BevelError if the user specified a copied or former member cluster, and there is no other network to
-        show.
+        """Raise BevelError if the user selected a cluster that holds a copy of a network or is no longer a member of
+        it.
 
-        Diagnosing such a cluster would suggest starting its nodes, even though their keys are in use elsewhere.
+        Diagnosing such a cluster would suggest starting its nodes, even though their keys are in use elsewhere. Nothing
+        is raised if there is another network to show.
         """
         if self._conflicts and self._documents.keys() <= self._conflicts.keys():
             raise next(iter(self._conflicts.values()))

@@ -1,4 +1,4 @@
-"""Check that each context points to the cluster that is recorded under that cluster's name.
+"""Check that the context of each cluster in the preset still points to the cluster in the network's records.
 
 A context can be repointed, and the same preset can be used for staging and production. Every command that changes
 clusters therefore runs these checks first.

@@ -93,9 +93,10 @@ def _refuse_running_nodes(network: Network, site: NetworkSite, running: Observed
 
 
 def _protect_dns_records(proposal: Proposal, cluster: str) -> Proposal:
-    """Keep the gateway unless the cluster's only external-dns instance is removed first.
+    """Keep the gateway if an external-dns instance would remain and delete the gateway's DNS records.
 
-    Raise BevelError if a remaining instance would delete the DNS records of the removed routes.
+    The gateway can be removed if the cluster's only instance is removed first. Raise BevelError if a remaining instance
+    would delete the DNS records of the removed routes.
     """
     network = proposal.network
     running = proposal.running

@@ -107,7 +107,10 @@ class OrderersWithLostBlocks:
 
 @dataclass(frozen=True, slots=True)
 class ReturningNodes:
-    """What must happen before nodes that have lost their data can start. The defaults mean that there are none."""
+    """What must happen before nodes that have lost their data can start.
+
+    An instance with default values means that there are no such nodes.
+    """
 
     #: by a validator's step ID, the validators that must have synced the ledger before it may start
     after: Mapping[str, tuple[ReleaseStep, ...]] = field(default_factory=dict)

@@ -23,7 +23,8 @@ def names_of(step: Step) -> frozenset[str]:
 def is_harmless(step: Step) -> bool:
     """Return whether a step can be removed without destroying ledger data.
 
-    Gateways hold no such data, and votes on the ledger remain valid.
+    For example, gateways hold no such data, and a vote stays valid on the ledger after the release that cast it is
+    removed.
     """
     if not isinstance(step, ReleaseStep) or step.origin != "ledger":
         return True
@@ -62,7 +63,7 @@ def describe_deletions(steps: Sequence[Step], staying: Collection[str] = ()) -> 
 
 
 def _find_node_of_keys(step: Step, removed: Iterable[Step]) -> Step | None:
-    """Return the removed node whose keys `step` creates, if that is all the step does.
+    """If `step` is a release that only creates a node's keys, return that node's release from `removed`.
 
     A single ``--allow-destructive`` value covers both releases.
     """

@@ -112,9 +112,9 @@ def _plan_provisionally(
 
 
 def _is_unchanged(network: Network, recorded_state: RecordedState, running: ObservedState, command: Command) -> bool:
-    """Return whether the last deployment used this same network and has finished.
+    """Return whether the last deployment has finished and used the same settings as `network`.
 
-    If not, `lost_keys` needs the preset's own plan.
+    If so, its plan can be reused. Otherwise, the preset's own plan has to be built, because `lost_keys` needs it.
     """
     is_restored = any(stored.is_restored for stored in running.records.values())
     if (
@@ -253,7 +253,7 @@ def _find_attempted_network(running: ObservedState, recorded_state: RecordedStat
 
 
 def _list_replaced(proposal: Proposal) -> list[Effect]:
-    """Return the losses of entire organizations for which the user has allowed new keys."""
+    """Return the losses in which an organization has lost all of its keys and the user has allowed new ones."""
     return [loss for loss in proposal.losses if loss.action == "create-keys" and loss.name in proposal.command.allowed]
 
 

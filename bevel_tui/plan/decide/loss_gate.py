@@ -41,7 +41,10 @@ def evaluate(effects: Iterable[Effect], allowed: Collection[str] = ()) -> tuple[
 
 
 def _add_consent(effect: Effect) -> Effect:
-    """Make a preset change overridable by its `name`, unless it is of a kind that can never be allowed."""
+    """Return the effect of a preset change, updated so that ``--allow-destructive`` with its `name` permits it.
+
+    Changes of kind ``never`` cannot be permitted. Other effects are returned unchanged.
+    """
     if effect.action != "set-field":
         return effect
     name = "" if effect.kind == "never" else effect.name

@@ -164,9 +164,9 @@ def _is_reported(name: str, steps: Sequence[Step], received: BundleReports) -> b
 def _add_unknown_clusters(
     running: ObservedState, losses: Iterable[Effect], recorded_uids: Mapping[str, str]
 ) -> list[Effect]:
-    """Return the losses, with an extra effect for each one in a cluster that the network has not used before.
+    """Return the losses, adding a ``use-cluster`` effect for each loss in a cluster that is new to the network.
 
-    A loss is dropped if the context merely points to another known cluster.
+    A loss is omitted if the keys only appear to be missing because the context points to another known cluster.
     """
     effects = []
     for loss in losses:
@@ -183,10 +183,11 @@ def _add_unknown_clusters(
 
 
 def mark_listed(losses: Collection[Effect], recorded_state: PermanentFacts, wanted: Network) -> list[Effect]:
-    """Mark the losses of organizations that can rejoin with new nodes, on a ledger that lists its nodes by name.
+    """Return the losses, marking those that an organization can recover from by rejoining with new nodes.
 
-    This requires enough remaining nodes to admit the new ones. A ledger with 3f + 1 nodes tolerates f failures, and
-    nodes that have left the network count as failed. `wanted` is the network to deploy.
+    This applies to ledgers that list their nodes by name, and requires enough remaining nodes to admit the new ones. A
+    ledger with 3f + 1 nodes tolerates f failures, and nodes that have left the network count as failed. `wanted` is the
+    network to deploy.
     """
     listed_nodes = _find_listed_nodes(recorded_state.founding) | _find_listed_nodes(recorded_state.applied)
     lost_names = {loss.organization for loss in losses if loss.action == "create-keys"}
@@ -425,9 +426,11 @@ class _MissingKey(NamedTuple):
 def _find_missing_keys(proposal: Proposal, organization: Organization, steps: Sequence[Step]) -> list[_MissingKey]:
     """Return the first missing Secret of each node that had keys, skipping Secrets that can be derived from others.
 
-    An installed release would not recreate the Secret, because its Jobs have completed. A release that is not installed
-    would create a different one. Such a release only counts as having had keys if the last deployment finished or a
-    fingerprint lists them.
+    A deployment cannot bring such a Secret back. If the node's release is installed, its Jobs have completed and will
+    not run again. If it is not installed, they would generate a different key.
+
+    A release that is not installed only counts as having had keys if the last deployment finished or a fingerprint
+    lists those keys.
     """
     running = proposal.running
     namespace = proposal.namespace_of(organization)
@@ -473,7 +476,7 @@ def _select_expected_secrets(
 ) -> list[Produced]:
     """Return the Secrets that should still exist even though their release is not deployed.
 
-    `known_secrets` is None after a complete run.
+    `known_secrets` names the Secrets that are known to have existed. It is None if the last deployment finished.
     """
     kept = [secret for secret in secrets if secret.keep]
     if known_secrets is not None:

@@ -1,8 +1,8 @@
 """Detect nodes that would start a second ledger because a deployment starts them without their volumes.
 
-A sole validator with a volume restored from a backup does the same, by forking at the backup's last block. An ordinary
-node simply catches up. A validator that can produce blocks alone does not, and neither does a majority of the ordering
-nodes.
+An ordinary node without a volume simply catches up with the others. However, a validator that can produce blocks alone
+starts a new ledger, and so does a majority of the ordering nodes. A sole validator also starts a second ledger if its
+volume was restored from a backup, because it forks at the backup's last block.
 """
 
 from __future__ import annotations
@@ -41,7 +41,10 @@ def list_new_ledgers(proposal: Proposal) -> list[Effect]:
 
 
 def list_orderers(proposal: Proposal) -> list[ReleaseStep]:
-    """Return the previously deployed ordering nodes in the plan, whose block height the leader keeps track of."""
+    """Return the plan's ordering nodes that were also part of the previous deployment.
+
+    Only nodes whose block height is tracked by a leader are included.
+    """
     previous_ids = {step.id for step in proposal.former_steps}
     voters = [s for s in select_releases(proposal.plan.steps) if s.id in previous_ids and list_consensus_sets(s)]
     return [step for step in voters if find_loss_pattern(step) is not None]
@@ -69,7 +72,7 @@ def list_lost_majority(proposal: Proposal, absent: Sequence[ReleaseStep], total:
 
 
 def _list_sole_validators(proposal: Proposal, applied: Network) -> list[Effect]:
-    """Return effects for validators that can produce blocks alone but whose volumes are behind another node."""
+    """Return effects for validators that can produce blocks alone but have fewer blocks than another node."""
     majority = platform(proposal.network.platform.type).checks().majority
     if majority is None or majority(applied) != 1:
         return []

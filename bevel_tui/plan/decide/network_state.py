@@ -150,8 +150,8 @@ def find_other_owner(proposal: Proposal, organization: Organization) -> str:
     """Return the name of another network that owns the keys or volumes an organization would use, or "".
 
     The fingerprints on the data identify its network. Without fingerprints, the namespace's label identifies the
-    network that created the namespace. Because networks can share a namespace, and users can create one, the founding
-    records break any ties.
+    network that created the namespace. The label is not conclusive, because networks can share a namespace and users
+    can create namespaces themselves, so the founding records settle any unclear cases.
     """
     network = proposal.network.name
     manifest = proposal.namespace_of(organization).manifest

@@ -20,7 +20,10 @@ from bevel_tui.records.text import address_names
 
 
 def check_gateway_node_ports(proposal: Proposal) -> Proposal:
-    """Add a warning for node ports that need new forwarding. Raise BevelError(GATEWAY_SHARED) if one is in use."""
+    """Add a warning for each gateway with new node ports, since traffic has to be forwarded to them.
+
+    Raise BevelError(GATEWAY_SHARED) if a node port is already in use.
+    """
     effects = []
     for step in _select_gateways(proposal.installed_steps):
         if not step.node_ports or step.cluster not in proposal.running.clusters:
@@ -91,9 +94,9 @@ def _find_release(steps: Iterable[Step], gateway: AddressStep) -> ReleaseStep | 
 def compare_shared_gateways(steps: Sequence[Step], shared: OtherNetworks, network: str) -> Iterator[Notice]:
     """Check that networks sharing a gateway agree on its Service type and address.
 
-    The network that installed the gateway controls these settings, and any other network that disagrees gets a
-    BevelError(GATEWAY_SHARED). The controlling network only gets a warning, because otherwise neither could change
-    first.
+    The network that installed the gateway controls these settings. Raise BevelError(GATEWAY_SHARED) if `network` is
+    another network and its settings differ. The controlling network only gets a warning, because one network has to be
+    able to change the settings first.
     """
     for own in _select_gateways(steps):
         release = _find_release(steps, own)

@@ -86,7 +86,8 @@ def _split_removals(
 def list_added_steps(old: Sequence[Step], new: Sequence[Step]) -> list[Step]:
     """Return the steps that are in `new` but not in `old`.
 
-    All gateway types use the same step ID, so the release of a different gateway is given an ID of its own.
+    All gateway types use the same step ID. If the gateway type has changed, the new gateway's release is therefore
+    returned with a different ID, to distinguish it from the old one.
     """
     old_identities = {step.id: _identity_of(step) for step in old}
     added = []

@@ -201,7 +201,7 @@ def _describe_duplicate_nodes(running: ObservedState, cluster: str, predecessor:
 
 
 def explain_outsiders(outsiders: Iterable[SiteStanding], sites: Iterable[NetworkSite]) -> BevelError | None:
-    """Return the error for a command that targets non-member clusters or cannot rule them out.
+    """Return the error for a command whose clusters are not members of the network, or might not be.
 
     Return None if `outsiders` is empty.
     """

@@ -1,7 +1,8 @@
 """Check a new gateway and its domain against the cluster's cloud provider.
 
-The detected provider is only used for messages and never affects the plan. Setting `clusters[].provider` makes an EKS
-load balancer public, and changing the scheme gives it a new address, so that choice is left to the user.
+The detected provider is only used for messages and never affects the plan. Setting `clusters[].provider` is left to the
+user, because it makes an EKS load balancer public, and a load balancer that switches between internal and public gets a
+new address.
 """
 
 from __future__ import annotations

@@ -75,7 +75,10 @@ class _Denial:
 
 @dataclass(frozen=True, slots=True)
 class DryRunsOf(Question["DryRun"]):
-    """A query that dry-runs, in `namespace`, the releases planned for the namespaces in `planned`."""
+    """A query that dry-runs the releases planned for the namespaces in `planned`.
+
+    The requests are sent to `namespace`, which may be a stand-in for namespaces that do not exist yet.
+    """
 
     cluster: str
     namespace: str
@@ -160,7 +163,8 @@ def _is_certain(message: str, status: int, refusal: AdmissionRefusal | None, *, 
 class DryRun:
     """The dry-run results for one namespace.
 
-    `admitted` holds the accepted pods with the server's defaults applied, keyed by model release and workload name.
+    `admitted` holds the accepted pods with the server's defaults applied. Its keys are pairs of the release that was
+    rendered (`PlannedRelease.model`) and the workload's name.
     """
 
     cluster: str

@@ -96,7 +96,10 @@ def _list_routes(running: ObservedState, cluster: str, gateway_type: str) -> lis
 def _check_controller(
     running: ObservedState, network: Network, cluster: Cluster, needs: Sequence[RouteNeed], namespaces: frozenset[str]
 ) -> Iterator[Problem]:
-    """Check for conflicts on HAProxy Ingress or Emissary, where routes claim ports and hostnames without a listener."""
+    """Check for route conflicts on HAProxy Ingress or Emissary.
+
+    With these controllers, routes claim ports and hostnames directly instead of attaching to a listener.
+    """
     name = (cluster.existing_gateway and cluster.existing_gateway.ingress_class) or "haproxy"
     if network.gateway.type == "haproxy" and any(need.protocol == "tcp" for need in needs):
         yield from _check_ingress_class(running, cluster.name, name)
@@ -129,7 +132,10 @@ def _is_conflicting(route: Route, need: RouteNeed) -> bool:
 
 
 def _report_conflict(conflicting: Sequence[Route], need: RouteNeed, namespaces: frozenset[str]) -> Iterator[Problem]:
-    """Report a route from outside the network that holds the port or host. Controllers only serve the oldest route."""
+    """Report a conflict if the oldest of the `conflicting` routes is from outside the network.
+
+    When several routes claim the same port or host, controllers only serve the oldest.
+    """
     oldest = min(conflicting, key=lambda route: str(route.object["metadata"].get("creationTimestamp")), default=None)
     if oldest is not None and _get_route_namespace(oldest) not in namespaces:
         place = f"port {need.port}" if oldest.is_tcp else need.host

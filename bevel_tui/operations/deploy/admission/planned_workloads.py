@@ -28,7 +28,11 @@ _KINDS = WORKLOADS | {"PersistentVolumeClaim"}
 
 @dataclass(frozen=True, slots=True)
 class PlannedRelease:
-    """A release that will change. `objects` holds the workloads and claims of `model`, a similar release."""
+    """A release that will change.
+
+    `model` is the similar release that was rendered to represent this one, and `objects` holds the workloads and claims
+    from that rendering.
+    """
 
     step: ReleaseStep
     is_new: bool

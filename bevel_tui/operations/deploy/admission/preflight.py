@@ -63,9 +63,9 @@ def _read_objects(running: ObservedState, cluster: str) -> ClusterFacts:
 
 
 def check_duplicate_cluster(proposal: Proposal, cluster: str, releases: Sequence[PlannedRelease]) -> list[Problem]:
-    """Report a cluster that appears twice in the preset.
+    """Report a cluster that the preset lists under two names.
 
-    A run that changed both entries would block on its own Lease.
+    A run that made changes under both names would acquire the cluster's Lease twice, and so block itself.
     """
     running = proposal.running
     uid = running.identities.get(cluster)

@@ -170,7 +170,7 @@ def find_insufficient_resource(
 ) -> str | None:
     """Return the resource (``cpu`` or ``memory``) that runs out when scheduling the workloads, or None if they fit.
 
-    Only long-running pods count. They are added to the pods that are already `placed`, largest first.
+    Only long-running pods count. They are scheduled largest first, on the capacity that the `placed` pods leave free.
     """
     capacities = _measure_free_capacity(nodes, placed)
     pods = _list_long_running_pods(workloads)
@@ -222,7 +222,11 @@ def _list_pod_settings(network: Network, cluster: Cluster) -> list[PodSettings]:
 
 
 def _check_small_volumes(network: Network, cluster: Cluster, workloads: Sequence[Workload]) -> Iterator[Problem]:
-    """Warn about the small size's volumes. That size is chosen when CPU is short, even if there is plenty of disk."""
+    """Warn that volumes are only large enough for testing if the cluster uses the pod size ``small``.
+
+    That size is chosen when the cluster is short of CPU, so the volumes are small even if there is plenty of disk
+    space.
+    """
     if cluster.provider == "kind":  # kind's volumes are directories with no size limit
         return
     if cluster.pods.size != "small" or any(settings.volume for settings in _list_pod_settings(network, cluster)):
@@ -242,7 +246,10 @@ def _check_small_volumes(network: Network, cluster: Cluster, workloads: Sequence
 
 
 def _check_architecture(nodes: Sequence[KubeObject], workloads: Sequence[Workload]) -> Iterator[Problem]:
-    """Warn about amd64-only images on other architectures. Some nodes, such as Docker Desktop's, can emulate amd64."""
+    """Warn about amd64-only images on nodes with another architecture.
+
+    This is not an error, because some nodes, such as Docker Desktop's, can emulate amd64.
+    """
     architectures = {node.labels.get(_ARCHITECTURE, "amd64") for node in nodes}
     unpinned = [workload for workload in workloads if workload.pod_spec.node_selector.get(_ARCHITECTURE) != "amd64"]
     images = {container.image for workload in unpinned for container in workload.pod_spec.all_containers}

@@ -103,7 +103,10 @@ def _get_class_name(claim: Object) -> str | None:
 
 
 def _check_template(step: ReleaseStep, planned: PlannedClaim, installed: Object | None) -> tuple[str, str] | None:
-    """Return a cause and remedy if the planned claim changes the `installed` template's class or shrinks the volume."""
+    """Return a cause and remedy if the plan would change a claim's StorageClass or shrink it.
+
+    `installed` is the claim template that is currently installed.
+    """
     if installed is None or planned.claim is None:
         return None
     name = f"claim {step.namespace}/{planned.ref.name}"

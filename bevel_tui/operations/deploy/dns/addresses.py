@@ -122,7 +122,10 @@ async def locate_endpoints(endpoints: Iterable[Endpoint], client: ClusterClient,
 
 
 def read_recorded_address(recorded: Recorded, text: str) -> str | None:
-    """Extract the address that `recorded` refers to from JSON lines, or return None if it is not there."""
+    """Return the address that `recorded` refers to, or None if it is not in `text`.
+
+    `text` contains one JSON document per line.
+    """
     for line in text.splitlines():
         try:
             document = JsonView(json.loads(line))

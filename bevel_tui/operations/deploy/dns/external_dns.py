@@ -73,7 +73,11 @@ async def _change_names(
     own: bool,
     targets: tuple[str, ...] = (),
 ) -> bool:
-    """Rewrite the hostnames in each annotation with `names`. Return False if nothing changes or there is no Service."""
+    """Update the hostnames in each of the Service's external-dns annotations.
+
+    `names` takes an annotation's current hostnames and returns the new ones. Return False if nothing changes or the
+    Service does not exist.
+    """
     for tries_left in reversed(range(_MAX_ATTEMPTS)):
         service = await access.client.get(ref)
         if service is None or not _write_annotations(service, names, targets):

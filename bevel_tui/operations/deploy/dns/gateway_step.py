@@ -148,7 +148,7 @@ async def _read_machines(access: ConnectedCluster, step: AddressStep, service: K
 def is_gateway_new(ctx: RunContext, step: Step) -> bool:
     """Return whether `step` provides the address or hostnames of a gateway that this run installed.
 
-    Such an address or hostname is new even if the step did not have to wait for it.
+    If so, the address or hostnames count as new, even if the step did not have to wait for them.
     """
     address_step = ctx.progress.steps.get(step.address_step) if isinstance(step, DnsStep) else step
     return isinstance(address_step, AddressStep) and not ctx.progress.created.isdisjoint(address_step.needs)

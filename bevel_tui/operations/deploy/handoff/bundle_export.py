@@ -156,8 +156,8 @@ class _ReadyMaterial:
 def _recorded_state_for(recorded_state: RecordedState | None, receivers: set[str]) -> dict[str, str]:
     """Return the recorded state to include in the bundle.
 
-    It is empty if the receivers are all founders and already have the same state, which holds until a channel gains
-    members or the platform settings change.
+    The result is empty if the receivers already have the same state. That is the case if they are all founding members,
+    no channel has gained members, and the platform settings have not changed.
     """
     if recorded_state is None:
         return {}

@@ -229,7 +229,10 @@ def _format_record_name(step: ReleaseStep, revision: int | None) -> str:
 async def _follow_rendered_objects(
     ctx: RunContext, step: ReleaseStep, waiting: ReleaseWait, revision: int | None
 ) -> None:
-    """Start watching the objects that the chart actually rendered, which can differ from the plan in other versions."""
+    """Start watching the objects that the chart actually rendered.
+
+    They can differ from the objects in the plan if another version of the chart is used.
+    """
     objects = await installed_objects(ctx.access(step).client, str(step.namespace), _format_record_name(step, revision))
     if not objects:
         return

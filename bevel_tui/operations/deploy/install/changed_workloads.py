@@ -42,7 +42,7 @@ async def reclaim_changed_objects(
     installed: Iterable[Object],
     render: Callable[[], Awaitable[Sequence[Object]]],
 ) -> list[str]:
-    """Reclaim manually changed objects before an upgrade, which would otherwise conflict with their field managers.
+    """Take back ownership of manually changed fields, so that an upgrade does not conflict with their field managers.
 
     `render` returns the objects that Helm will apply. Return one message for each changed object.
 
@@ -71,9 +71,10 @@ async def reclaim_changed_objects(
 async def reclaim_for_revision(
     client: ClusterClient, namespace: str, wanted: Sequence[Object], *, is_put_back: bool = False
 ) -> None:
-    """Reclaim changed objects before Helm applies a stored revision, checking all of them for downgrades.
+    """Take back ownership of changed fields before Helm applies a stored revision.
 
-    With `is_put_back`, manually added fields are removed as well.
+    All objects are checked for image downgrades first. Set `is_put_back` for the repair that undoes manual changes, so
+    that manually added fields are removed as well.
     """
     pairs = await _read_live_objects(client, namespace, wanted)
     for pair in pairs:
@@ -92,7 +93,10 @@ async def _read_live_objects(client: ClusterClient, namespace: str, manifest: It
 
 
 def _list_other_managers(live: Object) -> list[Object]:
-    """Return the managers whose fields Helm may overwrite, excluding bevel-tui's own renewals and volume expansions."""
+    """Return the field managers whose fields Helm may overwrite.
+
+    bevel-tui's own entry is excluded if it comes from a certificate renewal or a volume expansion.
+    """
     is_own_kept = live["kind"] in RENEWED_KINDS
     return [entry for entry in list_editors(live) if not (is_own_kept and entry["manager"] == FIELD_MANAGER)]
 

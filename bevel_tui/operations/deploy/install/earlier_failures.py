@@ -2,8 +2,8 @@
 
 Even after a fix, a pod can stay in back-off for minutes while the controller's last event still reports the old error,
 which would make the new attempt fail immediately. To avoid this, `OldFindings` records the state of the objects when
-the wait starts. It does not compare timestamps, because the cluster's clock may be skewed. A finding counts again once
-the objects show a new failure, or once the controller must have long since retried.
+the wait starts. It does not compare timestamps, because the cluster's clock may be skewed. An old finding can fail the
+step again once the objects show a new failure, or once so much time has passed that the controller must have retried.
 """
 
 from __future__ import annotations

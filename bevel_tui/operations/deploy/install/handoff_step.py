@@ -149,9 +149,10 @@ async def _read_from_log(ctx: RunContext, step: HandoffStep, log: ContainerLog) 
 
 
 async def _find_own_copy(ctx: RunContext, step: HandoffStep) -> Object | None:
-    """Return the target namespace's own copy of a frozen file, for use when the target release is upgraded.
+    """Return the target namespace's own copy of a file with policy ``frozen``, such as a genesis, or None.
 
-    Hooks have modified that copy since it was created, and using the founder's original would undo their changes.
+    The copy is used when the target release is upgraded. Hooks have modified it since it was created, and using the
+    founder's original would undo their changes.
     """
     target = ctx.progress.steps.get(str(step.target_step))
     decision = ctx.decisions.get(str(step.target_step))

@@ -23,7 +23,10 @@ from bevel_tui.records.text.shell import kubectl
 
 
 async def create_deleted(ctx: RunContext, step: ReleaseStep) -> None:
-    """Recreate deleted Secrets and ConfigMaps from running pods or from other keys. Raises ApiError or BevelError."""
+    """Recreate deleted Secrets and ConfigMaps. Raises ApiError or BevelError.
+
+    Their data is either read from a running pod that mounts them, or derived from keys that still exist.
+    """
     is_installed = ctx.decisions[step.id].action == "none"
     if is_installed:
         for copy in await ctx.evaluate(lambda now: find_deleted(now.running, step)):

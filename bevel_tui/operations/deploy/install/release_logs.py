@@ -133,9 +133,9 @@ class ReleaseLogs:
                 self.objects.ctx.notify(step, remove_escape_codes(lines[-1]), code="job-progress")
 
     async def _has_restarted(self, container: _EndedContainer) -> bool:
-        """Return whether a terminated container is running again.
+        """Return whether a terminated container is already running again.
 
-        The kubelet restarts it immediately after its first failure.
+        This can happen because the kubelet restarts a container immediately after its first failure.
         """
         try:
             pod = Pod(

@@ -139,9 +139,10 @@ class ReleaseObjects:
         return frozenset(RenderedObject(ref.namespace, ref.kind, ref.name) for ref in refs)
 
     def needed_workloads(self, *, partly: bool) -> frozenset[RenderedObject]:
-        """Return the objects of the releases in this cluster that this release depends on.
+        """Return the objects of this release's dependencies in the same cluster.
 
-        With `partly`, also include releases that it only needed a milestone from, whose failure may not affect it.
+        With `partly`, also include dependencies from which this release only needed a milestone. A failure in one of
+        those does not necessarily affect this release.
         """
         if partly not in self._needed:
             refs = {item.ref for step in self._needed_releases(partly) for item in step.expects if not item.hook}

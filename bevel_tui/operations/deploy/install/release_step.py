@@ -76,7 +76,10 @@ async def perform(ctx: RunContext, step: ReleaseStep, hold: TaskHold, budget: fl
 
 
 def _decide_with_files(ctx: RunContext, step: ReleaseStep, decision: Decision) -> Decision:
-    """Return the decision, upgrading an otherwise unchanged release if its tracked files changed during this run."""
+    """Return the decision, changed to an upgrade if the release's handoff files changed during this run.
+
+    This only applies to a release that is otherwise unchanged, and to the files in `Handoffs.followed_files`.
+    """
     if decision.action != "none" or decision.digest is not None or decision.located is None:
         return decision
     if ctx.handoffs.followed_files(step.id) == decision.files:

@@ -55,7 +55,7 @@ async def restart_other_nodes(ctx: RunContext, nodes: OrderersWithLostBlocks, st
 
 
 def _is_returning(nodes: OrderersWithLostBlocks, step: ReleaseStep) -> bool:
-    """Return whether the release is one of the rejoining nodes or stores its result in one of them."""
+    """Return whether the release is a rejoining node, or its Jobs store their result on such a node's volume."""
     sets = {ref for node in nodes.returning if node.cluster == step.cluster for ref in list_consensus_sets(node)}
     return step in nodes.returning or not sets.isdisjoint(step.stores_in)
 

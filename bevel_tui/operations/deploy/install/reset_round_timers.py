@@ -1,8 +1,8 @@
-"""Restart the validators if the ledger is still halted after this run has restored the missing ones.
+"""Restart all validators if the ledger is still halted after this run has reinstalled the missing validators.
 
-Normally the final checks reset round timeouts that have grown during an outage
-(`operations.deploy.probe.round_timeouts`). That is too late for the Job that admits validators, which needs new blocks.
-In this case, the run already knows that quorum was lost.
+Round timeouts grow during an outage, and normally the final checks reset them
+(`operations.deploy.probe.round_timeouts`). That is too late for the Job that admits validators, which runs earlier and
+needs new blocks. In this case, the run already knows that quorum was lost, so it does not have to wait for the checks.
 """
 
 from __future__ import annotations
@@ -23,9 +23,10 @@ from bevel_tui.tasks import gather_all
 
 
 async def resume_ledger(ctx: RunContext, step: ReleaseStep) -> Result | None:
-    """Restart the validators if `step` is the first that needs blocks after lost validators were restored.
+    """Restart the validators if this run has reinstalled lost ones and the ledger is still halted.
 
-    Return the step's result if the user stops the run, or None otherwise. Raises ApiError.
+    This only happens in the first step that needs new blocks. Return the step's result if the user stops the run, or
+    None otherwise. Raises ApiError.
     """
     describe_timers = platform(ctx.network.platform.type).checks().round_timers
     if describe_timers is None:

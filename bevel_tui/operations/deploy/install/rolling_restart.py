@@ -63,7 +63,10 @@ def _is_running_and_may_change(ctx: RunContext, node: LedgerNode) -> bool:
 
 
 def _order_lane(ctx: RunContext, needs: Needs, lane: Sequence[LedgerNode], down: Collection[LedgerNode]) -> Needs:
-    """Extend `needs` so that the healthy nodes of a lane are changed one at a time."""
+    """Extend `needs` so that the healthy nodes in `lane` are changed one at a time.
+
+    A lane is a group of nodes that count towards the same quorum (see `stop_rule.plan_lanes`).
+    """
     turns = [node.id for node in lane if node not in down and _is_running_and_may_change(ctx, node)]
     # Nodes that are down are changed together, since they may need each other for a quorum. If they stay down, they do
     # not block the others.
@@ -91,10 +94,13 @@ def _list_guarded_services(
     down: Collection[LedgerNode],
     blocked_ids: Collection[str],
 ) -> list[Service]:
-    """Return the services to protect: those of the current nodes, and of the nodes that may run during the restarts.
+    """Return the services that must stay available while nodes restart.
 
-    `blocked_ids` are the steps that have to wait for a restart. A `leaving` node that is `down` will never come back,
-    so restarts do not wait for it to serve clients, but its vote still counts until it has been removed.
+    These are the services of the current nodes, and of the new nodes that may already be running during the restarts.
+    `blocked_ids` are the steps that have to wait for a restart.
+
+    `leaving` lists the nodes that will be removed. If such a node is `down`, it will never come back, so restarts do
+    not wait for it to serve clients. It still counts as a voter until it has been removed.
     """
     now = [node for node in nodes if not _is_absent(ctx, node)]
     meanwhile = [node for node in nodes if node in now or node.id not in blocked_ids]
@@ -128,8 +134,8 @@ def _remove_needs(needs: Needs, step_ids: Collection[str], installed_ids: Collec
 def chain_lane(needs: Needs, first_ids: Sequence[str], turns: Sequence[str]) -> tuple[Needs, Needs]:
     """Chain the steps in `turns` so that they run one at a time, after `first_ids`.
 
-    Return the new dependencies and the subset that only affects ordering, and so is allowed to fail. If the chain would
-    create a cycle, the plan's own order is used instead.
+    Return the updated dependencies, and the subset of them that only affects ordering: a step still runs if one of
+    those dependencies fails. If the chain would create a cycle, the plan's own order is used instead.
     """
     blocked_ids = add_dependent_ids(needs, turns)
     after = {turns[0]: tuple(step_id for step_id in first_ids if step_id not in blocked_ids)} if turns else {}
@@ -140,7 +146,10 @@ def chain_lane(needs: Needs, first_ids: Sequence[str], turns: Sequence[str]) -> 
 
 
 def _add_chain(needs: Needs, turns: Sequence[str], after: Needs) -> Needs:
-    """Add the dependencies in `after`, and make each turn depend on the previous one. Raises graphlib.CycleError."""
+    """Add the dependencies in `after`, and make each step in `turns` depend on the previous one.
+
+    Raises graphlib.CycleError.
+    """
     chained_needs = dict(needs)
     for step_id, earlier_ids in (*after.items(), *((later, (earlier,)) for earlier, later in pairwise(turns))):
         chained_needs[step_id] = tuple(dict.fromkeys((*chained_needs[step_id], *earlier_ids)))

@@ -98,7 +98,10 @@ class ReleaseWait:
             await self._wait_for_change(stamps, ended)
 
     async def until(self) -> Result | None:
-        """Wait until everything is ready and return None, or return the step's result on a permanent problem or a stop."""
+        """Wait until all of the release's objects are ready.
+
+        Return None on success, or the step's result if there is a permanent problem or the run is stopped.
+        """
         started = asyncio.get_running_loop().time()
         while True:
             stamps = await self._refresh_watches(started)
@@ -122,7 +125,10 @@ class ReleaseWait:
             await self._wait_for_change(stamps, self.ctx.cancel.stopping)
 
     async def _refresh_watches(self, started: float) -> tuple[int, int]:
-        """Check the watches, and return the cache stamps that the next evaluation is based on. Raises ApiError."""
+        """Check that the watches still work, and return the current `stamp` of both caches. Raises ApiError.
+
+        `_wait_for_change` uses the stamps to detect changes made after this call.
+        """
         if asyncio.get_running_loop().time() - started > _WATCH_DEPENDENCIES_AFTER:
             await self.objects.watch_needed_releases()
         stamps = self.objects.object_cache.stamp, self.objects.cluster_cache.stamp

@@ -1,8 +1,8 @@
 """Run the check steps for deployed components, retrying failed checks for a while because ledgers start slowly.
 
-Every step runs its checks from this machine. With `together`, it also compares the results of all clusters, and with
-`inside`, a pod in the cluster checks every gateway. `bevel-tui check` does all of this in one step per cluster, whereas
-a deployment uses separate steps (see `cross_cluster_checks`).
+Every step runs its checks from this machine. With `CheckSettings.together`, it also compares the results of all
+clusters, and with `CheckSettings.inside`, a pod in the cluster checks every gateway. `bevel-tui check` does all of this
+in one step per cluster, whereas a deployment uses separate steps (see `cross_cluster_checks`).
 """
 
 from __future__ import annotations
@@ -211,7 +211,7 @@ async def _check_from_here(settings: CheckSettings, access: ConnectedCluster, st
 async def _check_with_others(
     settings: CheckSettings, access: ConnectedCluster, step: CheckStep, report: _Report
 ) -> None:
-    """Run the checks that involve all clusters: the in-cluster checks, the test transaction and the Ledger line."""
+    """Run the checks that involve all clusters: the in-cluster checks, the test transaction and the ledger summary."""
     rounds = settings.rounds
     if settings.inside:
         async for result in settings.reach.inside(access, step.id, rounds, settings.retry):

@@ -71,9 +71,10 @@ def plan_final_checks(proposal: Proposal, steps: Iterable[Step]) -> CheckProgres
 
 
 def start_early_checks(ctx: RunContext, answered: CheckStep) -> None:
-    """Record that a cluster has passed its checks from this machine, and start the in-cluster checks once all have.
+    """Record that a cluster has passed the checks that run from this machine.
 
-    `perform` picks up the results. If the run does not get that far, `cancel_early_checks` cleans up.
+    Once all clusters have passed them, start the in-cluster checks. `perform` picks up the results. If the run does not
+    get that far, `cancel_early_checks` cleans up.
     """
     ctx.checks.answered_clusters.add(answered.cluster)
     complete = {step.cluster for step in ctx.checks.final_steps} <= ctx.checks.answered_clusters
@@ -119,7 +120,10 @@ async def _results_from_inside(ctx: RunContext, step: CheckStep) -> list[CheckRe
 
 
 async def _check_after_closing(ctx: RunContext, step: CheckStep) -> list[CheckResult]:
-    """Run `Checks.after_closing` for one cluster and return the results."""
+    """List what outsiders may have obtained before `close` secured a cluster's organizations.
+
+    This runs the platform's `Checks.after_closing`, if it has one, and returns the results.
+    """
     check = platform(ctx.network.platform.type).checks().after_closing
     if check is None:
         return []

@@ -1,6 +1,6 @@
-"""Compute the Ledger line for `check` and deployments.
+"""Compute the "Ledger" line, which summarizes the ledger's health at the end of `check` and of a deployment.
 
-It uses the same `Health` as `status`, from a smaller snapshot.
+It is derived from the same `Health` type as in `status`, but from a smaller snapshot.
 """
 
 from __future__ import annotations

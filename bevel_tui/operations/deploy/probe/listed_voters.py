@@ -25,14 +25,20 @@ from bevel_tui.records.snapshot import ListedVoters
 
 
 def needs_listed_voters(health: Health) -> bool:
-    """Return whether the voter lists could change the verdict and there is a node to query for them."""
+    """Return whether the ledger's voter lists should be read: consensus appears to be down, and a node is responding.
+
+    The lists could change the health verdict in that case.
+    """
     return health.is_consensus_down and any(state.figures for state in health.nodes)
 
 
 async def read_listed_voters(
     network: Network, plan: Plan, recorded_state: PermanentFacts, clusters: Mapping[str, ConnectedCluster]
 ) -> tuple[ListedVoters, ...]:
-    """Return the value for `NetworkFacts.voters`, falling back to the records if the ledger does not respond in time."""
+    """Read the ledger's voter lists, for use as `NetworkFacts.voters`.
+
+    If the ledger does not respond in time, the voters are taken from the network's records instead.
+    """
     from bevel_tui.operations.deploy.ledger_access import read_ledger_members
 
     def find_voters(running: ObservedState) -> tuple[ListedVoters, ...]:

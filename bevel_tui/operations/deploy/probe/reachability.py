@@ -435,7 +435,7 @@ class LiveReachability:
     async def settled(
         self, access: ConnectedCluster, step: CheckStep, gateway: AddressStep | None, retry: float
     ) -> AsyncIterator[CheckResult]:
-        """Repeat the node, peer and block checks that `check` may have run before the cluster had settled.
+        """Repeat the node, peer and block checks, which `check` may have run before all nodes were up.
 
         Other operators' nodes may start later, so they are not reported as missing.
         """
@@ -451,7 +451,10 @@ class LiveReachability:
     async def inside(
         self, access: ConnectedCluster, step: str, rounds: CheckRounds, retry: float
     ) -> AsyncIterator[CheckResult]:
-        """Check every gateway from a pod in the cluster, and yield the results, including its row of the matrix."""
+        """Check every gateway from a pod in the cluster, and yield the results.
+
+        They include the cluster's row of the connectivity matrix, which shows which clusters can reach which gateways.
+        """
         test = _PodTest(self._network, self._checks, rounds, access.name)
         report = await self._repeat_probe(access, test, retry)
         for result in test.evaluate_own_nodes(report):

@@ -38,8 +38,8 @@ from bevel_tui.tasks import gather_all
 def build_initial_record(proposal: Proposal, running: ObservedState, *, is_changing: bool) -> FoundingRecord:
     """Return the record to store before the first step. This function does no I/O.
 
-    An organization that may get new keys has no fingerprint until the run finishes, so that the next run can resume an
-    interrupted one.
+    The record has no fingerprint for an organization that may get new keys. That fingerprint is only added when the run
+    finishes, so that the next run can resume if this one is interrupted.
     """
     previous = proposal.former_record
     state = proposal.new_record
@@ -129,9 +129,9 @@ async def settle_before_removal(run: Run) -> None:
 async def _store_recovered(
     run: Run, recorded_state: RecordedState, keys: Mapping[str, fingerprints.Fingerprint]
 ) -> None:
-    """Store facts recovered from the nodes as the record of a stopped network, since they exist nowhere else.
+    """Store the facts that were recovered from the nodes, in the form of a stopped network's record.
 
-    Raises BevelError or ApiError.
+    These facts exist nowhere else, so they would be lost when the nodes are removed. Raises BevelError or ApiError.
     """
     from bevel_tui.network.save import dump_record
 

@@ -38,7 +38,7 @@ async def mark_before_changes(run: Run, steps: Sequence[Step]) -> None:
 async def mark_after_changes(run: Run, steps: Iterable[Step], *, is_stopping: bool = False) -> None:
     """Record which images have actually used the volumes. Raises BevelError.
 
-    The images of pods that are still waiting count as possible users too, unless `is_stopping` is set.
+    Unless `is_stopping` is set, also record that the images of pods that have not started yet may use the volumes.
     """
     unique_steps = {step.id: step for step in steps}.values()
     await gather_all(

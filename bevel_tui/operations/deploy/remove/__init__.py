@@ -1,1 +1,1 @@
-"""Removing a network and rolling back a run, which share the same steps and order."""
+"""Remove a network or roll back a run. Both use the same removal steps, in the same order."""

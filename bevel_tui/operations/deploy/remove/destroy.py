@@ -73,8 +73,8 @@ async def delete_records(
 ) -> None:
     """Delete a network's inventory from a cluster, and its other records too if `permit` allows it. Raises ApiError.
 
-    If the other records are deleted, bevel-tui's namespace is also deleted once it holds no more records. Otherwise,
-    the network counts as stopped, and `last_inventory` is saved in its founding record.
+    If the other records are kept, the network counts as stopped, and `last_inventory` is saved in its founding record.
+    If they are deleted, bevel-tui's namespace is deleted too, unless it still holds records.
     """
     client = access.client
     if not permit.allows("delete", records_id(access.name)):

@@ -107,7 +107,10 @@ class CheckRounds:
 
 @dataclass(slots=True)
 class CheckProgress:
-    """The state of a deployment's checks. `cross_cluster_checks` updates all but the first three fields."""
+    """The state of a deployment's checks.
+
+    The first three fields are set when the checks are planned, and `cross_cluster_checks` updates the others.
+    """
 
     #: The check steps at the end of a deployment, which are not part of the plan.
     final_steps: tuple[CheckStep, ...] = ()

@@ -49,7 +49,10 @@ class Rounds:
 
 
 def _list_awaited_bundles(steps: tuple[Step, ...]) -> dict[str, frozenset[str]]:
-    """Map each step to the bundle-waiting steps that it depends on, directly or indirectly, including itself."""
+    """Map each step to the steps that wait for a bundle and that it depends on, directly or indirectly.
+
+    If a step waits for a bundle itself, it is included in its own set.
+    """
     imports = {step.id for step in steps if isinstance(step, HandoffStep) and step.crossing == "import"}
     waits = imports.union(awaited_steps(steps))
     needs = run_needs(steps)

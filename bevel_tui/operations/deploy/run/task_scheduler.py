@@ -102,7 +102,10 @@ class TaskHold:
         self.parts: dict[Hashable, float] = {}
 
     def reached(self, part: Hashable) -> None:
-        """Report that a milestone was reached, regardless of how the task ends. Repeated calls have no effect."""
+        """Report that a milestone was reached. Repeated calls have no effect.
+
+        The milestone remains valid even if the task later fails.
+        """
         if part not in self.parts:
             self.parts[part] = asyncio.get_running_loop().time()
             self._reached(part)
@@ -388,7 +391,10 @@ class _Scheduler:
         return replace(result, started=started, finished=loop.time(), parts=hold.parts)
 
     def _explain_timeout(self, task: Task, result: Result) -> Result:
-        """Turn a timeout into a failure if the task started on a milestone of a dependency that later failed."""
+        """Turn a task's timeout into a failure if a dependency failed after the task had started.
+
+        This can happen when the task only waited for a milestone of that dependency.
+        """
         failed = [n for n in task.parts if n in self.results and self.results[n].outcome in {"failed", "timed-out"}]
         if result.outcome != "timed-out" or not failed or self.cancel.expired:
             return result

@@ -175,8 +175,9 @@ def _is_limited_by_ca(org: OrganizationCertificates, identity: EnrolledIdentity,
 
 
 def _is_locked_out(org: OrganizationCertificates, identity: EnrolledIdentity, now: float) -> bool:
-    """Return whether the identity is an administrator who cannot register a new certificate because the current one has
-    expired.
+    """Return whether the identity is an administrator who is locked out of the ledger by an expired certificate.
+
+    If the ledger identifies administrators by certificate, a valid one is needed to register its replacement.
     """
     has_expired = identity.role == "administrator" and not identity.cut_off and identity.held[0].ends < now
     return has_expired and org.own.is_administrator_in_ledger(org.organization)

@@ -80,7 +80,10 @@ def _list_upgrade_changes(proposal: Proposal, step: ReleaseStep, decision: Decis
 
 
 def _read_installed_files(running: ObservedState, step: ReleaseStep, decision: Decision) -> dict[str, bytes]:
-    """Return the installed release's handoff files. Frozen files, such as a genesis, keep this content."""
+    """Return the handoff files that the release was installed with, by path.
+
+    Files with policy ``frozen``, such as a genesis, keep this content in an upgrade.
+    """
     stored = decision.records[-1].stored
     if not step.files or stored is None:
         return {}
@@ -92,7 +95,10 @@ def _read_installed_files(running: ObservedState, step: ReleaseStep, decision: D
 
 
 def _list_pending_files(proposal: Proposal, step: ReleaseStep) -> list[str]:
-    """Return the release's ``follow`` handoff files whose source is missing or changes earlier in the run."""
+    """Return the release's handoff files whose content is not known yet.
+
+    These are the files with policy ``follow`` whose source is missing or will be changed by an earlier step of the run.
+    """
     steps = proposal.plan.steps
     is_missing = proposal.decisions[step.id].files is None
     return [
@@ -189,9 +195,10 @@ def _list_claim_sizes(obj: Object) -> list[float | None]:
 
 
 def _list_new_access(proposal: Proposal, steps: Sequence[ReleaseStep]) -> Iterator[ObjectChange]:
-    """Compare the Services, routes and policies of releases that aren't installed yet with the last deployment's.
+    """Yield the changes to the Services, routes and policies of releases that aren't installed yet.
 
-    This reveals a restriction that was dropped from the preset, even after a stop or a move to another gateway.
+    The planned objects are compared with those of the last deployment's plan. This reveals a restriction that was
+    dropped from the preset, even if the network has been stopped or is moving to another gateway.
     """
     if proposal.former_state is None or not steps:
         return

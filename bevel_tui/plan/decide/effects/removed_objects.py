@@ -96,7 +96,7 @@ def _list_release_changes(proposal: Proposal, step: ReleaseStep, *, purge: bool)
 
 
 def _list_hook_arguments(running: ObservedState, step: ReleaseStep) -> set[str]:
-    """Return the arguments of all commands in the release's delete hooks that delete Secrets."""
+    """Return the arguments of every command that deletes Secrets in the release's delete hooks."""
     records = running.revisions(step)
     if not records or records[-1].stored is None:
         return set()

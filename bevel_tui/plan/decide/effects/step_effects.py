@@ -189,7 +189,11 @@ def _is_node(step: ReleaseStep, roles: Container[str]) -> bool:
 def _collect_images(
     step: ReleaseStep, volumes: Sequence[NodeVolume], former_step: Step | None, decision: Decision | None
 ) -> tuple[Images, Images, Images]:
-    """Return three sets of images for a node's volumes: planned, known to have opened them, and possibly so."""
+    """Return three sets of images for a node's volumes.
+
+    The first holds the planned images, the second those known to have used the volumes, and the third those that may
+    have used them.
+    """
     images: Mapping[str, Images] = plan_images(step) if volumes and decision is not None else {}
     marks = [volume.mark or infer_volume_mark(volume, former_step) for volume in volumes]
     planned = Images().union(*(images.get(volume.workload, ()) for volume in volumes))
