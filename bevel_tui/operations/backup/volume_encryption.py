@@ -148,7 +148,10 @@ class _InputFile:
     async def _read_chunk(self) -> bytes:
         chunks = []
         size = 0
-        while size < _CHUNK_BYTES and (chunk := await self._read()):
+        while size < _CHUNK_BYTES:
+            chunk = await self._read()
+            if not chunk:
+                break
             chunks.append(chunk)
             size += len(chunk)
         return b"".join(chunks)

@@ -140,7 +140,9 @@ async def query_nodes_once(watching: CheckedClusters, network: str, *, relays: b
     earlier = watching.nodes.get(network, NO_ANSWERS)
     nodes = await query_nodes(snapshot, facts, _list_clients(watching, network), earlier, relays=relays)
     snapshot = replace(snapshot, checks=(), answers=nodes.answers, ledgers=nodes.figures)
-    if needs_listed_voters(evaluate_health(snapshot, facts)) and (voters := await _read_voters(watching, network)):
+    needs_voters = needs_listed_voters(evaluate_health(snapshot, facts))
+    voters = await _read_voters(watching, network) if needs_voters else ()
+    if voters:
         watching.voters[network] = voters
         facts = replace(facts, voters=voters)
         snapshot = replace(snapshot)  # copy the snapshot to drop its cached verdict

@@ -78,7 +78,10 @@ async def read_logs(
         async with limit:
             try:
                 async with asyncio.timeout(_TIMEOUT_SECONDS):
-                    if machine not in unresponsive_machines and (lines := await read(request)) is not None:
+                    if machine in unresponsive_machines:
+                        return
+                    lines = await read(request)
+                    if lines is not None:
                         logs[request.key] = lines
             except TimeoutError:
                 unresponsive_machines.add(machine)

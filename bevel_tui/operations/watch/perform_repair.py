@@ -92,7 +92,8 @@ async def _take_turn(action: Action, access: ConnectedCluster, kubeconfig: str |
             proposal = await operation.decide(lambda proposal: proposal)
         stops = NodeStops(proposal.network, proposal.plan.steps, clusters)
         node = stops.find_node(action.node)
-        if node is not None and (objection := await stops.find_quorum_shortfall(node)) is not None:
+        objection = None if node is None else await stops.find_quorum_shortfall(node)
+        if objection is not None:
             cause = f"bevel-tui will not restart {node} now: {objection}."
             raise ProblemError(Problem(cause, f"To do it anyway, run: {action.command}"))
         yield

@@ -133,7 +133,8 @@ class _SelectedObject:
             )
         # A deployed revision matches the preset, and only a deployment can validate a different one, so it is never
         # rolled back.
-        if release.status != "deployed" and (revision := _find_last_complete(self.cluster, release)):
+        revision = 0 if release.status == "deployed" else _find_last_complete(self.cluster, release)
+        if revision:
             title = f"Roll release {release.name} back to revision {revision}?"
             yield self._reapply(release, revision, _ROLLBACK_EFFECT, kind="rollback", title=title, network=network)
         elif release.status == "deployed" and release.revision and self._is_changed():

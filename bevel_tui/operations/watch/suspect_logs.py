@@ -124,16 +124,16 @@ async def read_rejections(
     places = find_rejected_namespaces(findings)
     requests = list_running_containers(*(pod for pod in snapshot.of("Pod") if pod.namespace in places))
     logs = await reader.read(requests[:_MAX_CONTAINERS])
-    return {
-        key: rejections[-_MAX_REJECTIONS:] for key, lines in logs.items() if (rejections := select_rejections(lines))
-    }
+    rejections = {key: select_rejections(lines) for key, lines in logs.items()}
+    return {key: lines[-_MAX_REJECTIONS:] for key, lines in rejections.items() if lines}
 
 
 async def read_overdue_logs(reader: LogReader, snapshot: ClusterSnapshot) -> dict[str, tuple[str, ...]]:
     """Return the repeated errors logged by containers that should have finished long ago."""
     requests = [LogRequest(pod, container) for pod, container in find_overdue_containers(snapshot)][:_MAX_CONTAINERS]
     logs = await reader.read(requests)
-    return {key: loop for key, lines in logs.items() if (loop := select_failing_loop(lines))}
+    repeated_errors = {key: select_failing_loop(lines) for key, lines in logs.items()}
+    return {key: lines for key, lines in repeated_errors.items() if lines}
 
 
 def _limit_pods(programs: tuple[Pod, ...]) -> list[Pod]:

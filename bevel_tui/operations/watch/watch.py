@@ -715,4 +715,7 @@ def no_network_found_error(watching: Watching) -> BevelError:
 def _advise_on_access(unusable: list[ClusterFeed]) -> str | None:
     if any(feed.access.state == "login" for feed in unusable):
         return logins.FINISH_LOGIN
-    return next((local.start_remedy for feed in unusable if (local := find_by_context(feed.context))), None)
+    for feed in unusable:
+        if local := find_by_context(feed.context):
+            return local.start_remedy
+    return None

@@ -60,7 +60,10 @@ def decide_domains(
     gateways = _list_gateways(plan.steps, undecided)
     domains = {}
     for step, service in pair_each(lambda step: find_gateway_service(running, step), gateways):
-        if service is not None and (addresses := balancer_addresses(service)):
+        if service is None:
+            continue
+        addresses = balancer_addresses(service)
+        if addresses:
             address = choose_address(step.cluster, addresses, simulated=running.clusters[step.cluster].is_simulated)
             domains[step.cluster] = address_names.make_domain(address, network.dns.service)
     decided_network = set_undecided_domains(network, domains)

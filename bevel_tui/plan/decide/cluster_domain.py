@@ -73,7 +73,10 @@ def check_cluster_domain(proposal: Proposal, cluster: str, changing: Iterable[Re
 def refuse_restore_to_other_domain(network: Network, running: ObservedState, cluster: str) -> None:
     """Raise BevelError(NOT_ADMITTED) if a network's stored DNS names would not resolve in the target cluster."""
     stored_in = _find_stored_names(network, cluster)
-    if stored_in and (domain := find_other_domain(running, cluster)):
+    if not stored_in:
+        return
+    domain = find_other_domain(running, cluster)
+    if domain:
         raise BevelError(
             Code.NOT_ADMITTED,
             f"Network {network.name} cannot run in this cluster. Nothing was restored.",

@@ -12,6 +12,7 @@ from dataclasses import replace
 from bevel_tui.network.model import Organization
 from bevel_tui.plan.decide import loss_gate, lost_volumes
 from bevel_tui.plan.decide.destructive_changes import starts_new_ledger
+from bevel_tui.plan.decide.gate_table import Refusal
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed import fingerprints, stored_records
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each, collect_each
@@ -54,21 +55,22 @@ def list_state_effects(proposal: Proposal) -> list[Effect]:
 def describe_as_checks(proposal: Proposal) -> list[CheckResult]:
     """Return a failed check for each refusal that is caused by the network's state."""
     network = proposal.network.name
-    return [
-        CheckResult(
-            id="ledger-organizations",
-            cluster=refusal.effect.cluster,
-            target=f"organization {name}" if (name := refusal.effect.organization) else f"network {network}",
-            status="failed",
-            summary=refusal.fill(refusal.row.message).rstrip("."),
-            code=_CODES.get(refusal.effect.action, "ledger-lost-organization"),
-            evidence=(refusal.reason,),
-            facts={"network": network, "organization": name, "namespace": refusal.effect.namespace},
-            remedy=refusal.remedy,
-        )
-        for refusal in proposal.refusals
-        if refusal.is_about_state
-    ]
+    return [_describe_as_check(refusal, network) for refusal in proposal.refusals if refusal.is_about_state]
+
+
+def _describe_as_check(refusal: Refusal, network: str) -> CheckResult:
+    organization = refusal.effect.organization
+    return CheckResult(
+        id="ledger-organizations",
+        cluster=refusal.effect.cluster,
+        target=f"organization {organization}" if organization else f"network {network}",
+        status="failed",
+        summary=refusal.fill(refusal.row.message).rstrip("."),
+        code=_CODES.get(refusal.effect.action, "ledger-lost-organization"),
+        evidence=(refusal.reason,),
+        facts={"network": network, "organization": organization, "namespace": refusal.effect.namespace},
+        remedy=refusal.remedy,
+    )
 
 
 def _list_refused_genesis(proposal: Proposal) -> list[Effect]:
@@ -190,7 +192,11 @@ def _find_marked_networks(proposal: Proposal, organization: Organization) -> set
     namespace = proposal.namespace_of(organization)
     claims = running.list_if_allowed(namespace.cluster, "v1", "PersistentVolumeClaim", namespace.name)
     data_objects = map(KubeObject, (*namespace.secrets, *claims))
-    networks = {obj.ref: network for obj in data_objects if (network := fingerprints.read_mark(obj)[0])}
+    networks: dict[ObjectRef, str] = {}
+    for obj in data_objects:
+        network = fingerprints.read_mark(obj)[0]
+        if network:
+            networks[obj.ref] = network
     own_refs: set[ObjectRef | None] = set()
     for step in proposal.plan.steps if networks else ():
         if step.organization == organization.name:

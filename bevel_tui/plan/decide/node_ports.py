@@ -152,7 +152,7 @@ def _refuse_source_ranges(gateway: AddressStep, network: str, release: ReleaseSt
 def _refuse_other_address(gateway: AddressStep, neighbour: Neighbour) -> None:
     domains = [step.domain for step in neighbour.steps if isinstance(step, DnsStep) and step.mode == "skip"]
     endpoints = [endpoint for step in select_releases(neighbour.steps) for endpoint in step.endpoints]
-    addresses = [address for domain in domains if (address := address_names.read_address(domain))]
+    addresses = [address for address in map(address_names.read_address, domains) if address]
     addresses += [each.host for each in endpoints if each.exposed and (each.address is not None or is_ip(each.host))]
     if any(address != gateway.public_address for address in addresses):
         raise BevelError(

@@ -47,12 +47,13 @@ def _find_owners(
         for step in select_releases(neighbour.steps)
         if step.origin in EDGE
     }
-    return {
-        (*place, name): network
-        for place, installed in pair_each(lambda place: running.namespace(*place).releases, sorted(places))
-        for name, revisions in installed.items()
-        if (network := revisions[-1].network)
-    }
+    owners: dict[tuple[str, str, str], str] = {}
+    for (cluster, namespace), installed in pair_each(lambda place: running.namespace(*place).releases, sorted(places)):
+        for name, revisions in installed.items():
+            network = revisions[-1].network
+            if network:
+                owners[cluster, namespace, name] = network
+    return owners
 
 
 def _list_neighbours(running: ObservedState, cluster: str, planner: Planner) -> list[Neighbour]:

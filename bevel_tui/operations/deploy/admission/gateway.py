@@ -239,7 +239,8 @@ class _SharedGateway:
         open_needs = []
         for need in self.needs:
             is_served = listeners.is_served(self.gateway, need, labels)
-            if not is_served and (remedy := self._advise_label(need, labels) or self._advise_namespace(need)):
+            remedy = "" if is_served else (self._advise_label(need, labels) or self._advise_namespace(need))
+            if remedy:
                 name = JsonView(listeners.find_matching_listener(self.gateway, need)).text("name")
                 cause = f"listener {name} of {self._title} does not allow routes from namespace {need.namespace}"
                 remedies.setdefault(remedy, Problem(cause, remedy, code=_CODE))

@@ -197,9 +197,11 @@ class _RecordWait:
         if obstacle is None and self._remedy and self._remedy not in self._warnings:
             self._warnings.add(self._remedy)
             ctx.notify(step, f"DNS: {self._remedy}")
-        if obstacle is not None and (warning := _NUMBERED_WORD.sub("", obstacle.summary)) not in self._warnings:
-            self._warnings.add(warning)
-            ctx.warn(step, f"DNS: {obstacle.summary}. {self._remedy}".strip())
+        if obstacle is not None:
+            warning = _NUMBERED_WORD.sub("", obstacle.summary)
+            if warning not in self._warnings:
+                self._warnings.add(warning)
+                ctx.warn(step, f"DNS: {obstacle.summary}. {self._remedy}".strip())
         waiting_for = (state.waiting_for, *([obstacle.summary] if obstacle is not None else []))
         if waiting_for != self.waiting_for:
             self.waiting_for = waiting_for

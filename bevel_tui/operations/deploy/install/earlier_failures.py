@@ -150,7 +150,10 @@ class EarlierFailures:
         """Wait until the watch reports the new Job. Raises TimeoutError."""
         object_cache = self.objects.object_cache
         async with asyncio.timeout(_WATCH_TIMEOUT_SECONDS):
-            while (job := self.objects.find(ref)) is None or job.uid == previous_uid:
+            while True:
+                job = self.objects.find(ref)
+                if job is not None and job.uid != previous_uid:
+                    return
                 await object_cache.changed(object_cache.stamp, 1.0)
 
     def _report(self, text: str) -> None:

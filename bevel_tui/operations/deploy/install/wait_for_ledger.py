@@ -109,7 +109,10 @@ async def _rerun_jobs(ctx: RunContext, step: ReleaseStep, names: Iterable[str]) 
         text = f"Rerunning Job {step.namespace}/{name} because the volume that stored its result was lost."
         ctx.notify(step, text)
         await replace_job(client, ref, job)
-        while (state := evaluate_readiness("Job", await read_job(ref)).state) != "ready":
+        while True:
+            state = evaluate_readiness("Job", await read_job(ref)).state
+            if state == "ready":
+                break
             if state == "failed":
                 command = f"{kubectl(ctx.access(step).context, step.namespace)} logs job/{name} --all-containers"
                 return Result.failed(

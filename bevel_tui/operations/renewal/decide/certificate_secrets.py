@@ -127,8 +127,10 @@ def _read_secret(org: Organization, secret: KubeObject, layout: SelfSignedSecret
     data = secret.data
     if layout is None or not data.get(layout.key) or not _decode_certificates(data, layout.certificate):
         return None
-    now = {key: pem for key in layout.places if (pem := _decode_certificates(data, key))}
-    before = {key: pem for key in layout.places if (pem := _decode_certificates(data, key + BEFORE))}
+    current = {key: _decode_certificates(data, key) for key in layout.places}
+    previous = {key: _decode_certificates(data, key + BEFORE) for key in layout.places}
+    now = {key: pem for key, pem in current.items() if pem}
+    before = {key: pem for key, pem in previous.items() if pem}
     ref = ObjectRef("v1", "Secret", secret.name, secret.namespace)
     return CertificateSecret(org.cluster, org.name, ref, layout, now, before)
 

@@ -55,7 +55,10 @@ def list_applied_changes(proposal: Proposal) -> list[ObjectChange]:
         elif decision.changes:
             new_releases.append(step)
     for other in proposal.plan.steps:
-        if will_change(other, proposal.decisions) and (ref := step_object(other)) and ref.kind == "Secret":
+        if not will_change(other, proposal.decisions):
+            continue
+        ref = step_object(other)
+        if ref and ref.kind == "Secret":
             rules.append(partial(_list_secret_changes, proposal, other, ref))
     rules.append(partial(_list_leader_resets, proposal))
     return [*collect_each(call, rules), *_list_new_access(proposal, new_releases)]

@@ -57,8 +57,10 @@ def _list_changes(proposal: Proposal, steps: Sequence[Step], *, purge: bool) -> 
         elif isinstance(step, NamespaceStep):
             if purge and (step.cluster, step.namespace) not in staying_places:
                 yield from _list_namespace_changes(proposal, step)
-        elif step in proposal.removed and (ref := step_object(step)) is not None:
-            yield _describe_deletion(step, ref, is_data=is_kept_with_data(step))
+        elif step in proposal.removed:
+            ref = step_object(step)
+            if ref is not None:
+                yield _describe_deletion(step, ref, is_data=is_kept_with_data(step))
 
     return collect_each(list_own_changes, steps)
 
