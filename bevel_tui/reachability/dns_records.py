@@ -47,8 +47,8 @@ def records(
     The wildcard comes first, because the ledger needs it. The bare domain follows as a convenience for users. Last come
     wildcards for any `hosts` outside the domain, because an organization can have its own domain.
 
-    A hostname produces a CNAME, and there are no records if no address is publishable. In external-dns mode, only the
-    names on the gateway's Service get a record.
+    If the target is a hostname, the records are CNAMEs. If none of the addresses can be published in DNS, the result is
+    empty. In external-dns mode, only the names in the annotation of the gateway's Service get a record.
     """
     if mode == "external-dns":
         names = list(list_names(domain, hosts))

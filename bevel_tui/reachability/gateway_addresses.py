@@ -1,7 +1,7 @@
 """Decide which of a gateway's addresses can be used in DNS records and hostnames.
 
-A load balancer or Gateway can list several addresses, and not all of them are meant for clients. All of them still
-count as the gateway's when an answer is checked, because a private zone may return the private address.
+A load balancer or Gateway can list several addresses, and not all of them are meant for clients. When a DNS answer is
+checked, however, any of these addresses is accepted, because a private zone may return the private one.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ def is_ip(text: str) -> bool:
 def is_private(address: str) -> bool:
     """Return whether an IP address or hostname is only valid in a private network.
 
-    AWS prefixes such names with ``internal-``.
+    The hostnames of private AWS load balancers start with ``internal-``.
     """
     if not is_ip(address):
         name = address.rstrip(".").lower()

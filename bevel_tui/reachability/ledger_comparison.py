@@ -1,7 +1,7 @@
 """Turn the evaluation from `channel_health` into results for the ``ledger-channels`` and ``ledger-blocks`` checks.
 
-This module only formats results and makes no decisions. The readings come from the ``protocol`` check, so their `node`
-field holds that check's target.
+This module only formats results and makes no decisions. The nodes' metrics are taken from the results of the
+``protocol`` check, so `LedgerMetrics.node` holds that check's target here.
 """
 
 from __future__ import annotations
@@ -110,7 +110,7 @@ def _report_lag(node: LedgerMetrics, front: LedgerMetrics) -> CheckResult:
 def _report_voters(channel: ChannelHealth, code: str) -> CheckResult:
     """Report a problem with a channel's orderers.
 
-    It is attributed to the first voter, so that only one cluster reports it.
+    The result is attributed to the first orderer, so that only one cluster reports the problem.
     """
     active, size = channel.count_voters()
     stopped = f"{size - (active or len(channel.voters))} of {size} orderers are not participating"
@@ -157,7 +157,7 @@ def _confirm_blocks(nodes: Sequence[LedgerMetrics], cluster: str) -> list[CheckR
 
 
 def describe_channels(results: Iterable[CheckResult]) -> Iterator[str]:
-    """Describe each channel's state for the Ledger line. Yield nothing if no peer reports a channel."""
+    """Describe each channel's state for the "Ledger" status line. Yield nothing if no peer reports a channel."""
     channels = [channel for channel in _evaluate_channels(results) if channel.peers]
     if channels:
         yield "; ".join(f"channel {_describe_channel(channel)}" for channel in channels)
@@ -174,10 +174,13 @@ def _describe_channel(channel: ChannelHealth) -> str:
 
 
 def describe_blocks(results: Sequence[CheckResult]) -> Iterator[str]:
-    """Describe the state that all nodes share, for the Ledger line. Yield nothing if no node reports its blocks.
+    """Describe the blocks that all nodes have in common, for the "Ledger" status line.
 
-    After a test transaction, the block number is omitted, because the line already shows the transaction's later block.
-    In a new network, some nodes may only have the genesis block when they are queried.
+    Yield nothing if no node reports its blocks. In a new network, some nodes may not have any block but the genesis
+    block yet, in which case the description only mentions that block.
+
+    If a test transaction succeeded, the latest block number is omitted, because the status line already shows the
+    transaction's block, which is more recent.
     """
     readings = _list_readings(results)
     heights = [max(reading.hashes) for reading in readings if reading.hashes]

@@ -1,4 +1,4 @@
-"""Serialize a node's ledger figures as facts of the `protocol` check, and parse them back.
+"""Serialize a node's ledger metrics into the `facts` of a ``protocol`` check result, and parse them back.
 
 Facts are strings that appear in public events and stored snapshots. Only this module encodes and decodes them.
 """
@@ -32,10 +32,10 @@ _UNLISTED = "unlisted"
 def make_figures(
     node: LedgerMetrics, channel: str, length: int | None, peers: int | None, raft: Sequence[int]
 ) -> LedgerMetrics:
-    """Return a node's figures for one channel.
+    """Return a node's metrics for one channel.
 
-    `length` includes the genesis block. For a voter, `raft` holds whether it is the leader, the number of active
-    voters, and the total number of voters.
+    `length` is the number of blocks, including the genesis block. For a Raft voter, `raft` holds three numbers: 1 if
+    the node is the leader (otherwise 0), the number of active voters, and the total number of voters.
     """
     figures = replace(node, channel=channel, height=None if length is None else length - 1, peers=peers)
     if len(raft) != 3:
@@ -47,7 +47,7 @@ def make_figures(
 
 
 def write_channel_facts(first: Sequence[LedgerMetrics], last: Sequence[LedgerMetrics]) -> dict[str, str]:
-    """Encode two readings of a node as facts. A voter's facts do not include heights."""
+    """Encode two successive samples of a node's metrics as facts. Block heights are omitted for Raft voters."""
     voting = [one for one in last if one.voters is not None]
     if voting:
         return {_CONSENTERS: " ".join(f"{f.channel}:{f.is_leader:d}/{f.active_voters}/{f.voters}" for f in voting)}
@@ -73,9 +73,10 @@ def write_chain_facts(reading: LedgerMetrics) -> dict[str, str]:
 
 
 def read_facts(facts: Mapping[str, str], node: LedgerMetrics = UNNAMED) -> list[LedgerMetrics]:
-    """Decode the facts of a node's checks into copies of `node`.
+    """Decode the metrics in a check result's facts, and return them as copies of `node`.
 
-    Return one copy per channel, a single copy for a chain without channels, or an empty list if there are no figures.
+    Return one copy per channel, a single copy for a chain without channels, or an empty list if the facts contain no
+    metrics.
     """
     if facts.keys().isdisjoint({"block", "peer-count", "genesis"}):
         return _read_channels(facts, node)

@@ -1,4 +1,4 @@
-"""The types through which a platform supplies its probes: protocol checks for components, and ledger queries for nodes."""
+"""The types that a platform uses to define its protocol checks for components and its ledger queries for nodes."""
 
 from __future__ import annotations
 
@@ -30,10 +30,11 @@ class ProtocolProbe(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class NodeQueries:
-    """Queries about the other nodes, by check ID, for endpoints that use this `probe`.
+    """Checks that query a node for what it knows about the other nodes.
 
-    They run once all components in the cluster have started. A warning means that the node is missing information about
-    the others, and its remedy is to restart the node.
+    `asks` maps each check ID to its query. The queries apply to endpoints whose probe is `probe`, and run once all
+    components in the cluster have started. A warning means that the node is missing information about the other nodes,
+    and the remedy is to restart it.
     """
 
     probe: str = ""
@@ -45,9 +46,10 @@ NO_NODE_QUERIES = NodeQueries()
 
 @dataclass(frozen=True, slots=True)
 class NodeInterface:
-    """A node's API behind a gateway, used by the only check that writes to the ledger.
+    """The connection details for a node's API behind a gateway, used to send test transactions.
 
-    It uses TLS only if `trust` is set.
+    Sending a test transaction is the only kind of check that writes to the ledger. The connection uses TLS only if
+    `trust` is set.
     """
 
     cluster: str

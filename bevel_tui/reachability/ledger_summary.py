@@ -1,7 +1,7 @@
 """Combine the checks of a network's nodes into a single result.
 
-The summary is appended to the Ledger line (`diagnosis.health.ledger_line`), so a problem's summary must be a clause
-that can follow "but".
+The result's summary is appended to the "Ledger" status line (`diagnosis.health.ledger_line`). If it reports a problem,
+it is appended after the word "but", so it must be worded as a clause that fits there.
 """
 
 from __future__ import annotations
@@ -54,7 +54,7 @@ def summarize_ledger_checks(
     if problems:
         return blank.model_copy(update=_describe_problems(problems, nodes))
     proofs = [*_list_transactions(ledger, "ok"), *common(ledger)]
-    return blank.model_copy(update=_describe_proofs(proofs, _list_transactions(ledger, "skipped"), nodes))
+    return blank.model_copy(update=_describe_successes(proofs, _list_transactions(ledger, "skipped"), nodes))
 
 
 def _is_problem(result: CheckResult) -> bool:
@@ -84,7 +84,7 @@ def _describe_problems(problems: Sequence[CheckResult], nodes: Sequence[CheckRes
     }
 
 
-def _describe_proofs(proofs: list[str], omissions: list[str], nodes: Sequence[CheckResult]) -> dict[str, object]:
+def _describe_successes(proofs: list[str], omissions: list[str], nodes: Sequence[CheckResult]) -> dict[str, object]:
     queried = [node for node in nodes if node.status != "skipped"]
     answered = {
         node.target for node in queried if node.status == "ok"

@@ -25,8 +25,10 @@ def _advise_forwarding(gateway: AddressStep, port: int) -> str:
 
 
 def advise_nat(gateway: AddressStep | None, addresses: Sequence[str], answered: Sequence[str]) -> str:
-    """Return a hint that a mismatching record may be correct because of NAT, if the gateway's `addresses` are private,
-    or else "".
+    """Return a hint that a DNS record may be correct even though it does not match the gateway's addresses.
+
+    This can happen behind NAT, so the hint only applies if all of the gateway's `addresses` are private. Otherwise,
+    return "".
     """
     if gateway is None or gateway.address or gateway.public_address or not answered or not addresses:
         return ""
@@ -109,7 +111,7 @@ class Remedies:
         )
 
     def stated(self, host: str) -> str:
-        """Return the remedy for an address in the preset that the cluster does not have."""
+        """Return the remedy for when the preset specifies an address that the cluster does not have."""
         return (
             f"No action is needed if address translation or your own load balancer forwards traffic for {host} to "
             "the gateway. Otherwise, correct clusters[].public_ip."
@@ -185,7 +187,10 @@ class Remedies:
                 return f"Check whether these nodes are running, and whether their logs show that they can reach the network map: {run}."
 
     def restart(self, endpoint: Endpoint) -> str:
-        """Return the advice to restart an Ethereum node, which only resolves the names of its static peers at startup."""
+        """Return the advice to restart an Ethereum node.
+
+        A restart can help because these nodes only resolve the hostnames of their static peers at startup.
+        """
         return (
             "If the other nodes' names resolve and their p2p ports are open, this node started before the DNS "
             f"records existed. Restart the nodes one at a time: {self.restart_command(endpoint)}."

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ContractRequest:
-    """The options that contract deployments and calls share. A platform refuses fields that it does not support."""
+    """The options shared by contract deployments and contract calls. A platform rejects options it does not support."""
 
     arguments: tuple[str, ...] = ()
     """The arguments as typed on the command line. The platform converts them to the required types."""

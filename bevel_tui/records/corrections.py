@@ -1,9 +1,9 @@
-"""Let planners declare corrections, which are improvements to a release since an earlier version of bevel-tui.
+"""Let planners declare corrections, which are improvements that a newer bevel-tui makes to a Helm release.
 
-A planner builds the release as before, changes it, and marks the change as a correction. The resulting step includes
-the change, so exports, checks and new networks need no special handling. A marked change is reverted only when the step
-is compared with a running release (`plan.corrections`), so that the release counts as unchanged until its owner
-requests the correction.
+A planner builds the release as earlier versions did, changes it, and marks the change as a correction. The resulting
+step includes the change, so exports, checks and new networks need no special handling. The change is left out only when
+the step is compared with a running release (`plan.corrections`). As a result, the release counts as unchanged until its
+owner requests the correction.
 
 Once a correction has shipped, never change its values or its list of patches. Add another correction after it instead.
 """
@@ -20,8 +20,8 @@ __all__ = ["Correction", "mark_correction", "mark_revision"]
 def mark_correction(correction: Correction, before: ReleaseStep, after: ReleaseStep) -> ReleaseStep:
     """Return `after`, with its changed values and added patches marked as `correction`.
 
-    Call this even if `before` and `after` are equal. The release then records the correction, which takes effect as
-    soon as a change to the preset makes it necessary.
+    Call this even if the correction makes no difference for the current preset, so that `before` and `after` are equal.
+    The release then records the correction, which takes effect as soon as a change to the preset makes it relevant.
     """
     added_patches = tuple(name for name in after.patches if name not in before.patches)
     has_effect = bool(added_patches) or before.values != after.values
@@ -30,7 +30,8 @@ def mark_correction(correction: Correction, before: ReleaseStep, after: ReleaseS
 
 
 def mark_revision(step: ReleaseStep, correction: Correction) -> ReleaseStep:
-    """Return the step, marked with a correction that changes the manifests of one of bevel-tui's own charts but no
-    values.
+    """Return a copy of the step that is marked with a correction to one of bevel-tui's own charts.
+
+    Use this for a correction that changes the chart's manifests but none of its values.
     """
     return replace(step, corrections=(*step.corrections, MarkedChange(correction, True, {}, {})))

@@ -1,7 +1,8 @@
 """The effects of a deployment on a running ledger, described in ledger terms.
 
-The gate, `plan --diff`, the confirmation prompt and the screens all use the same list of effects, so the user sees
-exactly the facts that bevel-tui bases its decisions on.
+The gate (`plan.decide.loss_gate`) uses the effects to decide whether a destructive change may proceed. `plan --diff`,
+the confirmation prompt and the screens show the same list, so the user sees exactly the facts that bevel-tui bases its
+decisions on.
 """
 
 from __future__ import annotations
@@ -64,7 +65,10 @@ Action = (
 
 
 class Fact(Flag):
-    """Facts about an effect, observed in the clusters, that determine which row of the gate's table applies."""
+    """Flags for the circumstances of an effect, as observed in the clusters.
+
+    They determine which rule in the table of `plan.decide.loss_gate` applies to the effect.
+    """
 
     NONE = 0
     #: a ledger that stays in use contains the objects' address or the keys' certificates
@@ -93,11 +97,11 @@ class Fact(Flag):
 
 @dataclass(frozen=True, slots=True)
 class Effect:
-    """A single consequence for the ledger or its data.
+    """A single consequence of a change for the ledger or its data.
 
     `name` is the suggested value for ``--allow-destructive``. `path`, `before` and `after` describe the preset field
-    that causes the effect, and are empty if `reason` is enough. `code` identifies the effect for scripts, and `subject`
-    is what it applies to. The gate evaluates the remaining fields.
+    that causes the effect, and are empty if `reason` alone explains it. `code` identifies the effect for scripts, and
+    `subject` is what it applies to. The remaining fields are inputs for `plan.decide.loss_gate`.
     """
 
     path: str = ""
@@ -133,11 +137,14 @@ class Effect:
 
     @property
     def is_guarded(self) -> bool:
-        """Whether the gate evaluates the effect. Unguarded effects are only announced."""
+        """Whether `plan.decide.loss_gate` has to allow the effect. Other effects are only shown to the user."""
         return self.kind not in {"warning", "note"}
 
     def with_facts(self, facts: Mapping[Fact, object]) -> Effect:
-        """Return a copy with each of the given facts set if its value is true, or cleared otherwise."""
+        """Return a copy with updated flags.
+
+        `facts` maps each flag to a truthy value to set it, or a falsy one to clear it.
+        """
         result = self.facts
         for fact, is_true in facts.items():
             result = result | fact if is_true else result & ~fact

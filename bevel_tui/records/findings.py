@@ -21,8 +21,8 @@ LogClaim = Literal["no-leader", "no-space", "unresolved-name", "wrong-certificat
 class Facts:
     """The structured data behind a finding. Later stages must use these fields instead of parsing the finding's text.
 
-    Facts are not serialized, and they are ignored when findings are compared, so that a stored finding equals its
-    original.
+    Facts are not serialized. They are therefore ignored in comparisons, so that a finding that was saved and loaded
+    again still equals the original.
     """
 
     #: the names of the shared remedies that the finding's remedy includes

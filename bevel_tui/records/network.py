@@ -455,9 +455,9 @@ class Organization(Model):
 
     @property
     def is_closed(self) -> bool:
-        """Whether the organization is planned without Bevel's insecure defaults.
+        """Whether the organization is deployed with secure settings instead of Bevel's insecure defaults.
 
-        For a running organization, `plan.build` fills in `exposure`.
+        This depends on `exposure`, which `plan.build` fills in for an organization that is already running.
         """
         return self.exposure != "open" and self.state == "new"
 
@@ -469,7 +469,10 @@ class Organization(Model):
 
 @dataclass(frozen=True, slots=True)
 class _EarlierSettings:
-    """Wraps the earlier settings so that comparisons ignore them, and a shipped preset still equals a copy of its file."""
+    """Holds `Network.earlier_settings`, and excludes them from comparisons.
+
+    This way, a bundled preset still compares equal to a user's copy of the same file.
+    """
 
     platform: PlatformSettings | None = field(default=None, compare=False)
 
@@ -522,7 +525,7 @@ class Network(Model):
     @model_validator(mode="before")
     @classmethod
     def _replace_auto(cls, data: object) -> object:
-        """Replace the domain ``auto`` with a placeholder, so that other code always sees a domain of the right length."""
+        """Replace the domain ``auto`` with a placeholder that is at least as long as the eventual domain."""
         if not isinstance(data, Mapping) or not isinstance(data.get("clusters"), list | tuple):
             return data
         dns = data.get("dns")
@@ -564,7 +567,7 @@ class Network(Model):
 
     @property
     def earlier_settings(self) -> PlatformSettings | None:
-        """The `platform` section that this shipped preset had in earlier versions, or None for other presets."""
+        """The `platform` section that a bundled preset had in earlier versions of bevel-tui, or None for other presets."""
         return self._earlier.platform
 
     def with_earlier_settings(self, settings: PlatformSettings | None) -> Self:
@@ -583,7 +586,7 @@ class Network(Model):
     def pod_settings(self, cluster: str, role: Role) -> RoleSettings:
         """Return the preset's merged pod settings for a role in a cluster.
 
-        `placement` and `registry` have the lowest precedence.
+        Values from the network's `placement` and `registry` sections have the lowest precedence.
         """
         local = self.cluster(cluster).pods
         overrides = {

@@ -1,8 +1,8 @@
 """Define chart patches and select the ones that apply to a release.
 
-A patch modifies a Bevel chart that has no value for a setting that bevel-tui needs. Each patch documents the defect
-that it works around and changes as little text as possible. Plans and releases refer to patches by name only, so never
-rename a patch.
+Patches are used when bevel-tui needs a setting that a Bevel chart does not expose as a value. Each patch documents the
+defect that it works around and changes as little text as possible. Plans and releases refer to patches by name only, so
+never rename a patch.
 """
 
 from __future__ import annotations
@@ -47,5 +47,9 @@ def define_patch(
 
 
 def select_patches(rows: Iterable[Row], traits: Mapping[str, bool]) -> tuple[str, ...]:
-    """Return the patches for a release with these traits. Their order is part of the release's digest."""
+    """Return the names of the patches whose required traits are all true in `traits`.
+
+    Each row holds a patch name, followed by the traits that it requires. The order of the result affects the release's
+    digest.
+    """
     return tuple(name for name, *needed_traits in rows if all(traits.get(trait) for trait in needed_traits))

@@ -14,10 +14,11 @@ WorkloadKind = Literal["Job", "StatefulSet", "Deployment", "DaemonSet"]
 
 @dataclass(frozen=True, slots=True)
 class ServedPort:
-    """A port that a running container listens on, and its protocol for the gateway's listeners.
+    """A port that a running container listens on, and the protocol that the simulated gateway should serve for it.
 
-    Port 0 means all declared ports, for charts that take them from their values (Indy). For components that terminate
-    TLS themselves, `tls` is the name of the Secret (``{release}-tls``) and its entries for the certificate and the key.
+    Port 0 stands for all of the container's declared ports, and is used for charts whose ports are set in values
+    (Indy). If the component terminates TLS itself, `tls` holds the name of the Secret (``{release}-tls``) and the
+    Secret's entries for the certificate and the key.
     """
 
     port: int
@@ -46,10 +47,11 @@ class Leadership:
 
 @dataclass(frozen=True, slots=True)
 class Consensus:
-    """The log line that shows that a node is participating in consensus, as a full-line regex and an example.
+    """The log line that shows that a node is participating in consensus.
 
-    `lost` matches the error from a node that is missing blocks that the leader expects it to have. It is None if a node
-    with an empty volume syncs from the other nodes. `leadership` is None if the nodes take turns proposing blocks.
+    `pattern` is a regular expression for the whole line, and `line` is an example. `lost` matches the error that a node
+    logs when it has lost blocks that the leader expects it to have. It is None if a node with an empty volume simply
+    syncs from the other nodes. `leadership` is None if the nodes take turns proposing blocks.
     """
 
     pattern: str
@@ -62,13 +64,13 @@ class Consensus:
 class Behaviour:
     """The behaviour of one container after its pod has started.
 
-    Kubernetes only starts a pod once its ServiceAccount and its mounted ConfigMaps, Secrets and claims exist, so those
-    are not repeated here. `workload` and `container` are regular expressions that match whole names, and the simulation
-    can use the groups that `workload` captures.
+    It does not list the pod's ServiceAccount or its mounted ConfigMaps, Secrets and claims as prerequisites, because
+    Kubernetes only starts a pod once they exist. `workload` and `container` are regular expressions that match whole
+    names, and the simulation can use the groups that `workload` captures.
 
-    `program` is the name of a function in `sandbox/ledgers/LEDGER/programs.py`. That function reads the rendered pod
-    spec and the cluster, writes the same objects as the real container, and fails with the real container's message if
-    an input is missing. If `program` is None, the container runs without side effects.
+    `program` is the name under which a function is registered in `sandbox/ledgers/LEDGER/programs.py`. That function
+    reads the rendered pod spec and the cluster, writes the same objects as the real container, and fails with the real
+    container's message if an input is missing. If `program` is None, the container runs without side effects.
     """
 
     kind: WorkloadKind
@@ -107,7 +109,7 @@ def describe_pods(version: str, *pods: Behaviour) -> ChartBehaviour:
 
 
 def job_container(workload: str, container: str, seconds: float, program: str | None = None) -> Behaviour:
-    """Describe a Job's container. Here and below, ``{release}`` in `workload` stands for the release name."""
+    """Describe a Job's container. ``{release}`` in `workload` stands for the release name."""
     return Behaviour("Job", _expand_release(workload), container, program, seconds)
 
 
@@ -121,7 +123,10 @@ def init_container(
     waits_for: tuple[str, ...] = (),
     wait_timeout: float = 0.0,
 ) -> Behaviour:
-    """Describe an init container, which finishes before the other containers start."""
+    """Describe an init container, which finishes before the other containers start.
+
+    ``{release}`` in `workload` stands for the release name.
+    """
     return Behaviour(
         kind,
         _expand_release(workload),
@@ -144,7 +149,7 @@ def server_container(
     endorser_line: str = "",
     kind: WorkloadKind = "StatefulSet",
 ) -> Behaviour:
-    """Describe a long-running container."""
+    """Describe a long-running container. ``{release}`` in `workload` stands for the release name."""
     return Behaviour(
         kind,
         _expand_release(workload),
@@ -163,9 +168,10 @@ def _expand_release(workload: str) -> str:
 
 @dataclass(frozen=True, slots=True)
 class ChartFile:
-    """A manifest placeholder for the content of a chart file that comes from a handoff.
+    """A placeholder in a manifest for the content of a chart file that a `HandoffStep` provides.
 
-    The content is unknown during planning, so placeholder charts use ``.Files.Get`` like the real ones.
+    The content is unknown during planning, so placeholder charts read the file with ``.Files.Get``, as the real charts
+    do.
     """
 
     path: str

@@ -223,7 +223,7 @@ class Pods(PodSettings):
 
 
 def make_resources(requests: str, limits: str) -> Resources:
-    """Parse requests and limits, each in the form ``500m 1Gi``."""
+    """Parse requests and limits. Each is a CPU amount followed by a memory amount, such as ``500m 1Gi``."""
     amounts = [Amounts(cpu=cpu, memory=memory) for cpu, memory in (requests.split(), limits.split())]
     return Resources(requests=amounts[0], limits=amounts[1])
 
@@ -251,7 +251,10 @@ def merge_trees(weaker: Mapping[str, Any], stronger: Mapping[str, Any]) -> dict[
 
 
 def merge_resources(weaker: Resources, stronger: Resources) -> Resources:
-    """Merge requests and limits. If a request would exceed its limit, the value from `weaker` is adjusted to match."""
+    """Merge requests and limits, with `stronger` taking precedence.
+
+    If a request would exceed its limit, whichever of the two came from `weaker` is set to the value of the other.
+    """
     requests = {}
     limits = {}
     for name in Amounts.model_fields:

@@ -58,7 +58,7 @@ class Problem:
 
 
 class ProblemError(Exception):
-    """Carries a problem to a caller that turns it into a result, a finding or a `BevelError`."""
+    """Raised to pass a `Problem` to a caller, which converts it to a result, a finding or a `BevelError`."""
 
     def __init__(self, problem: Problem) -> None:
         super().__init__(problem.cause)

@@ -286,10 +286,10 @@ class PlannedEndpoint:
 @with_config(_STRICT)
 @dataclass(frozen=True, slots=True)
 class ListedVoters:
-    """The voters that the ledger lists for a channel, of which `needed` must be working.
+    """The voting nodes that the ledger lists for a channel. At least `needed` of them must be working.
 
     `channel` is empty on a ledger without channels. `nodes` holds (organization, release) pairs. `strangers` holds the
-    ledger's names for voters that do not match any node in the network.
+    voters that do not match any node in the network, under the names that the ledger uses for them.
     """
 
     channel: str
@@ -389,7 +389,7 @@ class RequestCounts:
     - `passed`, `failed`, `refused`: totals since the node started. A failure points to a problem in the network, while
       a rejection may be the client's fault.
     - `waiting`: the requests that are still in progress.
-    - `errors`: the node's names for the failures or, if there are none, for the rejections.
+    - `errors`: the error types that the node reports for failed requests or, if none failed, for rejected ones.
     - `expired`, `expired_seconds`: the number of requests that timed out, and their total duration.
 
     The other fields are derived from earlier samples:

@@ -166,10 +166,10 @@ class StepNeed:
     - ``applied``: Helm has applied the release.
     - ``made``: the `objects` exist.
     - ``ready``: the `objects` are ready.
-    - ``resolved``: the step has finished, and pods in the waiting step's cluster can resolve the `names`.
+    - ``resolved``: the step has finished, and pods in the dependent step's cluster can resolve the `names`.
 
-    When an installed release is upgraded, its objects already exist, so the waiting step waits for the upgrade to
-    finish.
+    If `step` upgrades an installed release, the objects exist from the start and say nothing about its progress. In
+    that case, the dependent step waits for the upgrade to finish.
     """
 
     step: str
@@ -179,7 +179,7 @@ class StepNeed:
 
     @property
     def early(self) -> bool:
-        """Whether the waiting step can start before `step` has finished."""
+        """Whether the dependent step can start before `step` has finished."""
         return self.until != "resolved"
 
 
@@ -255,8 +255,9 @@ class ObjectValue:
 
 @dataclass(frozen=True, slots=True)
 class ContainerLog:
-    """A string to extract from a container's log, which is the first group of `pattern` in the last fully matching
-    line.
+    """A string to extract from a container's log.
+
+    The string is the first capture group of `pattern`, taken from the last line that matches in full.
     """
 
     container: str
@@ -333,8 +334,8 @@ class PasswordsStep(KeysStep):
 class EarlierForm:
     """The values and patches that an earlier version of bevel-tui used for a release.
 
-    A release that is installed in this form counts as unchanged, unless `correction` gives a reason to upgrade. Do not
-    add more forms; mark new changes as a `Correction` instead.
+    A release that was installed with these values and patches counts as unchanged, unless `correction` gives a reason
+    to upgrade it. Do not use this class for new changes; mark them as a `Correction` instead.
     """
 
     values: Mapping[str, Any]
@@ -344,10 +345,10 @@ class EarlierForm:
 
 @dataclass(frozen=True, slots=True)
 class Correction:
-    """An improvement that is applied to a running release only when it is upgraded.
+    """An improvement to a release that is not applied to a running network until the release is upgraded.
 
-    Releases store `name`, so it must never change. `reason` is a sentence that explains to the owner of a running
-    network what is wrong without the correction.
+    `name` is stored with the release, so it must never change. `reason` is a sentence that explains to the owner of a
+    running network what is wrong without the correction.
     """
 
     name: str
@@ -441,8 +442,8 @@ class HandoffStep(Step):
     - If `member` is set, the value is a JSON object, and only that member is copied, as JSON.
     - If `keep_fields` is set, the value is JSON, and only those dotted paths are copied, preserving the structure. This
       makes it possible to copy the public fields of a private key.
-    - If `log` is set, the source is a Pod, and a string from its container's log is copied under `key`. The policy is
-      then frozen, because the log can disappear.
+    - If `log` is set, the source is a Pod, and a string from its container's log is copied under `key`. In that case,
+      `policy` is ``frozen`` (the copy is never refreshed), because the log can disappear.
 
     The target is a chart file (`target_step`, `target_file`) or an object (`target_object` in `target_cluster`). The
     step refuses to copy anything that looks like a private key, regardless of `keep`.

@@ -38,9 +38,10 @@ def _parse_network(text: str) -> Network:
 
 
 def networks_in(site: Site) -> list[tuple[Network, Cluster]]:
-    """Return each network that includes this cluster, together with its entry for the cluster.
+    """Return each network that includes this cluster, together with the network's `Cluster` entry for it.
 
-    The cluster's context may have a different name in the user's kubeconfig.
+    The entry is matched by cluster name where possible, because the context may have a different name in the user's
+    kubeconfig.
     """
     network_entries = []
     for obj in site.view.read_all("ConfigMap", INVENTORY_NAMESPACE):

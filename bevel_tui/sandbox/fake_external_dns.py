@@ -1,14 +1,15 @@
-"""Simulates external-dns, which creates an A record and a TXT ownership record for each hostname on a LoadBalancer
-Service.
+"""Simulates external-dns, which creates DNS records for the hostnames on LoadBalancer Services.
 
-If external-dns is or will be installed in a cluster, the simulation runs while it has a ready pod and honours its
-arguments. Every other cluster is assumed to have an external-dns that somebody else manages, because Bevel only sets
-the annotation.
+Each hostname gets an A record and a TXT ownership record.
 
-Like the real controller, the simulation reconciles in rounds and only changes records that the registry assigns to its
-owner ID. With the sync policy, it deletes records that no longer have a Service, including those created by another
-controller with the same owner ID. With the rfc2136 provider and no port, it stays ready but logs an error in every
-round. `tests/gateways/external_dns` checks the real controller against the same expectations.
+In a cluster where external-dns is or will be installed, the simulation only runs while external-dns has a ready pod,
+and it honours that pod's arguments. In every other cluster, the sandbox assumes that someone else runs external-dns,
+because Bevel itself only sets the annotation.
+
+Like the real controller, the simulation reconciles in rounds and only changes records that the TXT registry assigns to
+its owner ID. With the sync policy, it deletes records that no longer have a Service, including those created by another
+controller with the same owner ID. If the rfc2136 provider is configured without a port, the controller stays ready but
+logs an error in every round. `tests/gateways/external_dns` checks the real controller against the same expectations.
 """
 
 from __future__ import annotations
@@ -85,7 +86,10 @@ class FakeExternalDns:
                     )
 
     def _run_round(self, site: Site) -> bool:
-        """Reconcile a cluster's records once, and return whether a fault blocked a write, so that a retry is needed."""
+        """Reconcile a cluster's records once.
+
+        Return True if an injected fault blocked a write and a retry is needed.
+        """
         is_blocked = False
         for controller in self._find_active_controllers(site):
             if _has_no_port(controller):
@@ -117,7 +121,10 @@ class FakeExternalDns:
         return [ExternalDnsController("", "external-dns", True, arguments, "")]
 
     def _write_records(self, controller: ExternalDnsController, name: str, service: MutableObject) -> bool:
-        """Point a name to a Service unless another owner has the name. Return whether a fault blocked the write."""
+        """Point a DNS name to a Service, unless the name belongs to another owner.
+
+        Return whether an injected fault blocked the write.
+        """
         names = self.world.names
         created_names = self._created_names[controller.owner]
         registry = _registry_name(controller, name)

@@ -1,10 +1,12 @@
-"""Wait until a domain points to its gateway (the DNS gate), reporting the records to create and each server's answer.
+"""Wait until a domain points to its gateway, and report the records to create and each server's answer.
 
-Bevel's playbooks fail if the DNS records do not exist in time, whereas this wait simply finishes once they do. It polls
-the authoritative servers until they all agree (see `resolver`), and then the recursive resolvers, because later steps
-use them. It only waits for a resolver with a stale answer if the answer's expiry time is known, and reports the other
-resolvers without waiting. A private zone that shadows correct public records is also only reported, because the nodes
-may not use that zone.
+This wait is called the DNS gate. Bevel's playbooks fail if the DNS records do not exist in time, whereas the gate
+simply waits for them. It polls the authoritative servers until they all agree (see `resolver`). It then polls the
+recursive resolvers, because later steps use them.
+
+If a resolver has a stale answer with a known expiry time, the gate waits for that answer to expire. Other resolvers
+with wrong answers are reported, but do not hold up the gate. The same goes for a private zone that shadows correct
+public records, because the ledger nodes may not use that zone.
 """
 
 from __future__ import annotations
@@ -50,7 +52,10 @@ class GateResolver(Protocol):
         ...
 
     async def here(self, lookup: Lookup) -> tuple[Answer, ...]:
-        """Query the recursive resolvers for a name. Raise ValueError unless it exists on the authoritative servers."""
+        """Query the recursive resolvers for a name.
+
+        Raise ValueError if the name does not exist on the authoritative servers.
+        """
         ...
 
 
@@ -101,13 +106,15 @@ async def gate(
 
     - `hosts` are the names that must point to `expected`, which holds the gateway's addresses or the load balancer's
       hostname.
-    - `first` and `longest` bound the seconds between rounds. The interval grows by half each round, and resets to
-      `first` after a change, because the user is probably editing the records.
-    - `wait_timeout` is how many seconds resolvers get to expire stale answers, counted from when the authoritative servers
-      first agree. If it is 0, the gate does not wait for resolvers.
+    - `first` and `longest` are the minimum and maximum polling interval in seconds. The interval grows by 50% each
+      round. It resets to `first` after a change, because the user is probably editing the records.
+    - `wait_timeout` is how many seconds to wait for the resolvers' stale answers to expire, counted from when the
+      authoritative servers first agree. If it is 0, the gate does not wait for resolvers.
 
-    In mode ``skip``, the gate is ready immediately and sends no queries, unless `wait_timeout` is 0 and the domain embeds
-    an address that the gateway does not have. The gate has no timeout, so the caller must apply one.
+    In ``skip`` mode, the gate sends no queries and yields a single state. That state is ready, unless `wait_timeout` is
+    0 and the domain embeds an IP address that the gateway does not have.
+
+    The gate has no overall timeout, so the caller must apply one.
     """
     if mode == "skip":
         yield _evaluate_without_queries(domain, expected, wait_timeout)
@@ -155,7 +162,7 @@ class _ResolverTracker:
 
     def __init__(self, resolver: GateResolver, wait_timeout: float) -> None:
         self._resolver = resolver
-        self._patience = wait_timeout
+        self._wait_timeout = wait_timeout
         self._deadline: float | None = None
         self._done: set[str] = set()
         #: resolver -> its correct answer, and its wrong answer for each name
@@ -174,7 +181,7 @@ class _ResolverTracker:
         """
         current_time = asyncio.get_running_loop().time()
         if self._deadline is None:
-            self._deadline = current_time + self._patience
+            self._deadline = current_time + self._wait_timeout
         # If the authoritative servers give different answers (such as a changing ALIAS), a resolver could still cache a
         # negative one.
         pending = [lookup for lookup in agreed if lookup.name not in self._done and lookup.outcome == "answer"]
@@ -190,9 +197,12 @@ class _ResolverTracker:
         return state, max(seconds, 1) if late else 0
 
     def _store_answers(self, lookup: Lookup, answers: Sequence[Answer]) -> list[tuple[int, str]]:
-        """Record all resolvers' answers for a name, and return what to wait for from each stale one."""
+        """Record all resolvers' answers for a name.
+
+        Return the seconds left and a description of the wait for each stale answer whose expiry time is known.
+        """
         waits = [wait for answer in answers if (wait := self._store_answer(lookup, answer)) is not None]
-        if all(lookup.name not in self._wrong.get(_resolver_of(answer), {}) for answer in answers):
+        if all(lookup.name not in self._wrong.get(_describe_resolver(answer), {}) for answer in answers):
             self._done.add(lookup.name)
         return waits
 
@@ -201,7 +211,7 @@ class _ResolverTracker:
 
         If it is stale and its expiry is known, return the seconds left and a description of the wait.
         """
-        resolver = _resolver_of(answer)
+        resolver = _describe_resolver(answer)
         fault = resolver_fault(answer, lookup)
         if fault is None:
             self._right[resolver] = answer.words
@@ -233,7 +243,7 @@ async def _look_for_private_zone(
     return replace(state, ready=True, waiting_for=problem, zone=private.zone.name, is_hidden=True)
 
 
-def _resolver_of(answer: Answer) -> str:
+def _describe_resolver(answer: Answer) -> str:
     return f"resolver {answer.server.label}"
 
 
@@ -242,7 +252,7 @@ async def _query_authorities(
 ) -> tuple[GateState, tuple[Lookup, ...]]:
     """Add the authoritative servers' answers to the state, and also return the lookups if all of them are correct.
 
-    To save queries, only the first name is looked up until its answer is correct.
+    To save queries, the other names are not looked up until the first name resolves correctly.
     """
     behind = await resolver.find_gateway_addresses(expected)
 

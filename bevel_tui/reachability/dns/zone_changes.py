@@ -1,8 +1,10 @@
-"""Compute the DNS changes that all output formats share: each name's desired records, its zone, and its current
-records.
+"""Compute the DNS changes for each name: its desired records, its zone and its current records.
 
-The wildcard under the cluster's domain belongs to the network, so it is always replaced. The bare domain is optional
-and may be used for a website or mail, so it only gets a record if it has none or has the same records as the wildcard.
+All output formats are generated from these changes.
+
+The wildcard under the cluster's domain belongs to the network, so it is always replaced. A record for the bare domain
+is optional, and that name may already be in use for a website or mail. It is therefore only set if it has no records
+yet, or the same records as the wildcard.
 """
 
 from __future__ import annotations
@@ -51,9 +53,10 @@ async def read_changes(
 def list_changes(
     wanted: Sequence[DnsRecord], contents: Mapping[str, NameContent], gateway: Sequence[str] = ()
 ) -> tuple[DnsChange, ...]:
-    """Return a change for each name that the network is allowed and able to set.
+    """Return a change for each name whose records can safely be set.
 
-    A Route 53 ALIAS looks like plain address records, so it is left alone if all its addresses are in `gateway`.
+    A Route 53 ALIAS record looks like plain address records when it is queried, so it is left unchanged if all its
+    addresses are in `gateway`.
     """
     changes = []
     for name in dict.fromkeys(record.name for record in wanted):
@@ -74,8 +77,10 @@ def list_changes(
 
 
 def _may_set_domain(domain: NameContent, wildcard: NameContent, *, is_alias: bool, is_apex: bool) -> bool:
-    """Return whether the bare domain can be set: its records, if any, match the wildcard's, and the new type is allowed
-    there.
+    """Return whether the records of the bare domain can safely be set.
+
+    Its current records, if any, must match the wildcard's. In addition, a CNAME is not allowed at the zone apex or
+    alongside other record types.
     """
     if domain.records and _list_values(domain.records) != _list_values(wildcard.records or ()):
         return False
@@ -85,8 +90,8 @@ def _may_set_domain(domain: NameContent, wildcard: NameContent, *, is_alias: boo
 def move_into_zone(change: DnsChange, zone: str) -> DnsChange | None:
     """Reassign a change to the zone that the user specified, or return None if the name belongs to a different zone.
 
-    If the specified zone is below the one that was discovered, it is not visible from this machine, so its contents are
-    unknown.
+    The specified zone may be a child of the zone that was discovered. In that case it is not visible from this machine,
+    so its current records are marked as unknown.
     """
     if change.zone == zone:
         return change

@@ -103,7 +103,9 @@ def evaluate(facts: ZoneFacts) -> CheckOutcome:
     lame, silent, serving = _sort_by_state(facts.served)
     if not serving and lame:
         summary = f"no name server for {zone.name} is serving the zone: {lame[0].server.label} {lame[0].words}"
-        return CheckOutcome("failed", summary, evidence, _lame_remedy(zone, lame), code="dns-lame-delegation")
+        return CheckOutcome(
+            "failed", summary, evidence, _advise_lame_delegation(zone, lame), code="dns-lame-delegation"
+        )
     if not serving:
         summary = f"no name server for {zone.name} is responding ({', '.join(reply.server.label for reply in silent)})"
         return CheckOutcome("warning", summary, evidence, _NO_SERVERS["dns-unreachable"], code="dns-unreachable")
@@ -126,7 +128,9 @@ def _evaluate_working_zone(facts: ZoneFacts) -> CheckOutcome:
         summary = f"{_join_labels(lame)} is not serving zone {zone.name}"
         if len(lame) > 1:
             summary = f"{len(lame)} of {len(facts.served)} servers for {zone.name} are not serving the zone ({_join_labels(lame)})"
-        return CheckOutcome("warning", summary, evidence, _lame_remedy(zone, lame), code="dns-lame-delegation")
+        return CheckOutcome(
+            "warning", summary, evidence, _advise_lame_delegation(zone, lame), code="dns-lame-delegation"
+        )
     if silent:
         summary = (
             f"{len(silent)} of {len(facts.served)} servers for {zone.name} are not responding ({_join_labels(silent)})"
@@ -172,7 +176,7 @@ def _join_labels(served: Sequence[ServedZone]) -> str:
     return ", ".join(reply.server.label for reply in served)
 
 
-def _lame_remedy(zone: Zone, lame: Sequence[ServedZone]) -> str:
+def _advise_lame_delegation(zone: Zone, lame: Sequence[ServedZone]) -> str:
     return (
         f"Load the zone {zone.name} on {lame[0].server.label} (the zone may have expired, or its transfer may be "
         "refused), or remove that server from the NS records in the parent zone."

@@ -1,9 +1,11 @@
-"""Combine the results of all probe pods to find where a path fails: everywhere, from certain clusters, or only as a
-hairpin.
+"""Combine the results of all probe pods to find out which clusters cannot reach which gateways.
 
-A path runs from a cluster's pods to a gateway, either another cluster's or its own. Many clouds cannot route a packet
-from a Kubernetes node to the cluster's own load balancer and back (hairpinning). This machine's results are the
-baseline: if it sees the same failure, the cause is not inside the cluster. This module does no I/O.
+A path is the connection from a cluster's pods to a gateway, either another cluster's or its own. A gateway may be
+unreachable from everywhere, from certain clusters, or only from its own cluster. The last case arises because many
+clouds cannot route a packet from a Kubernetes node to the cluster's own load balancer and back (hairpinning).
+
+This machine's results are the baseline: if it sees the same failure, the cause is not inside the cluster. This module
+does no I/O.
 """
 
 from __future__ import annotations
@@ -81,11 +83,10 @@ def results_by_cluster(results: Iterable[CheckResult]) -> dict[str, LocalResults
 
 
 def questions(endpoints: Iterable[Endpoint], here: LocalResults) -> tuple[HostProbe, ...]:
-    """Return what a pod should test for one cluster: each resolvable host, each gateway port once, and each
-    certificate.
+    """Return the tests that a probe pod should run against one cluster's endpoints.
 
-    Hosts that do not resolve on this machine are omitted, because the cluster's resolver would cache the negative
-    answer.
+    The pod resolves each host, connects to each gateway port once, and reads each certificate. Hosts that do not
+    resolve on this machine are omitted, because the cluster's resolver would cache the negative answer.
     """
     tries: dict[str, list[tuple[Try, int]]] = {}
     opened: set[tuple[tuple[str, ...], int]] = set()
@@ -107,7 +108,7 @@ def questions(endpoints: Iterable[Endpoint], here: LocalResults) -> tuple[HostPr
 def find_path_failures(
     asked: Sequence[HostProbe], probe_log: ProbeLog, here: LocalResults
 ) -> tuple[list[PodFailure], list[str]]:
-    """Return the failures on one path, and notes about harmless differences."""
+    """Return the failures that a pod saw when it probed one cluster, and notes about harmless differences."""
     wrong: list[PodFailure] = []
     remarks: list[str] = []
     for question in asked:
@@ -165,7 +166,7 @@ def _list_wrong_certificates(host: str, probe_log: ProbeLog, here: LocalResults)
 class PodReport:
     """The log of one cluster's probe pod, or the `problem` that prevented it from running.
 
-    `context` is used in remedies.
+    `context` is the kubeconfig context to use in suggested commands.
     """
 
     cluster: str
@@ -178,7 +179,7 @@ class PodReport:
 
     @property
     def skipped(self) -> str:
-        """The reason why the pod produced no result, or "" if it did."""
+        """The reason why the pod produced no result, or "" if it produced one."""
         return self.problem.cause if self.problem is not None else ""
 
 
@@ -191,8 +192,8 @@ def evaluate(
 ) -> list[CheckResult]:
     """Return a `cluster-pod` result for each probe pod, and a `cluster-path` result for each pair of clusters.
 
-    `asked` is keyed by the target cluster. Pass all reports, because they are needed to tell whether a failure affects
-    just one cluster, and use `only` to limit the output to one cluster.
+    `asked` holds the tests that the pods ran, keyed by the target cluster. Always pass all reports, because they are
+    needed to tell whether a failure affects just one cluster. To limit the output to one cluster's pod, use `only`.
     """
     failures_by_path = {
         (report.cluster, to): path_failures
@@ -304,7 +305,7 @@ def _locate_failure(
 def _describe_first_failure(wrong: Sequence[PodFailure]) -> str:
     """Describe the first failure.
 
-    For a closed port, list all closed ports at that address, because a firewall rule needs them all.
+    If it is a closed port, list all closed ports at that address, so that the user can open them in one firewall rule.
     """
     kind, _, target = wrong[0].key.partition(" ")
     words = wrong[0].words

@@ -1,4 +1,4 @@
-"""Encode what a probe pod found for each hostname as facts of its check result, for display in the reachability table."""
+"""Encode a probe pod's results for each hostname as `CheckResult.facts`, which the reachability table displays."""
 
 from __future__ import annotations
 
@@ -14,7 +14,10 @@ def describe_hosts(
     ports: Mapping[str, Collection[int]],
     certificates: Mapping[tuple[str, int], str],
 ) -> dict[str, str]:
-    """Return one `HOST_FACT` per host. `ports` and `certificates` are the ones that this machine found."""
+    """Return a `HOST_FACT` entry for each host, with the pod's DNS, TCP and TLS results, such as ``ok ok timeout``.
+
+    `ports` and `certificates` come from the checks that ran on this machine.
+    """
     # A pod connects to each gateway port only once, so all hosts behind that port share the result.
     connections = {(address, port): word for (_, port, address), word in log.tcp.items()}
     facts = {}

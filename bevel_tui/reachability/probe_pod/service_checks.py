@@ -1,7 +1,8 @@
 """Check components from inside their cluster, for networks without a gateway (``gateway: none``).
 
-A pod in the cluster connects to each endpoint's Service. It sends a ledger-specific request (`PodProbe`) if that does
-not require a client certificate, and otherwise only tries a TLS handshake or a connection. This module does no I/O.
+A pod in the cluster connects to each endpoint's Service. If no client certificate is required, the pod sends a
+ledger-specific request (`PodProbe`). Otherwise it only tests the TLS handshake or the TCP connection. This module does
+no I/O.
 """
 
 from __future__ import annotations
@@ -57,7 +58,7 @@ def unhealthy_component(where: str, answer: str, complaints: Sequence[str]) -> R
 
 def questions(endpoints: Sequence[Endpoint], probes: PodProbes) -> list[HostProbe]:
     """Return the tests that a pod in the endpoints' own cluster should run."""
-    return [HostProbe(e.host, (("tcp", e.port), *_extra_tries(e, probes))) for e in endpoints if not e.exposed]
+    return [HostProbe(e.host, (("tcp", e.port), *_list_extra_tests(e, probes))) for e in endpoints if not e.exposed]
 
 
 def evaluate(report: PodReport, endpoints: Sequence[Endpoint], probes: PodProbes) -> list[CheckResult]:
@@ -70,7 +71,7 @@ def should_retry(report: PodReport, endpoints: Sequence[Endpoint], probes: PodPr
     return any(result.status == "failed" for result in evaluate(report, endpoints, probes))
 
 
-def _extra_tries(endpoint: Endpoint, probes: PodProbes) -> tuple[tuple[Try, int], ...]:
+def _list_extra_tests(endpoint: Endpoint, probes: PodProbes) -> tuple[tuple[Try, int], ...]:
     if endpoint.over_tls:
         return (("tls", endpoint.port),)
     probe = probes.get(endpoint.probe)

@@ -24,7 +24,7 @@ _NO_HEALTH_REPORT = {"12": "not implemented", "7": "not permitted", "16": "not a
 class GrpcHealth:
     """A component's health status.
 
-    `serving` is None if it does not report its health, and `words` describes the response.
+    `serving` is None if the component does not report its health. `words` describes the response.
     """
 
     serving: bool | None

@@ -126,10 +126,10 @@ class GrpcConnection:
         return [response.read_result(unanswered) for response in responses]
 
     async def exchange(self, path: str, request: bytes) -> GrpcResponse:
-        """Send a request and return the response whatever its status. It is partial if the server closes the
-        connection.
+        """Send a request and return the response, regardless of its status.
 
-        The caller must apply a timeout. Errors from h2 and OSError are propagated.
+        If the server closes the connection early, the response is incomplete. The caller must apply a timeout. Errors
+        from h2 and OSError are propagated.
         """
         response = GrpcResponse()
         await self._transfer(path, [request], [response])

@@ -57,11 +57,11 @@ def quote_response(response: Response, target: Target) -> tuple[str, ...]:
 
 
 def raise_for_gateway_error(response: Response, target: Target, phases: dict[str, float]) -> None:
-    """Raise ProbeError if the response shows that the gateway (HAProxy or Envoy) did not deliver the request to the
-    component.
+    """Raise ProbeError if the response shows that the request never reached the component.
 
-    A 404 comes from a gateway that has no such route, or from another server. 502 to 504 mean that the route has no
-    backend. Envoy adds a header to responses that do come from a backend.
+    A 404 comes from a gateway (HAProxy or Envoy) that has no matching route, or from an unrelated server. The exception
+    is a 404 with the header that Envoy adds to its backends' responses. A status from 502 to 504 means that the route
+    has no working backend.
     """
     if response.status == 404 and "x-envoy-upstream-service-time" not in response.headers:
         body = f": {response.first_line}" if response.first_line else ""

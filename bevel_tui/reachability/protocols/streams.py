@@ -49,8 +49,9 @@ class ProbeError(Exception):
 class Target:
     """The target of a probe.
 
-    `host` is sent in SNI and in the Host header, and `via` is the address or hostname to connect to. `sockets` limits
-    the number of open connections. Time spent waiting for it is not included in the timings.
+    `host` is sent in SNI and in the Host header, and `via` is the address or hostname to connect to. `sockets` is a
+    semaphore that limits the number of open connections. Time spent waiting for the semaphore is not included in the
+    timings.
     """
 
     host: str

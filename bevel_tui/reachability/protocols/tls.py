@@ -42,10 +42,10 @@ class Trust:
 
 
 async def tls(target: Target, trust: Trust | None, *, alpn: tuple[str, ...] = ()) -> ProbeResult:
-    """Perform a TLS handshake with SNI, and verify the certificate against `trust`. If `trust` is None, only describe
-    it.
+    """Perform a TLS handshake with SNI, and verify the server's certificate against `trust`.
 
-    Raise ProbeError on failure. If verification fails, the evidence includes the server's certificate.
+    If `trust` is None, the certificate is described without being verified. Raise ProbeError on failure. If
+    verification fails, the evidence includes the server's certificate.
     """
     phases: dict[str, float] = {}
     verifying = context(trust, alpn)

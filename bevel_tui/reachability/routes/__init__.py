@@ -1,1 +1,1 @@
-"""Compare a cluster's routes, which are the objects between the gateway and the ledger, with the plan."""
+"""Check that the objects that route traffic from a cluster's gateway to its ledger nodes match the plan."""

@@ -1,6 +1,7 @@
-"""Find the object that breaks a path: the route, its backend, the gateway's certificate, or the published address.
+"""Find the misconfigured object that makes an endpoint unreachable.
 
-This module only evaluates the objects that it is given, and never reads from a cluster itself.
+The cause can be the route, its backend, the gateway's certificate or the published address. This module only evaluates
+the objects that it is given, and never reads from a cluster itself.
 """
 
 from __future__ import annotations
@@ -57,11 +58,11 @@ class RouteChecker:
         usable = [route for route in served if _fits_protocol(endpoint, route)]
         fault = _find_route_fault(endpoint, usable) if usable else self._explain_unusable(routes, served)
         if fault is not None:
-            return replace(fault, evidence=_route_lines(routes), command=run)
+            return replace(fault, evidence=_describe_routes(routes), command=run)
         verdict = self._check_backend(endpoint, planned, usable, run)
         if verdict.passed and endpoint.probe == "ws" and not any(route.allows_websocket for route in usable):
             summary = f"{usable[0].words} does not allow WebSocket upgrades (allow_upgrade)"
-            return _make_failure("route-no-upgrade", summary, run, _route_lines(routes))
+            return _make_failure("route-no-upgrade", summary, run, _describe_routes(routes))
         return verdict
 
     def _list_route_kinds(self, endpoint: Endpoint) -> Sequence[str]:
@@ -69,8 +70,10 @@ class RouteChecker:
         return [kind for kind in kinds if kind.startswith("TCP") == (endpoint.protocol == "tcp")] or list(kinds)
 
     def _explain_unusable(self, routes: Sequence[Route], served: Sequence[Route]) -> CheckOutcome:
-        """Explain why no route is usable: either the gateway serves none of them, or those it serves have the wrong TLS
-        setting.
+        """Explain why none of the routes is usable.
+
+        Either they all belong to another Ingress class or Gateway, or the ones in `served` have the wrong TLS
+        passthrough setting.
         """
         if not served:
             route = routes[0]
@@ -88,10 +91,10 @@ class RouteChecker:
         for route in routes:
             if route.backend is not None and self._is_planned_backend(route.backend, planned):
                 facts = {"backend": endpoint.service}  # the target of the route-backend check
-                return CheckOutcome("ok", f"{route.words} points to {planned}", _route_lines(routes), facts=facts)
+                return CheckOutcome("ok", f"{route.words} points to {planned}", _describe_routes(routes), facts=facts)
         first = routes[0]
         summary = f"{first.words} points to {first.backend or 'nothing'}, but the plan specifies {planned}"
-        return _make_failure("route-elsewhere", summary, run, _route_lines(routes))
+        return _make_failure("route-elsewhere", summary, run, _describe_routes(routes))
 
     def _is_planned_backend(self, route: Backend, planned: Backend) -> bool:
         if (route.namespace, route.service) != (planned.namespace, planned.service):
@@ -119,7 +122,7 @@ class RouteChecker:
             had = ", ".join(str(port) for port in ports) or "none"
             summary = f"Service {service_name} has no port {planned.port}"
             return _make_failure("route-no-port", summary, run, (f"its ports: {had}",))
-        ready, waiting = self._pods_behind(planned, ports[planned.port])
+        ready, waiting = self._list_backend_pods(planned, ports[planned.port])
         if not ready:
             summary = f"no pod behind Service {service_name} is ready"
             fact = f"not ready: {', '.join(waiting)}" if waiting else "none of the Service's pods has an address yet"
@@ -128,7 +131,7 @@ class RouteChecker:
         pods = "1 ready pod" if len(ready) == 1 else f"{len(ready)} ready pods"
         return CheckOutcome("ok", f"Service {service_name} has {pods}", (f"ready: {', '.join(ready)}",))
 
-    def _pods_behind(self, planned: Backend, port: str | None) -> tuple[list[str], list[str]]:
+    def _list_backend_pods(self, planned: Backend, port: str | None) -> tuple[list[str], list[str]]:
         ready: list[str] = []
         waiting: list[str] = []
         for endpoint_slice in map(KubeObject, self.edge.of("EndpointSlice") or ()):
@@ -150,7 +153,8 @@ class RouteChecker:
     def certificate(self, endpoint: Endpoint) -> CheckOutcome | None:
         """Check that the gateway has a valid certificate for the host.
 
-        Return None if it needs none (TLS passthrough or plain text), or if the certificate could not be read.
+        Return None if the gateway needs no certificate (TLS passthrough or plain text), or if the certificate could not
+        be read.
         """
         host = self._find_host(endpoint)
         if host is None:
@@ -181,7 +185,7 @@ class RouteChecker:
         verdict = self.certificate(endpoint)
         if verdict is None or not verdict.passed:
             return verdict
-        certificate = self._stored_certificate(endpoint)
+        certificate = self._read_stored_certificate(endpoint)
         if certificate is None or certificate.fingerprint == fingerprint:
             return verdict
         summary = f"the certificate that the gateway serves for {endpoint.host} differs from the one in its Secret"
@@ -189,7 +193,7 @@ class RouteChecker:
         remedy = "The gateway has not loaded the certificate. Check the gateway's log, or restart its pods."
         return _make_failure("route-stale-certificate", summary, f"{self._kubectl} get host -A", facts, remedy)
 
-    def _stored_certificate(self, endpoint: Endpoint) -> ServerCertificate | None:
+    def _read_stored_certificate(self, endpoint: Endpoint) -> ServerCertificate | None:
         host = self._find_host(endpoint)
         secret_key = secret_of(host) if host is not None else None
         pem = self.edge.certificates.get(secret_key) if secret_key is not None else None
@@ -271,7 +275,7 @@ def _read_addresses(route: Route) -> list[str]:
     return [address for entry in entries if (address := entry.text("ip") or entry.text("hostname"))]
 
 
-def _route_lines(routes: Sequence[Route]) -> tuple[str, ...]:
+def _describe_routes(routes: Sequence[Route]) -> tuple[str, ...]:
     return tuple(f"{r.words} -> {r.backend}{', TLS passed through' if r.passthrough else ''}" for r in routes)
 
 
@@ -306,9 +310,10 @@ class ObjectChecks:
     kubectl: str
 
     async def cause(self, endpoint: Endpoint) -> CheckOutcome | None:
-        """Return the outcome for the first object that differs from the plan, if any.
+        """Check an endpoint's route objects, and return the outcome for the first one that differs from the plan, if
+        any.
 
-        It explains the failures of later checks.
+        The caller can report this outcome as the cause when later checks fail.
         """
         if self.read is None or await self.read() is None:
             return None
@@ -328,9 +333,9 @@ class ObjectChecks:
             await self._check("route-certificate", endpoint.host, lambda checker: checker.served(endpoint, fingerprint))
 
     async def _certificate(self, endpoint: Endpoint) -> CheckOutcome:
-        """Check the stored certificate, but only report a failure.
+        """Check the certificate in the gateway's Secret, and report the result only if the check fails.
 
-        `served` later checks that the gateway actually uses it.
+        A success is reported later by `served`, which also checks that the gateway actually uses the certificate.
         """
         if (await self._evaluate(lambda checker: checker.certificate(endpoint))).passed:
             return UNKNOWN
@@ -345,7 +350,10 @@ class ObjectChecks:
 
 
 async def report_as_consequence(pending_check: Awaitable[CheckOutcome], cause: CheckOutcome | None) -> CheckOutcome:
-    """Await a check. If it fails and `cause` is a misconfigured object, mark it as skipped and refer to that cause."""
+    """Await a check, and report a failure as "skipped" if a misconfigured object already explains it.
+
+    `cause` is the failed outcome for that object, or None. The skipped result mentions it as the reason.
+    """
     verdict = await pending_check
     if verdict.passed or cause is None:
         return verdict

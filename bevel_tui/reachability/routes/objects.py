@@ -1,4 +1,4 @@
-"""A snapshot of the objects between a cluster's gateway and its ledger nodes, as read by the checks."""
+"""A snapshot of the objects that route traffic from a cluster's gateway to its ledger nodes."""
 
 from __future__ import annotations
 
@@ -15,12 +15,11 @@ BACKENDS = (("v1", "Service"), ("discovery.k8s.io/v1", "EndpointSlice"))
 
 @dataclass(frozen=True)
 class RouteObjects:
-    """The route objects of one cluster, by kind, from the relevant namespaces. Kinds that could not be read are
-    omitted.
+    """The route objects in the relevant namespaces of one cluster, by kind.
 
-    `certificates` holds the PEM text of each Secret that a Host or Ingress refers to, by (namespace, name). The value
-    is None if the Secret is missing or has no certificate. `name` is the `Route.gateway` of the routes that this
-    gateway serves.
+    Kinds that could not be read are omitted. `certificates` holds the PEM text of each Secret that a Host or Ingress
+    refers to, by (namespace, name). The value is None if the Secret is missing or has no certificate. `name` identifies
+    the gateway, which serves the routes whose `Route.gateway` has the same value.
     """
 
     gateway: str

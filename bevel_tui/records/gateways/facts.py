@@ -1,7 +1,7 @@
 """The name and capabilities of each gateway type.
 
-Each platform lists the protocols of its endpoints, so compatibility is derived from the two records, and no rule has to
-hard-code a combination of platform and gateway.
+Whether a gateway works with a platform is derived from these capabilities and the protocols that the platform lists for
+its endpoints. No rule therefore has to hard-code a combination of platform and gateway.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Determine a gateway's address, so that no other module has to.
+"""Provide a single way to determine a gateway's address, whatever the type of gateway.
 
-Gateway objects and addresses from the preset are both converted to the shape of a Service. DNS records, automatic
-domains and checks can then all read the address with `balancer_addresses`, without special cases.
+Gateway objects and addresses from the preset are both converted to the shape of a Service. The code for DNS records,
+automatic domains and checks can then read the address with `balancer_addresses`, without special cases.
 """
 
 from __future__ import annotations
@@ -33,7 +33,10 @@ def convert_to_service(step: AddressStep, gateway: Object | None, names: Object 
 
 
 def _use_public_address(step: AddressStep, service: KubeService) -> MutableObject:
-    """Return the Service with the preset's public address, if any, but only once there is a target to forward to."""
+    """Return the Service with its addresses replaced by the preset's public address, if there is one.
+
+    The result has no address until the public address can be forwarded to node ports or to a load balancer.
+    """
     if step.public_address is None:
         return dict(service)
     has_target = (

@@ -1,7 +1,7 @@
 """Work out which listeners a Gateway needs for a network's routes. This module does no I/O.
 
-Someone else owns the Gateway, so proposals only add listeners and never take over a hostname from the owner's routes.
-[Gateway API: Listener, AllowedRoutes, ParentReference]
+The Gateway is managed outside of bevel-tui, so this module only proposes new listeners, and never one that would take
+over a hostname from the owner's routes. [Gateway API: Listener, AllowedRoutes, ParentReference]
 """
 
 from __future__ import annotations
@@ -108,9 +108,9 @@ def is_served(gateway: Object, need: RouteNeed, labels: NamespaceLabels) -> bool
 
 
 def find_admitting_labels(gateway: Object, need: RouteNeed, labels: NamespaceLabels) -> dict[str, str]:
-    """Return the labels to add to the route's namespace so that the listener accepts it.
+    """Return the labels to add to the route's namespace so that the listener accepts the route.
 
-    Empty if adding labels cannot help.
+    The result is empty if adding labels would not help.
     """
     selector = JsonView(find_matching_listener(gateway, need)).part("allowedRoutes", "namespaces", "selector")
     wanted = dict(selector.mapping("matchLabels"))
@@ -129,9 +129,10 @@ def list_missing_listeners(
     labels: NamespaceLabels,
     others: Iterable[Route] = (),
 ) -> list[Object]:
-    """Return the listeners that the Gateway's owner can add for the required routes that are not served yet.
+    """Return the listeners that the Gateway's owner should add so that all required routes are served.
 
-    `others` are the Gateway's existing routes. No listener is proposed if it would conflict with the existing ones.
+    `others` are the Gateway's existing routes. A listener is omitted if it would conflict with the existing listeners
+    or routes.
     """
     others = tuple(others)
     places: dict[tuple[int, str], None] = {}
@@ -168,12 +169,16 @@ def _choose_hostname(gateway: Object, need: RouteNeed, domain: str | None, other
     current = find_listener(gateway, need.port, need.host)
     for hostname in (f"*.{domain}", f"*.{need.host.partition('.')[2]}", need.host):
         wins = current is None or _rank(hostname) > _rank(_get_hostname(current))
-        if wins and covers_host(hostname, need.host) and not _takes_routes(gateway, need.port, hostname, others):
+        if (
+            wins
+            and covers_host(hostname, need.host)
+            and not _would_take_over_routes(gateway, need.port, hostname, others)
+        ):
             return hostname
     return None
 
 
-def _takes_routes(gateway: Object, port: int, hostname: str, routes: Sequence[Route]) -> bool:
+def _would_take_over_routes(gateway: Object, port: int, hostname: str, routes: Sequence[Route]) -> bool:
     """Return whether a new listener would take over the traffic of any of these routes."""
     covered = [route for route in routes if covers_host(hostname, route.host)]
     return any(parent["port"] == port for route in covered for parent in list_parents(gateway, route))
@@ -202,7 +207,8 @@ def find_listener_status(gateway: Object, name: str) -> Object:
 def list_rejected_listeners(gateway: Object, needs: Sequence[RouteNeed]) -> list[str]:
     """Return one line for each required listener that the controller has rejected.
 
-    For a listener with a certificate, only conflicts count, because some controllers reject it until its Secret exists.
+    A listener with a certificate is only reported if it has a conflict, because some controllers reject such a listener
+    until its Secret exists.
     """
     lines = {}
     for need in needs:

@@ -1,8 +1,8 @@
 """Choose and describe the node ports of a gateway that has no load balancer.
 
-A node port depends only on the external port, which is stored in the network's record. It therefore stays the same when
-nodes are added or removed, after a stop, and in `export`. Users copy these numbers into their routers, so the formula
-must never change.
+Each node port is computed from the external port alone, which is stored in the network's record. The node port
+therefore stays the same when ledger nodes are added or removed, after the network is stopped, and in the output of
+`export`. Users copy these numbers into their routers, so the formula must never change.
 """
 
 from __future__ import annotations

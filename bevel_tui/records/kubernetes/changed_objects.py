@@ -63,7 +63,8 @@ def describe_field(change: ChangedObject, field: str) -> str:
 def describe_edit(change: ChangedObject, field: str) -> str:
     """Describe a changed field in the past tense, such as ``replicas was set to 0``.
 
-    Use this when offering to undo the change, where an arrow would look like what is about to happen.
+    Use this when offering to undo the change. There, the ``old -> new`` format of `describe_field` could be mistaken
+    for what the undo will do.
     """
     name = _shorten_field(field).removesuffix(ADDED).removesuffix(REMOVED).removesuffix(".value")
     value = change.values.get(field, ("", ""))[1]

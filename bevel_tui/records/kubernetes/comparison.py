@@ -1,9 +1,9 @@
 """Detect manual changes by comparing an object that Helm deployed with the live object.
 
-Values alone cannot distinguish a manual change from a default or from a change by an admission webhook. Field managers
-can, because changing or removing a field takes its ownership away from Helm [kubernetes: server-side apply, field
-management]. A field therefore counts as changed if its value differs and Helm no longer manages it, which works for any
-kind without a list of fields.
+Comparing values is not enough to distinguish a manual change from a default or from a change by an admission webhook.
+Field managers reveal the difference, because Helm loses ownership of a field when someone else changes or removes it
+[kubernetes: server-side apply, field management]. A field therefore counts as changed if its value differs and Helm no
+longer manages it. This rule works for every kind, and needs no list of fields to compare.
 """
 
 from __future__ import annotations
@@ -46,8 +46,8 @@ class FieldChange:
     """A field whose live value differs from the deployed one. The values are not masked, and None means absent.
 
     `path` consists of keys, with ``[name]`` for a list item. `manager` and `time` are empty if Kubernetes did not
-    record them, for example after a removal. `undo` is a JSON patch for changes that Helm cannot revert, because it
-    ignores added fields.
+    record them, for example after a removal. `undo` is a JSON patch that removes a manually added field. It is needed
+    because Helm ignores added fields, and so cannot revert them.
     """
 
     path: tuple[str, ...]
@@ -71,7 +71,11 @@ class _Claim(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class _Location:
-    """A location in the live object. `item_test` makes a patch fail if the innermost list has been reordered."""
+    """A location in the live object.
+
+    `item_test` holds a JSON patch ``test`` operation, which makes a patch fail if the innermost list has been reordered
+    since the object was read.
+    """
 
     claims: tuple[_Claim, ...]
     path: tuple[str, ...] = ()
@@ -245,7 +249,7 @@ def _compare_values(deployed: Any, live: Any, place: _Location) -> Iterator[Fiel
 def _is_taken_from_helm(place: _Location) -> bool:
     """Return whether Helm no longer owns a field.
 
-    If it still does, any difference comes from the API server or a webhook.
+    If Helm still owns it, any difference in its value comes from the API server or a webhook.
     """
     return place.editor is not None or not place.claims
 
@@ -307,7 +311,10 @@ def _index_items(items: Sequence[Object], key: str | None) -> dict[Step, tuple[i
 
 
 def _list_additions(live: Any, place: _Location) -> Iterator[FieldChange]:
-    """Yield the fields that were added manually, ignoring the many that controllers and webhooks are expected to add."""
+    """Yield the fields that were added manually.
+
+    Fields added by controllers and webhooks are normal, and are ignored.
+    """
     manual_claims = [claim for claim in place.claims if not claim.is_helm and _MANUAL_TOOL.match(claim.manager)]
     if not manual_claims or live in _EMPTY:
         return

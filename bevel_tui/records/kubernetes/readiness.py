@@ -72,7 +72,10 @@ def is_being_deleted(obj: Object | None) -> bool:
 
 
 def is_complete(made: Produced, found: Object | None) -> bool:
-    """Return whether an object that a release produces exists and has the data keys that are added after it is created."""
+    """Return whether an object produced by a release exists and is fully populated.
+
+    Some data keys (`made.awaited`) are only added after the object is created, and all of them must be present.
+    """
     return found is not None and not is_being_deleted(found) and set(made.awaited) <= set(found.get("data") or ())
 
 

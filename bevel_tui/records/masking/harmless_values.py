@@ -68,9 +68,9 @@ def is_free_text(path: Sequence[str]) -> bool:
 
 
 def is_secret_field(path: Sequence[str]) -> bool:
-    """Return whether a name in the path suggests a secret.
+    """Return whether any name in a field's path suggests that the value is a secret.
 
-    Container names are ignored, since they do not describe the values.
+    Container names are ignored, because they say nothing about the values inside the container's spec.
     """
     names = [name for parent, name in pairwise(("", *path)) if not parent.endswith("ontainers")]
     return bool(_SECRET_FIELD.search(" ".join(names)))

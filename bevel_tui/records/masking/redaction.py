@@ -89,9 +89,9 @@ def may_contain_secret(text: str) -> bool:
 
 
 class Redaction:
-    """Masks secrets in text, and counts them by (file, kind) in `account`.
+    """Masks secrets in text, and counts the masked secrets by (file, kind) in `account`.
 
-    `values` are known secrets, such as a preset's.
+    `values` are known secrets to mask, such as the ones that a preset refers to.
     """
 
     def __init__(self, values: tuple[str, ...] = ()) -> None:

@@ -18,7 +18,10 @@ _MAX_COLONS = 100
 
 
 class TooComplexError(ValueError):
-    """Raised when a document exceeds the parser's limits. The message is written to follow the word "it"."""
+    """Raised when a document exceeds the parser's limits.
+
+    The message has no subject, as in "is nested too deeply", so that callers can put one in front of it.
+    """
 
 
 def load_json(text: str | bytes, max_values: int = 5_000_000) -> Any:

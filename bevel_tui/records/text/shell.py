@@ -33,8 +33,8 @@ def quoted(text: object) -> str:
     """Quote `text` as a single command-line argument for any POSIX shell.
 
     The result also works in PowerShell, unless `text` contains control characters or both kinds of quotation marks.
-    Control characters are escaped so that the command is safe to print on a terminal, in which case trailing newlines
-    are lost.
+    Control characters are escaped with ``$(printf ...)``, so that the command is safe to print on a terminal. As a side
+    effect, trailing newlines are lost.
     """
     argument = str(text)
     if _WORD.fullmatch(argument):

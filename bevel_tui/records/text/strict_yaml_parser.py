@@ -128,9 +128,10 @@ def _mark_quoted(line: str) -> list[bool]:
     return marks
 
 
-def _replace_wide_blanks(line: str) -> str:
-    """Replace Unicode spaces with plain ones in indentation, after a colon or dash, and before a comment or the line's
-    end.
+def _replace_unicode_spaces(line: str) -> str:
+    """Replace Unicode spaces, such as no-break spaces, with ASCII spaces wherever they are part of the YAML syntax.
+
+    This applies to indentation, and to spaces after a colon or dash, before a comment, or at the end of the line.
     """
     if not _HAS_WIDE.search(line):
         return line
@@ -161,7 +162,7 @@ def read(text: str) -> Tree:
     if text.lstrip().startswith("```"):
         message = "starts with a Markdown code fence (```); delete the opening and closing fences"
         raise YamlSyntaxError(message, _find_line(text, text.index("```")), 1)
-    text = "\n".join(map(_replace_wide_blanks, text.split("\n")))
+    text = "\n".join(map(_replace_unicode_spaces, text.split("\n")))
     composer = _Composer()
     try:
         for event in yaml.parse(text, Loader=_LOADER):
@@ -189,7 +190,7 @@ def _find_line(text: str, position: int) -> int:
 class _Composer:
     """Assembles libyaml's events into nodes, and raises YamlSyntaxError for invalid input.
 
-    An alias shares its anchor's node.
+    An alias is represented by the same node object as its anchor, not by a copy.
     """
 
     def __init__(self) -> None:

@@ -163,7 +163,10 @@ class Lifecycle:
                 self._delete_by_key(key, "Background")
 
     def _list_dependents(self, uid: str) -> Iterator[tuple[Key, MutableObject, list[Object]]]:
-        """Yield each of an owner's dependents with its remaining owner references, skipping any deleted meanwhile."""
+        """Yield each dependent of the owner `uid`, with its references to other owners.
+
+        Dependents that are deleted during the iteration are skipped.
+        """
         for key in self._store.dependents(uid):
             obj = self._store.get(*key)
             if obj:

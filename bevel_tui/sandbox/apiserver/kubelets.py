@@ -39,9 +39,10 @@ class Kubelets:
         self._used_bytes: dict[str, int] = {}
 
     async def prepare(self, target: RequestTarget) -> None:
-        """Catch up on the kubelets' work before a request.
+        """Simulate the kubelets' part in a request before it is handled.
 
-        Raise ApiRefusal if the request needs an unreachable kubelet.
+        If the request is for node Leases, renew them first. Raise ApiRefusal if the request needs an unreachable
+        kubelet.
         """
         if (target.plural, target.namespace) == ("leases", _LEASES):
             self._renew_leases()

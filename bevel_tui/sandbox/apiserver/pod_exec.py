@@ -30,7 +30,9 @@ _CHUNK_SIZE = 32 * 1024
 
 
 async def pod_exec(cluster: ClusterState, request: web.BaseRequest, pod: MutableObject) -> web.StreamResponse:
-    """Handle pods/exec. ``tar`` streams a volume to stdout or restores it from stdin; other commands run in the
+    """Handle a pods/exec request.
+
+    A ``tar`` command streams a volume to stdout or restores it from stdin. Other commands run in the simulated
     container.
 
     Raise ApiRefusal(400) if the container is not running, or ApiRefusal(501) if no simulator is running containers.

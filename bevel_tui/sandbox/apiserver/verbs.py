@@ -229,7 +229,7 @@ class Api:
                 return name
 
     def _prepare_new(self, kind: Kind, namespace: str | None, obj: MutableObject) -> MutableObject:
-        """Give a new object its identity and defaults, then validate it and run admission."""
+        """Set a new object's UID, creation time and defaults, then validate it and run admission."""
         meta = obj["metadata"]
         if namespace is not None:
             self._check_namespace(kind, namespace, meta.get("name", ""))
@@ -327,7 +327,7 @@ class Api:
                 # report the cause twice, like the real server, which validates both the metadata and the kind
                 causes = [not_allowed("metadata.finalizers", text)] * (1 if kind.custom else 2)
                 raise invalid(kind.kind, kind.group, name, causes)
-        if kind.counts_generations and _desired_state(kind, live) != _desired_state(kind, obj):
+        if kind.counts_generations and _extract_desired_state(kind, live) != _extract_desired_state(kind, obj):
             new["generation"] = old.get("generation", 0) + 1
         if not is_apply:
             writer = apply.Writer(write.manager, "Update", kind.api_version, write.subresource)
@@ -376,8 +376,8 @@ def _list_unowned_fields(kind: Kind, subresource: str, obj: MutableObject) -> tu
     return _STATUS if kind.has_status else ()
 
 
-def _desired_state(kind: Kind, obj: MutableObject) -> object:
-    """Return the part of an object in which a change increments metadata.generation."""
+def _extract_desired_state(kind: Kind, obj: MutableObject) -> object:
+    """Return the part of an object that is compared to decide whether metadata.generation is incremented."""
     if "spec" in obj and not kind.custom:
         return obj["spec"]
     status = _STATUS if kind.has_status or not kind.custom else ()

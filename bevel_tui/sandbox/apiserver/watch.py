@@ -104,11 +104,11 @@ class Stream:
         self._watcher = store.watch(kind.resource, namespace)
         self._initial: Iterator[bytes] = iter(())
         if streaming or (number == 0 and query.get("sendInitialEvents") is None):
-            self._initial = self._list_present(namespace, is_streaming=streaming)
+            self._initial = self._list_initial_events(namespace, is_streaming=streaming)
         elif number:
             self._initial = self._list_missed(namespace, number)
 
-    def _list_present(self, namespace: str | None, *, is_streaming: bool) -> Iterator[bytes]:
+    def _list_initial_events(self, namespace: str | None, *, is_streaming: bool) -> Iterator[bytes]:
         objects = self._store.collection(self._kind.resource).all(namespace)
         present = [obj for obj in objects if self._matches is None or self._matches(obj)]
         end = [self._encode_bookmark({INITIAL_EVENTS_END: "true"})] if is_streaming else []

@@ -101,9 +101,9 @@ async def quota(site: Site, server: SimulatedCluster | None, target: str) -> Hea
 
 
 async def limit_range(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Create a LimitRange whose minimum is higher than any pod requests.
+    """Create a LimitRange with a memory minimum that no pod's requests can meet.
 
-    The limit applies to whole pods, because a per-container minimum would become the default for containers that have
+    The minimum applies to whole pods, because a per-container minimum would become the default for containers that have
     no requests.
     """
     return _create_one(site, target, "LimitRange", {"limits": [{"type": "Pod", "min": {"memory": "64Gi"}}]})

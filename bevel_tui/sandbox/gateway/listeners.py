@@ -314,7 +314,7 @@ class Gateways:
                 return None
             if accepts is None and routes.insecure_action(routes.best_host(view, host)) != "Route":
                 return None
-            if accepts is not None and not accepts(_served_pair(routes.host_certificate(view, host), open_port)[0]):
+            if accepts is not None and not accepts(_choose_key_pair(routes.host_certificate(view, host), open_port)[0]):
                 return None
             with contextlib.suppress(Unreachable):
                 component = self._find_component(self.world.sites[name], target)
@@ -336,11 +336,11 @@ async def _serve_http(connection: socket.socket, handler: Handler, context: ssl.
 
 def _choose_context(pair: tuple[bytes, bytes] | None, open_port: OpenPort) -> ssl.SSLContext:
     try:
-        return _create_context(*_served_pair(pair, open_port))
+        return _create_context(*_choose_key_pair(pair, open_port))
     except (ssl.SSLError, ValueError):
-        return _create_context(*_served_pair(None, open_port))
+        return _create_context(*_choose_key_pair(None, open_port))
 
 
-def _served_pair(pair: tuple[bytes, bytes] | None, open_port: OpenPort) -> tuple[bytes, bytes]:
+def _choose_key_pair(pair: tuple[bytes, bytes] | None, open_port: OpenPort) -> tuple[bytes, bytes]:
     """Return the host's certificate and key if it has them, and otherwise the gateway's default pair."""
     return pair or default_key_pair(_DEFAULT_NAMES[open_port.kind])

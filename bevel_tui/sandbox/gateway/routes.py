@@ -137,8 +137,9 @@ def node_target(view: WatchCache, port: int) -> RouteBackend | None:
 
 
 def gateway_services(site: Site, kind: str) -> list[MutableObject]:
-    """Return the exposed Services of one kind of gateway, ready or not, where an administrator would look up its
-    address.
+    """Return the LoadBalancer and NodePort Services of one kind of gateway, whether or not its pods are ready.
+
+    These are the Services in which an administrator would look up the gateway's address.
     """
     return [
         service

@@ -1,6 +1,6 @@
 """Finds and applies the imitations for `sandbox up --imitate`.
 
-Each module in this package lists its own in `IMITATIONS`.
+Each module in this package lists the imitations that it defines in `IMITATIONS`.
 """
 
 from __future__ import annotations

@@ -42,7 +42,7 @@ async def _wait_for_host_ports(site: Site) -> None:
 
 
 async def imitate_k3s(world: World, site: Site, server: SimulatedCluster) -> None:
-    """Run ServiceLB and expose Traefik through it.
+    """Imitate k3s by running ServiceLB and exposing Traefik through it.
 
     Deleting Traefik's Service is equivalent to ``--disable traefik``.
     """
@@ -53,7 +53,7 @@ async def imitate_k3s(world: World, site: Site, server: SimulatedCluster) -> Non
 
 
 async def imitate_rke2(world: World, site: Site, server: SimulatedCluster) -> None:
-    """Run ServiceLB, and run ingress-nginx on host ports."""
+    """Imitate RKE2 by running ServiceLB, and ingress-nginx on host ports."""
     await _run_service_lb(world, site, server, "rke2", "--enable-servicelb")
     name = "rke2-ingress-nginx-controller"
     image = "rancher/nginx-ingress-controller:v1.12.1-hardened3"

@@ -84,7 +84,7 @@ def check_quotas(store: Store, kind: Kind, obj: MutableObject) -> None:
         if kind.resource == "pods":
             missing = [n for n in hard if n.split(".")[-1] in {"cpu", "memory"} and n not in new_usage]
             if missing:
-                missing_list = "; ".join(f"{m} for: {_containers_without(obj, m)}" for m in missing)
+                missing_list = "; ".join(f"{m} for: {_name_containers_without(obj, m)}" for m in missing)
                 refusal_reason = f"failed quota: {quota['metadata']['name']}: must specify {missing_list}"
                 raise forbidden(kind.plural, kind.group, name, refusal_reason)
         exceeded = [n for n in hard if n in new_usage and total.get(n, Decimal(0)) + new_usage[n] > quantity(hard[n])]
@@ -98,7 +98,7 @@ def check_quotas(store: Store, kind: Kind, obj: MutableObject) -> None:
             raise forbidden(kind.plural, kind.group, name, refusal_reason)
 
 
-def _containers_without(pod: MutableObject, resource: str) -> str:
+def _name_containers_without(pod: MutableObject, resource: str) -> str:
     """Return the comma-separated names of the containers that do not set the given request or limit."""
     part, _, name = resource.rpartition(".")
     containers = Pod(pod).pod_spec.containers

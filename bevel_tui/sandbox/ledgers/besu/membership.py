@@ -89,7 +89,7 @@ async def _store_nodes(context: PodContext, nodes: list[Node], pending: list[Nod
 
 
 async def admit(context: PodContext) -> None:
-    """Add peers to the organization's nodes and cast their votes until the validator set matches the preset."""
+    """Add peers to the organization's nodes, and make those nodes vote until the validator set matches the preset."""
     nodes = await _list_nodes(context)
     urls = context.env["URLS"].split()
     vote = context.env.get("VOTE_METHOD")

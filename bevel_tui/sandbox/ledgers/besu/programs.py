@@ -247,7 +247,7 @@ async def start_node(context: PodContext) -> None:
 async def confirm_rules(context: PodContext) -> None:
     """Simulate confirm_rules.sh, which confirms a rule change before its deadline and waits for it to take effect.
 
-    The sandbox skips the wait once all nodes have the confirmation.
+    The sandbox skips the wait as soon as the Secret that confirms the change exists for all nodes.
     """
     ledger = context.world.ledger(Ledger)
     secret = context.env["SECRET"]

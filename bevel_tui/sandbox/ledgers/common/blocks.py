@@ -69,8 +69,8 @@ class Blocks:
     def update(self, groups: Collection[tuple[frozenset[str], bool]], now: float) -> None:
         """Advance every node to the block that it has at the simulated time `now`.
 
-        Each item of `groups` pairs the volumes of a set of connected nodes with whether their validators can produce
-        blocks. At most one group can produce blocks.
+        `groups` has one (volumes, has_quorum) pair for each set of connected nodes. `has_quorum` is true if the group
+        has enough validators to produce blocks, which is the case for at most one group.
         """
         for volume in self.front:  # These nodes have received every block so far.
             branch, _ = self.copy(volume)

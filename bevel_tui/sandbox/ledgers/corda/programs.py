@@ -393,7 +393,7 @@ async def print_node_info(context: PodContext) -> None:
 
 
 async def register_notary_from_handoff(context: PodContext) -> None:
-    """Simulate register_notary.sh, which registers a notary whose nodeInfo was handed off to the founder."""
+    """Simulate register_notary.sh, which registers a notary whose nodeInfo was copied to the founding organization."""
     url = f"{context.env['NMS_URL'].partition(':')[0]}://{context.env['NMS_SERVICE']}"
     login = {"user": "sa", "password": context.env["NMS_PASSWORD"]}
     name = base64.b64decode(context.text("/notary/nodeInfo")).decode()

@@ -180,7 +180,8 @@ def _hash_parameters(notaries: Iterable[str]) -> str:
 def _serve_document(zone: CompatibilityZone, kind: str, name_hash: str) -> SimulatedHttpResponse:
     """Respond with a node's nodeInfo or with the network parameters.
 
-    The sandbox identifies the network parameters by the hash of an empty name.
+    `name_hash` is the SHA-256 hash of the node's name. For the network parameters, the sandbox uses the hash of the
+    empty string.
     """
     node_name = next(
         (name for name in ("", *zone.nodes) if hashlib.sha256(name.encode()).hexdigest().upper() == name_hash), None

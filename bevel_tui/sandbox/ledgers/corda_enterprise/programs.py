@@ -23,7 +23,7 @@ _SSL = ("auth", "identity-manager", "network-map", "root", "signer")
 
 
 async def create_pki(context: PodContext) -> None:
-    """Simulate the hook that creates all of the network manager's keys in one Secret, unless it already exists."""
+    """Simulate the hook that stores all of the network manager's keys in one Secret, unless that Secret exists."""
     await vault_token(context)
     if not context.files.get("/home/openssl.conf"):
         raise context.fail("Can't open /home/openssl.conf for reading, No such file or directory")
@@ -100,7 +100,7 @@ async def login(context: PodContext) -> None:
 
 
 async def create_subzone(context: PodContext) -> None:
-    """Simulate init-networkmap, which creates the network parameters from the notaries' data and then a subzone.
+    """Simulate init-networkmap, which builds the network parameters from the notaries' data and creates a subzone.
 
     The container keeps running so that users can inspect it.
     """
@@ -143,9 +143,9 @@ async def start_network_map(context: PodContext) -> None:
 
 
 def _get_temporary_key(context: PodContext) -> str:
-    """Return a stand-in for the node's key before it is saved in a Secret.
+    """Return an ID for a node's key that has not been saved in a Secret yet.
 
-    This is the pod's UID, because the real key is in a volume that is deleted with the pod.
+    The pod's UID is used, because until then the real key only exists in a volume that is deleted with the pod.
     """
     return str(context.pod["metadata"]["uid"])
 

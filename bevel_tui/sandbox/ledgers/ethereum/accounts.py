@@ -73,8 +73,9 @@ class Accounts:
         return balance
 
     def find_code(self, address: str) -> str:
-        """Return a contract's creation code, which stands in for its runtime code because the sandbox cannot execute
-        it.
+        """Return a contract's creation code.
+
+        A real node returns the runtime code, but the sandbox cannot execute the creation code to obtain it.
         """
         return next(
             (sent["input"] for sent in self.transactions if not sent["to"] and find_receiver(sent) == address), "0x"

@@ -127,7 +127,8 @@ class SentTransaction:
 class _NodeGroup:
     """A group of connected nodes with the same rules.
 
-    `addresses` contains the addresses of all nodes, while `voters` excludes the nodes that are stuck.
+    `addresses` contains the addresses of all nodes, while `voters` excludes the nodes that an injected fault keeps from
+    voting.
     """
 
     volumes: frozenset[str]
@@ -250,7 +251,7 @@ class Ledger:
         return blocks
 
     def read_rules(self, node: SimulatedNode) -> dict[str, int]:
-        """Return the node's current rules where they differ from its genesis."""
+        """Return the chain settings that are in effect on the node and differ from its genesis."""
         return self.rule_clock.read_rules(node.site, node.pod, node.key.public)
 
     def skip_to(self, moment: int) -> None:
@@ -313,8 +314,8 @@ class Ledger:
     def vote(self, node: SimulatedNode, candidate: str, join: bool) -> bool:
         """Queue a vote for the node to cast in its next blocks, and return False if the candidate's address is invalid.
 
-        A node that is not a validator yet casts the vote once it becomes one. Simulated GoQuorum votes count
-        immediately, although real ones also have to be included in blocks.
+        A node that is not a validator yet casts the vote after it becomes one. For GoQuorum, the sandbox counts votes
+        immediately, although a real GoQuorum node also has to include them in blocks.
         """
         address = candidate.removeprefix("0x").lower()
         if not candidate.startswith("0x") or not re.fullmatch(r"[0-9a-f]{40}", address):
@@ -329,7 +330,7 @@ class Ledger:
     def add_peer(self, node: SimulatedNode, enode: str) -> bool:
         """Add a static peer and return whether it is new.
 
-        The node dials it shortly afterwards and forgets it on restart.
+        The node connects to the peer shortly afterwards. The entry is lost when the node restarts.
         """
         if enode in node.static:
             return False
@@ -375,7 +376,7 @@ class Ledger:
         if is_new and content["from"] != f"0x{node.key.address}":  # A node assigns the nonces of its own markers.
             known_accounts = self.read_accounts(node, is_pending=True)
             known_accounts.admit(content, self.chain_id(node))
-            if _checks_balance(node) and not known_accounts.compute_balance(str(content["from"])):
+            if _has_balance_check(node) and not known_accounts.compute_balance(str(content["from"])):
                 return str(content["hash"])  # The transaction stays in the pool forever.
         sent = SentTransaction(content, self._identify_volume(node.chain, node))
         return str(self._sent.setdefault(node.chain, {}).setdefault(content["hash"], sent).content["hash"])
@@ -470,7 +471,7 @@ class Ledger:
     def resolve_static_peers(self, site: Site, pod: Object) -> None:
         """Resolve the hostnames of a node's static peers at startup.
 
-        A peer with no DNS record by then is never dialled.
+        The node never dials a peer that has no DNS record at that time.
         """
         node = self.node(site, pod)
         if node is None:
@@ -526,7 +527,7 @@ def _dials_directly(node: SimulatedNode, other: SimulatedNode) -> bool:
     )
 
 
-def _checks_balance(node: SimulatedNode) -> bool:
+def _has_balance_check(node: SimulatedNode) -> bool:
     """Return whether the node's transaction pool holds back transactions from accounts with a zero balance."""
     container = Pod(node.pod).pod_spec.containers[0]
     if "besu" not in container.image or not requires_balance(parse_version(container.image.rpartition(":")[2])):
@@ -536,7 +537,10 @@ def _checks_balance(node: SimulatedNode) -> bool:
 
 
 def _is_admitted(node: SimulatedNode, peer: SimulatedNode) -> bool:
-    """Return whether `peer` accepts connections from `node`. Besu's allowlist follows the current static peer list."""
+    """Return whether `peer` accepts connections from `node`.
+
+    If `peer` is a Besu node with an allowlist, `node` must be in the current list of static peers.
+    """
     if b'p2p-interface="127.0.0.1"' not in peer.config:
         return True
     listed = peer.site.view.read("ConfigMap", peer.pod["metadata"]["namespace"], "besu-peers")

@@ -75,7 +75,7 @@ def _submit_transaction(world: World, component: Component, request: Mapping[str
 def _find_refusal(ledger: Ledger, node: SimulatedNode) -> str:
     """Return the error with which a Besu node rejects all transactions, or an empty string if it accepts them.
 
-    The simulated account allowlist is always empty.
+    A node with account permissioning rejects every sender, because the simulated allowlist is always empty.
     """
     if b"permissions-accounts-config-file-enabled=true" in node.config:
         return "Sender account not authorized to send transactions"

@@ -94,7 +94,10 @@ class _Enrolment:
         return re.sub(r'\\(["\\$`])', r"\1", match.group(1)) if match else ""
 
     async def log_in(self) -> None:
-        """Log in as the CA's administrator. Since version 1.5.17, the client defaults to port 7054."""
+        """Log in as the CA's administrator.
+
+        If the address has no port, use 7054, as the Fabric CA client has done since version 1.5.17.
+        """
         address = self._read_setting("CA")
         error_prefix = f"Error: POST failure of request: POST https://{address}/enroll"
         try:

@@ -18,7 +18,10 @@ from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 
 async def update(context: PodContext) -> None:
-    """Simulate channel-update, and write the ConfigMap that the `keep` container writes afterwards."""
+    """Simulate the channel-update container, and store its result in a ConfigMap.
+
+    In the real Job, the `keep` container writes that ConfigMap afterwards.
+    """
     name = context.env.get("CHANNEL_NAME", "")
     member = context.env.get("MEMBER", "")
     joins = context.env.get("JOINS") == "true"
@@ -64,7 +67,7 @@ async def update(context: PodContext) -> None:
 
 
 def _make_change(context: PodContext, member: str, orderer: str, joins: bool) -> dict[str, Any]:
-    """Return the configuration change that the first Job proposes."""
+    """Return the configuration change to propose. Only the first Job of an update builds it; later Jobs receive it."""
     if not joins:
         return {}
     if orderer:

@@ -22,7 +22,7 @@ _NO_HEADER = "Error: Invalid channel create transaction : bad header"
 
 
 async def connect_orderer(context: PodContext, name: str) -> bytes:
-    """Connect to the peer command's orderer, verify its certificate and return it as PEM."""
+    """Connect to the orderer at ORDERER_URL as the ``peer`` command would, and return its verified certificate as PEM."""
     url = context.env.get("ORDERER_URL", "")
     trust = next((d for p, d in context.files.items() if "/orderer/tls/" in p), b"")
     failed = f"Error: failed to create deliver client for orderer: orderer client failed to connect to {url}"

@@ -53,7 +53,7 @@ class _Call:
 def _open_channel(world: World, component: Component, name: str, creator: bytes, signed: bytes) -> SimulatedChannel:
     """Authenticate a request and return its channel, or raise GrpcError.
 
-    `signed` holds the content in field 1 and the creator's signature in field 2.
+    `signed` is a protobuf message with the content in field 1 and the creator's signature in field 2.
     """
     channel = world.ledger(Ledgers).channels.get(name)
     if channel is None or digest(component.certificate or b"") not in channel.peers:
@@ -202,7 +202,10 @@ def evaluate(world: World, component: Component, request: bytes) -> bytes:
 
 
 def _raise_if_unreachable(world: World, call: _Call, component: Component, targets: set[str]) -> None:
-    """Raise GrpcError if a peer of the `targets` is known through gossip but unreachable from `component`."""
+    """Raise GrpcError if `component` knows a peer through gossip but cannot reach it.
+
+    Only the peers of the MSPs in `targets` are checked.
+    """
     for peer, node in blocks.running_nodes(world, blocks.PEER_PORT).items():
         msp, _ = identify_node(world, peer, blocks.PEER_PORT)
         is_known = peer in call.channel.peers and not are_separated(component.site, node.site)

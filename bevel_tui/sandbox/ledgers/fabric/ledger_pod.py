@@ -67,7 +67,10 @@ async def _query_peers(context: PodContext, name: str) -> _ChannelHeight | None:
 
 
 async def _await_peer(context: PodContext, name: str) -> _ChannelHeight:
-    """Retry until a peer responds. Unless following blocks, raise ContainerFailed after too many failures."""
+    """Query the peers repeatedly until one of them responds.
+
+    Raise ContainerFailed after too many failures, unless the script is following new blocks (FOLLOW).
+    """
     failures = 0
     while (response := await _query_peers(context, name)) is None:
         failures += len(context.env["PEERS"].split())

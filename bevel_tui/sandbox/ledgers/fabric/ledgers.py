@@ -114,7 +114,9 @@ class SimulatedChannel:
 
     @property
     def led(self) -> bool:
-        """Whether the channel has a Raft leader, which requires more than half of the consenters to be running."""
+        """Whether the channel can have a Raft leader, which requires more than half of the consenters to have joined
+        it.
+        """
         return sum(one in self.orderers for one in self.consenters.values()) * 2 > len(self.consenters)
 
 
@@ -139,7 +141,7 @@ def digest(pem: bytes) -> str:
 class InstalledPackage:
     """An installed chaincode package.
 
-    `address` is that of the chaincode server, or None if the peer builds the code.
+    `address` is the chaincode server's address, or None if the peer builds the code.
     """
 
     id: str

@@ -35,8 +35,9 @@ def render_metrics_page(world: World, component: Component) -> str | None:
 def _count_known_peers(world: World, channel: SimulatedChannel, peer: RunningNode) -> int:
     """Count the other running peers in a channel that a peer knows through gossip.
 
-    A peer without a gossip endpoint advertises its pod IP within its organization, but its certificate does not cover
-    that address. Peers of other organizations use its public hostname instead and relay its alive messages.
+    A peer without a gossip endpoint advertises its pod IP within its organization. Its certificate does not cover that
+    address, so the peers in that organization cannot connect to it. They still learn about it if the channel has peers
+    of other organizations, which use its public hostname and relay its alive messages.
     """
     settings = [
         node.read_settings()

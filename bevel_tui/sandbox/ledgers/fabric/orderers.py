@@ -1,7 +1,7 @@
 """Simulates how Fabric orderers join channels (osnadmin) and how the Raft leader tracks their progress.
 
-An orderer that comes back with an empty or restored volume cannot follow a leader that remembers its earlier progress.
-It crashes on every start until a new leader is elected or the leader restarts.
+If an orderer restarts with an empty or restored volume, the leader still expects it to have the blocks that it had
+before. The orderer then crashes on every start until a new leader is elected or the leader restarts.
 """
 
 from __future__ import annotations
@@ -19,8 +19,8 @@ from bevel_tui.sandbox.workloads.shared_state import World
 async def create(context: PodContext) -> None:
     """Simulate createchannel in Fabric 2.5, which sends the genesis block to each orderer's in-cluster admin port.
 
-    Like the real script, this continues if an individual orderer fails to join. Only the patched script then fails at
-    the end.
+    Like the real script, this continues if an individual orderer fails to join. In that case, the patched script fails
+    at the end, whereas Bevel's script succeeds.
     """
     name = context.env.get("CHANNEL_NAME", "")
     block = _read_block(context, name)
@@ -76,7 +76,10 @@ async def _join_channel(context: PodContext, name: str, block: dict[str, object]
 
 
 def _create_channel(block: dict[str, object], previous: SimulatedChannel | None) -> SimulatedChannel:
-    """Create a channel from a new genesis block. Nodes that joined a previous channel of the same name stay on it."""
+    """Create a channel from a new genesis block.
+
+    Nodes that joined `previous`, an earlier channel with the same name, remain on that earlier channel.
+    """
     channel = SimulatedChannel(block)
     if previous is not None:
         nodes = previous.peers | previous.orderers

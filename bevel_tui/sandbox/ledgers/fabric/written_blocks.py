@@ -43,9 +43,9 @@ def write_call(
 def describe_call(
     creator: Mapping[str, str], chaincode: str, version: str, arguments: Sequence[str | bytes], endorsers: Sequence[str]
 ) -> dict[str, object]:
-    """Build a transaction with empty read and write sets for `add_block`.
+    """Build a transaction with empty read and write sets, to be passed to `add_block`.
 
-    `endorsers` come from `serialize_identity`.
+    `endorsers` are identities in the format that `serialize_identity` returns.
     """
     return {
         "type": _CALL,

@@ -53,7 +53,8 @@ class Pools:
 
     - `identities` maps a DID to its verification key and role.
     - `joined_nodes` holds the NODE transactions by alias.
-    - `known` maps a node name to the number of identities it has synced and the Unix time of the pool's signature.
+    - `known` maps a node name to the number of identities that the node has synced, and the Unix time of the latest
+      signature that it received from the pool.
     """
 
     identities: dict[str, dict[str, tuple[str, str]]] = field(default_factory=dict)
@@ -302,7 +303,7 @@ def _list_genesis_nodes(text: str) -> dict[str, PoolNode]:
 async def start_node(context: PodContext) -> None:
     """Simulate indy-node, which starts only if all key files contain keys and the genesis contains transactions.
 
-    Bevel has no checks of its own here, so the error messages imitate those of Python and ZeroMQ's key loader.
+    Bevel's scripts do not check these files, so the error messages imitate those of Python and ZeroMQ's key loader.
     """
     name = context.env.get("INDY_NODE_NAME", context.release)
     network = context.env.get("INDY_NETWORK_NAME", "")
