@@ -201,7 +201,11 @@ class _ResolverTracker:
 
         Return the seconds left and a description of the wait for each stale answer whose expiry time is known.
         """
-        waits = [wait for answer in answers if (wait := self._store_answer(lookup, answer)) is not None]
+        waits = []
+        for answer in answers:
+            wait = self._store_answer(lookup, answer)
+            if wait is not None:
+                waits.append(wait)
         if all(lookup.name not in self._wrong.get(_describe_resolver(answer), {}) for answer in answers):
             self._done.add(lookup.name)
         return waits

@@ -344,7 +344,8 @@ def _choose_remedy(pattern: Pattern, report: PodReport, to: str, wrong: Sequence
         )
     for failure in wrong:
         kind, _, host = failure.key.partition(" ")
-        if kind == "name" and (domain := address_names.find_domain(host)):
+        domain = address_names.find_domain(host) if kind == "name" else None
+        if domain:
             return f"The resolver in {report.cluster} returns no address. {address_names.advise_resolution(domain)}"
     if kinds & {"name", "address"}:
         return (

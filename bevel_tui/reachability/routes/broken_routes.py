@@ -216,7 +216,10 @@ class RouteChecker:
         """
         addresses_by_route: dict[str, list[str]] = {}
         for route in self.edge.routes:
-            if route.serves(endpoint.host) and route.gateway == self.edge.name and (stated := _read_addresses(route)):
+            if not route.serves(endpoint.host) or route.gateway != self.edge.name:
+                continue
+            stated = _read_addresses(route)
+            if stated:
                 addresses_by_route[route.words] = stated
         if not addresses_by_route:
             return None
@@ -272,7 +275,8 @@ def _evaluate_certificate(endpoint: Endpoint, pem: str, secret: str, run: str) -
 
 def _read_addresses(route: Route) -> list[str]:
     entries = JsonView(route.object).parts("status", "loadBalancer", "ingress")
-    return [address for entry in entries if (address := entry.text("ip") or entry.text("hostname"))]
+    addresses = (entry.text("ip") or entry.text("hostname") for entry in entries)
+    return [address for address in addresses if address]
 
 
 def _describe_routes(routes: Sequence[Route]) -> tuple[str, ...]:

@@ -24,7 +24,8 @@ def convert_to_service(step: AddressStep, gateway: Object | None, names: Object 
         }
     elif not gateway:
         return None
-    elif (view := KubeObject(gateway)).kind == "Gateway":
+    elif KubeObject(gateway).kind == "Gateway":
+        view = KubeObject(gateway)
         addresses = [entry["value"] for entry in view.status.parts("addresses")]
         service = {"metadata": view["metadata"], "spec": {"externalIPs": addresses, "ports": view.spec["listeners"]}}
     else:

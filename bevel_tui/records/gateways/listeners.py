@@ -137,7 +137,10 @@ def list_missing_listeners(
     others = tuple(others)
     places: dict[tuple[int, str], None] = {}
     for need in sorted(needs, key=lambda need: need.port):
-        if not is_served(gateway, need, labels) and (hostname := _choose_hostname(gateway, need, domain, others)):
+        if is_served(gateway, need, labels):
+            continue
+        hostname = _choose_hostname(gateway, need, domain, others)
+        if hostname:
             places[need.port, hostname] = None
     names = {listener["name"] for listener in _read_listeners(gateway)}
     missing: list[Object] = []

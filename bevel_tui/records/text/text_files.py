@@ -57,7 +57,9 @@ def read_text(path: Path, limit: int) -> str:
 def read_lines(path: Path, limit: int = 16 * MIB) -> Iterator[str]:
     """Yield the lines of a UTF-8 file, stopping at the first that exceeds `limit` characters. May raise OSError."""
     with path.open(encoding="utf-8", errors="replace") as file:
-        while 0 < len(line := file.readline(limit + 1)) <= limit:
+        while line := file.readline(limit + 1):
+            if len(line) > limit:
+                return
             yield line
 
 

@@ -46,9 +46,11 @@ class Kubelets:
         """
         if (target.plural, target.namespace) == ("leases", _LEASES):
             self._renew_leases()
-        elif self.lost and (machine := self._find_machine(target)) in self.lost:
-            await asyncio.sleep(_DIAL_TIMEOUT)
-            raise ApiRefusal(500, f"error dialing backend: dial tcp {machine}:10250: i/o timeout")
+        elif self.lost:
+            machine = self._find_machine(target)
+            if machine in self.lost:
+                await asyncio.sleep(_DIAL_TIMEOUT)
+                raise ApiRefusal(500, f"error dialing backend: dial tcp {machine}:10250: i/o timeout")
 
     def summarize(self, machine: str, path: str) -> MutableObject:
         """Return the response for ``nodes/NAME/proxy/stats/summary``.

@@ -137,7 +137,8 @@ def _find_mounted_volume(cluster: ClusterState, pod: MutableObject, container: s
     mounts = next((c.get("volumeMounts") or () for c in spec["containers"] if c["name"] == container), ())
     names = [mount["name"] for mount in mounts if mount["mountPath"] == folder]
     for volume in spec.get("volumes") or ():
-        if volume["name"] in names and (claim := volume.get("persistentVolumeClaim")):
+        claim = volume.get("persistentVolumeClaim")
+        if volume["name"] in names and claim:
             stored_claim = cluster.store.get("persistentvolumeclaims", pod["metadata"]["namespace"], claim["claimName"])
             return KubeObject(stored_claim).spec.get("volumeName")
     return None

@@ -99,9 +99,11 @@ class Api:
             raise bad_request("resourceVersion should not be set on objects to be created")
         if not meta.get("name") and meta.get("generateName"):
             meta["name"] = self._generate_name(kind, namespace, meta["generateName"])
-        elif meta.get("name") and (existing_object := self.store.get(kind.resource, namespace, meta["name"])):
-            is_terminating = bool(existing_object["metadata"].get("deletionTimestamp"))
-            raise already_exists(kind.plural, kind.group, meta["name"], is_terminating=is_terminating)
+        elif meta.get("name"):
+            existing_object = self.store.get(kind.resource, namespace, meta["name"])
+            if existing_object:
+                is_terminating = bool(existing_object["metadata"].get("deletionTimestamp"))
+                raise already_exists(kind.plural, kind.group, meta["name"], is_terminating=is_terminating)
         obj = self._prepare_new(kind, namespace, obj)
         writer = apply.Writer(write.manager, "Update", kind.api_version)
         obj = apply.update_ownership(None, obj, kind.type, writer, reset=_STATUS if kind.has_status else ())

@@ -93,7 +93,8 @@ def find_open_ports(site: Site) -> list[OpenPort]:
         addresses = dict.fromkeys([*balancer_addresses(service), *list_public_addresses(site, service)])
         if not addresses or service["metadata"].get("deletionTimestamp"):
             continue
-        pods = [(pod, kind) for pod in endpoint_pods(site, service) if (kind := controller_kind(pod))]
+        pod_kinds = ((pod, controller_kind(pod)) for pod in endpoint_pods(site, service))
+        pods = [(pod, kind) for pod, kind in pod_kinds if kind]
         if not pods:
             continue
         pod, kind = pods[0]
@@ -208,7 +209,10 @@ def find_http_target(view: WatchCache, open_port: OpenPort, host: str, path: str
 def find_served_key_pair(view: WatchCache, open_port: OpenPort, host: str) -> tuple[bytes, bytes] | None:
     """Return the certificate and key for a host, taken from its route or its listener."""
     for route in _list_routes(view, open_port):
-        if route.serves(host) and (secret := route.certificate or find_certificate(view, route)):
+        if not route.serves(host):
+            continue
+        secret = route.certificate or find_certificate(view, route)
+        if secret:
             return read_tls_key_pair(view, *secret)
     return None
 

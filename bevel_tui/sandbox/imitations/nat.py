@@ -19,7 +19,8 @@ async def remove_hairpin(world: World, site: Site, server: SimulatedCluster) -> 
     def drop_own_traffic(*_: object) -> None:
         addresses = [each for service in site.view.all("Service") for each in list_public_addresses(site, service)]
         lines = site.view.read("ConfigMap", INSIDE_NAMESPACE, INSIDE).data.get("paths", "").splitlines()
-        missing = [rule for address in addresses if (rule := f"{address}:* timeout") not in lines]
+        wanted = [f"{address}:* timeout" for address in addresses]
+        missing = [rule for rule in wanted if rule not in lines]
         if missing:
             rules = build_object("ConfigMap", INSIDE_NAMESPACE, INSIDE, data={"paths": "\n".join(lines + missing)})
             site.background_tasks.start(site.client.apply(rules, force=True))

@@ -45,11 +45,11 @@ def find_refusal(context: PodContext) -> str | None:
             return f"Unknown option in TOML configuration file: {option}"
         if f"--{option}=" in context.args:
             return f"Unknown option: '--{option}'"
-    for option in ("rpc-http-api", "rpc-ws-api"):
-        if version >= _PRIVACY_APIS_REMOVED_IN and (
-            removed_apis := sorted({"EEA", "PRIV"} & set(options.get(option, ())))
-        ):
-            return f"Invalid value for option '--{option}': invalid entries found [{', '.join(removed_apis)}]"
+    if version >= _PRIVACY_APIS_REMOVED_IN:
+        for option in ("rpc-http-api", "rpc-ws-api"):
+            removed_apis = sorted({"EEA", "PRIV"} & set(options.get(option, ())))
+            if removed_apis:
+                return f"Invalid value for option '--{option}': invalid entries found [{', '.join(removed_apis)}]"
     if version >= _CLIQUE_REMOVED_IN and "clique" in json.loads(context.text("/etc/genesis/genesis.json")).get(
         "config", {}
     ):

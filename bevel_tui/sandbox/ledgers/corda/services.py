@@ -92,7 +92,11 @@ def answer(world: World, component: Component, method: str, path: str, body: byt
 
 def _read_root_certificate(world: World, component: Component) -> bytes:
     files = world.read_mounts(component.pod)
-    return next((root for name in _ROOTS if (root := find_root_certificate(files.get(name, b"")))), b"")
+    for name in _ROOTS:
+        root = find_root_certificate(files.get(name, b""))
+        if root:
+            return root
+    return b""
 
 
 def _handle_doorman_request(

@@ -244,7 +244,10 @@ class Ledger:
         for group in groups:
             has_quorum = len(group.voters & tally.validators) >= quorum_size
             volumes.append((group.volumes, has_quorum))
-            if has_quorum and (period := self.period(document, group.rules)) != blocks.period:
+            if not has_quorum:
+                continue
+            period = self.period(document, group.rules)
+            if period != blocks.period:
                 blocks.update((), now)  # Blocks up to now use the previous period.
                 blocks.period = period
         blocks.update(volumes, now)
@@ -409,7 +412,8 @@ class Ledger:
             for name, sent in self._sent.get(node.chain, {}).items()
             if sent.place is not None and sent.place[1] == number
         ]
-        return [content for name in names if (content := self.transaction(node, name)) is not None]
+        contents = (self.transaction(node, name) for name in names)
+        return [content for content in contents if content is not None]
 
     def proposer(self, node: SimulatedNode, number: int) -> NodeKey | None:
         """Return the key of the validator that proposed a block, or None for block 0 or if no validator is running."""

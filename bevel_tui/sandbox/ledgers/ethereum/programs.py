@@ -241,9 +241,11 @@ async def send_transaction(context: PodContext) -> None:
     def call(role: str, method: str, parameter: str) -> JsonView:
         return JsonView(call_node_rpc(context, f"http://{env[role]}", method, parameter))
 
-    if env["SENDER"] and "result" not in (reply := call("SENDER", "eth_sendRawTransaction", env["RAW"])):
-        context.log(f"refused {json.dumps(reply.json) if reply else 'the node did not answer'}")
-        return
+    if env["SENDER"]:
+        reply = call("SENDER", "eth_sendRawTransaction", env["RAW"])
+        if "result" not in reply:
+            context.log(f"refused {json.dumps(reply.json) if reply else 'the node did not answer'}")
+            return
     deadline = clock.now() + float(env["PATIENCE"])
     while not (receipt := call("READER", "eth_getTransactionReceipt", env["HASH"]).get("result")):
         if clock.now() >= deadline:

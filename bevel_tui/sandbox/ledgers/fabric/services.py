@@ -42,8 +42,10 @@ def _handle_operations_request(
         return SimulatedHttpResponse(204, b"") if method == "PUT" else build_json_response({"spec": "info"})
     if path == "/version":
         return build_json_response({"CommitSHA": "simulated", "Version": "simulated"})
-    if path == "/metrics" and (text := render_metrics_page(world, component)) is not None:
-        return SimulatedHttpResponse(200, text.encode())
+    if path == "/metrics":
+        text = render_metrics_page(world, component)
+        if text is not None:
+            return SimulatedHttpResponse(200, text.encode())
     return SimulatedHttpResponse(404, b"404 page not found\n")
 
 

@@ -51,7 +51,8 @@ async def _send_transaction(context: PodContext, name: str, channel_name: str) -
     if definition is None:
         raise context.fail(f"endorsement failure during invoke: chaincode {name} not found")
     for endorser, peer in peers.items():
-        if definition is not _LIFECYCLE and (problem := find_launch_problem(world, name, definition, peer)):
+        problem = "" if definition is _LIFECYCLE else find_launch_problem(world, name, definition, peer)
+        if problem:
             return [f'silent {endorser} endorsement failure during query: "error in simulation: {problem}"']
     await _connect_orderer(context)
     orderers = blocks.running_nodes(world, blocks.ORDERER_PORT)
