@@ -25,10 +25,11 @@ async def adopt(
     """Describe the network that Bevel's playbooks, Flux or Helm deployed in the given contexts.
 
     By default, all reachable contexts are searched. `namespaces` limits the search. `name` sets the network's name in
-    the preset, which is otherwise derived from the founder and the platform. The clusters are not modified.
+    the preset, which is otherwise derived from the founding organization and the platform. The clusters are not
+    modified.
 
-    Raises BevelError: context-unknown, kubeconfig-unreadable, cluster-unreachable, access-denied, or usage unless there
-    is exactly one such network.
+    Raises BevelError: context-unknown, kubeconfig-unreadable, cluster-unreachable, access-denied, or usage if the
+    search finds no network or more than one.
     """
     from bevel_tui.operations.adopt.read_releases import read_clusters
     from bevel_tui.operations.adopt.releases_to_networks import describe
@@ -56,7 +57,7 @@ async def running_networks(
 
 
 async def _find_usable_contexts(kubeconfig: str | None) -> tuple[Sequence[str], dict[str, ContextSource]]:
-    """Return one reachable context per cluster, and the clusters of shadowed contexts by name.
+    """Return one reachable context per cluster, and the result of `_find_hidden_clusters`.
 
     Raises BevelError if no cluster is usable.
     """
@@ -72,7 +73,11 @@ async def _find_usable_contexts(kubeconfig: str | None) -> tuple[Sequence[str], 
 async def _find_hidden_clusters(
     kubeconfig: str | None, known_clusters: set[str], taken_names: set[str]
 ) -> dict[str, ContextSource]:
-    """Find clusters whose entries are shadowed by entries of the same name in an earlier $KUBECONFIG file."""
+    """Find the reachable clusters that are hidden when the $KUBECONFIG files are merged.
+
+    A cluster is hidden if an earlier file has an entry with the same name. The result maps a unique name for each
+    cluster to its own file and context.
+    """
     from bevel_tui.clusters.kube.contexts import read
     from bevel_tui.operations.adopt.read_releases import ContextSource
     from bevel_tui.tasks import gather_or_stop

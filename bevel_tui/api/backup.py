@@ -142,8 +142,8 @@ async def check_volumes(
 ) -> None:
     """Raise BevelError unless `folder` has all files that `restore_volumes` needs and the volumes can be created.
 
-    Call this before `restore_backup`, because a deployment would start nodes with restored keys but empty volumes.
-    Nothing is modified.
+    Call this before `restore_backup`. If the keys were restored but the volumes then could not be, the next deployment
+    would start the nodes with their old keys and empty volumes. Nothing is modified.
     """
     from bevel_tui.operations.backup.restore_volumes import check
 

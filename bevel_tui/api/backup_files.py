@@ -114,9 +114,9 @@ async def write_backups(
 async def _save_volumes(
     saving: Awaitable[tuple[Backup, ...]], cancel: Cancellation, failures: list[BevelError]
 ) -> tuple[Backup, ...]:
-    """Return the backups with their volumes.
+    """Await `saving` and return the backups with their volumes.
 
-    On failure, record the error and return (), so the keys are still saved.
+    If that fails, append the error to `failures` and return (), so that the caller can still save the keys.
     """
     try:
         saved = await cancel.unless_stopped(saving)

@@ -76,7 +76,10 @@ async def log_in(context: str, kubeconfig: str | None = None) -> None:
 
 
 def terminal_taken() -> AbstractContextManager[None]:
-    """Prevent credential plugins from using the terminal while a full-screen app is running, except through `log_in`."""
+    """Keep credential plugins from using the terminal while a full-screen app is running.
+
+    An explicit call to `log_in` can still use it.
+    """
     from bevel_tui.clusters.terminal import TerminalUser, use_terminal
 
     return use_terminal(TerminalUser(suspend=None))

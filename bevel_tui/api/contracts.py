@@ -24,8 +24,9 @@ async def deploy_contract(
 ) -> ContractResult:
     """Deploy a contract, unless the same contract is already deployed. Raises BevelError.
 
-    On platforms whose presets list contracts, this deploys the network that `add_contract` returns. `show` then
-    receives the events of that run, and must consume all of them.
+    On some platforms, such as Fabric, contracts are part of the preset. For those, this function adds the contract with
+    `add_contract` and deploys the resulting network. `show` receives the events of that deployment, and must consume
+    all of them.
     """
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.ledger import contracts

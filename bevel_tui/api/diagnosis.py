@@ -86,9 +86,9 @@ async def snapshot(
 def diagnose(snapshot: Snapshot, *, kubeconfig: str | None = None) -> Diagnosis:
     """Diagnose a snapshot, listing each root cause followed by its consequences.
 
-    This function does no I/O. If a cluster is the same object as in the previous snapshot, its findings are reused. The
-    commands in findings are ready to paste, and include `kubeconfig` unless it is the default. Secrets in quoted output
-    are masked.
+    This function does no I/O. If the snapshot shares a cluster's data with the previous snapshot (the same Python
+    object), that cluster's findings are reused. The commands in findings are ready to paste, and include `kubeconfig`
+    unless it is the default. Secrets in quoted output are masked.
     """
     from bevel_tui.diagnosis.diagnose import diagnose as diagnose_snapshot
 
@@ -104,8 +104,8 @@ async def certificates(
 ) -> Expiry:
     """Return the networks' certificates from all clusters, sorted by expiry. The arguments are as for `snapshot`.
 
-    Without permission to read Secrets, the certificates come from TLS handshakes with the gateways, and `missing`
-    reports this. Raises BevelError: context-unknown, kubeconfig-unreadable, or usage if no network is found.
+    If the user may not read Secrets, the certificates come from TLS handshakes with the gateways, and the result's
+    `missing` field says so. Raises BevelError: context-unknown, kubeconfig-unreadable, or usage if no network is found.
     """
     from bevel_tui.operations.watch.read_certificate_expiry import read_expiry
 

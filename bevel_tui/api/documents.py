@@ -45,7 +45,8 @@ def load(
 def endpoints(network: Network) -> tuple[EndpointSummary, ...]:
     """Return a network's ledger endpoints without contacting its clusters.
 
-    Indy uses IP addresses as hosts, so unless the preset sets a fixed address, they are only known after a run.
+    Indy's endpoints use IP addresses instead of hostnames. Unless the preset sets a fixed address, these addresses are
+    not known until the network is deployed.
     """
     from bevel_tui.operations.deploy.run.outcome_exit_code import list_endpoints
     from bevel_tui.platforms.common.pod_roles import find_roles
@@ -82,9 +83,9 @@ def import_network_yaml(path: Path, options: ImportOptions | None = None) -> Imp
 
 
 def export_network_yaml(network: Network) -> Exported:
-    """Convert a Network to network.yaml, and list the settings that the format cannot express by their preset path.
+    """Convert a Network to network.yaml, and list the settings that this format cannot express.
 
-    Does no I/O.
+    The settings are identified by their paths in the preset. Does no I/O.
     """
     from bevel_tui.network.bevel_yaml.write import write_network_yaml
 
@@ -94,8 +95,8 @@ def export_network_yaml(network: Network) -> Exported:
 def plan(network: Network) -> Plan:
     """Return the deterministic graph of steps that deploys the Network, without reading any file or cluster.
 
-    The clusters of a running network also store permanent results, which only a deployment reads. Raises
-    BevelError(preset-invalid) if the Network violates a rule.
+    A deployment also takes into account the state that is recorded in the clusters of a running network, but this
+    function does not. Raises BevelError(preset-invalid) if the Network violates a rule.
     """
     from bevel_tui.plan.build import build
 

@@ -1,4 +1,7 @@
-"""Exchange bundles with members who manage their own clusters."""
+"""Exchange bundles of public data, such as a genesis or a CA certificate, with other operators.
+
+Bundles are needed when members of a network manage their own clusters.
+"""
 
 from __future__ import annotations
 
@@ -19,9 +22,11 @@ if TYPE_CHECKING:
 
 
 async def hand_over(network: Network, receivers: Iterable[str], options: RunOptions | None = None) -> Bundle:
-    """Bundle the material that is ready for other operators' organizations, without modifying the clusters.
+    """Create a bundle for `receivers`, which are other operators' organizations. The clusters are not modified.
 
-    Raises BevelError: handoff-empty if nothing is ready yet, or step-failed if the material must not leave the cluster.
+    The bundle contains the data that those organizations need, as far as it is available yet.
+
+    Raises BevelError: handoff-empty if nothing is available yet, or step-failed if the data must not leave the cluster.
     """
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.deploy.handoff.bundle_export import make_bundle
@@ -63,9 +68,9 @@ def _build_plan(network: Network, recorded_state: PermanentFacts | None) -> Plan
 
 
 async def take_over(network: Network, bundle: Bundle, options: RunOptions | None = None) -> Taken:
-    """Store a bundle's material in this operator's clusters. A deployment that is waiting for it resumes on its own.
+    """Store a bundle's data in this operator's clusters. A deployment waiting for it resumes automatically.
 
-    Raises BevelError: handoff-refused if the plan does not need the material, or a cluster error.
+    Raises BevelError: handoff-refused if the plan does not need the data, or a cluster error.
     """
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.operations.deploy.handoff.bundle_import import store_bundle

@@ -74,9 +74,9 @@ async def preview_removal(network: Network, options: RunOptions) -> Preview:
 
 
 async def compare_export(network: Network) -> list[str]:
-    """Return the releases of a deployed network that an export would change.
+    """Return the releases of a deployed network that would change if its exported files were applied.
 
-    Raises BevelError if the export would remove the network's nodes from the ledger.
+    Raises BevelError if applying the files would remove the network's nodes from the ledger.
     """
     from bevel_tui.clusters.options import RunOptions
     from bevel_tui.clusters.require_members import require_members

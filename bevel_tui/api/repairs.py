@@ -1,4 +1,7 @@
-"""Offer a deployment as the repair for findings that have no specific one, such as a release that is not installed."""
+"""Offer a deployment as the repair for findings that have no repair action of their own.
+
+An example is a release that is not installed.
+"""
 
 from __future__ import annotations
 

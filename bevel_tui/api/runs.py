@@ -78,10 +78,9 @@ async def due_renewals(
     kubeconfig: str | None = None,
     new_keys: Sequence[str] = (),
 ) -> tuple[Renewal, ...]:
-    """Return what `renew` would do for certificates that expire in the next `within` seconds, without changing
-    anything.
+    """Return what `renew` would do for certificates that expire in the next `within` seconds.
 
-    With `authorities`, all CA certificates are included too. Raises BevelError.
+    With `authorities`, all CA certificates are included too. Nothing is modified. Raises BevelError.
     """
     from bevel_tui.clusters.connect_clusters import cluster_error
     from bevel_tui.clusters.kube.client import ApiError
@@ -109,8 +108,8 @@ async def renew(
     set. If `new_keys` lists users (``USER`` or ``ORGANIZATION/USER``), only those users get new keys, and their
     certificates are revoked.
 
-    Raises BevelError: lease-held, interrupted (between two identities), or step-failed if a node does not work with its
-    new certificates. Calling this again resumes where it stopped.
+    Raises BevelError: lease-held, interrupted (after finishing the current identity), or step-failed if a node does
+    not work with its new certificates. Calling this again resumes the renewal.
     """
     from bevel_tui.clusters.connect_clusters import cluster_error
     from bevel_tui.clusters.kube.client import ApiError

@@ -176,8 +176,8 @@ async def _deploy_in_started_clusters(
 async def _start_local_clusters(preset: str, network: Network, emit: Callable[[AnyEvent], None] | None) -> Network:
     """Create or start the local clusters, and return the network to deploy. Raises BevelError.
 
-    If `preset` is a name rather than a file, it cannot have edits. The preset stored in the clusters is then used,
-    including anything that other commands have added to it.
+    If `preset` is a name rather than a file, the user cannot have edited it. In that case, the preset stored in the
+    clusters is used, including anything that other commands have added to it.
     """
     from bevel_tui.api.inventory import read_deployed
     from bevel_tui.cli.output.text_stream import TextStream

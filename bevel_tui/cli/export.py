@@ -72,7 +72,7 @@ def command(
     form = form or options.chosen_format()
     if form is None:
         raise click.UsageError("--format is missing: choose network-yaml, flux, argocd, helmfile or alert-rules.")
-    network = _keep_versions(options.load_network(preset, decide=False), form)
+    network = _keep_older_defaults(options.load_network(preset, decide=False), form)
     if form == ALERT_RULES:
         write_alert_rules(network, _require_folder(output), force=force)
         return
@@ -106,8 +106,12 @@ def _refuse_adopted_organizations(network: Network) -> None:
         )
 
 
-def _keep_versions(network: Network, form: str) -> Network:
-    """Treat a preset without `defaults` as a running network, because the files may replace an earlier export."""
+def _keep_older_defaults(network: Network, form: str) -> Network:
+    """Return the network with the older defaults applied, if its preset does not set `defaults`.
+
+    The exported files may replace those of an earlier export, so the network is assumed to be running already and must
+    keep its versions.
+    """
     from bevel_tui.network.defaults import assume_running
     from bevel_tui.platforms.common.service_names import is_naming_omitted
     from bevel_tui.platforms.registry import platform

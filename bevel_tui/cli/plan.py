@@ -77,7 +77,10 @@ def _print_changes(network: Network, run_options: api.RunOptions, output: str, *
 
 
 def _warn_about_exposure(network: Network, kubeconfig: str | None) -> None:
-    """Warn on stderr about anything that is publicly exposed, because deploying an unchanged preset won't fix it."""
+    """Warn on stderr about anything that is publicly exposed.
+
+    The plan alone would not reveal this, because deploying an unchanged preset does not remove the exposure.
+    """
     from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.operations.deploy.probe.exposure import read_warnings
     from bevel_tui.views.problems import from_check, merge_equal

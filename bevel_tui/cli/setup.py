@@ -76,7 +76,10 @@ def run_wizard(*, kubeconfig: str | None = None, output: Path | None = None, spe
 
 
 def _run_demo() -> int:
-    """Run the `demo` command as if the user had typed it. It is looked up by name because it imports this module."""
+    """Run the `demo` command as if the user had typed it.
+
+    The command is looked up by name to avoid a circular import.
+    """
     root = click.get_current_context().find_root()
     demo = cast("click.Group", root.command).get_command(root, "demo")
     assert demo is not None  # noqa: S101 - it is one of the program's commands

@@ -1,8 +1,11 @@
 """Fill in the Helm values that have to be read from the cluster, just before the values are passed to Helm.
 
-Bevel's charts create one StorageClass per release, but have provisioners for only four clouds. On other clusters, the
-provisioner of the default StorageClass is used. In addition, Vault needs the address of the API server, and Indy writes
-the addresses of all gateways into its genesis.
+There are three kinds of such values:
+
+- The storage provisioner. Bevel's charts create one StorageClass per release, but only know the provisioners of four
+  clouds. Other clusters use the provisioner of their default StorageClass.
+- The address of the API server, which Vault needs.
+- The addresses of all gateways, which Indy writes into its genesis.
 """
 
 from __future__ import annotations

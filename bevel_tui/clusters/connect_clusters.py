@@ -30,7 +30,10 @@ LOG_IN_AGAIN = "Log in again, then run the same command again."
 
 
 async def connect_client(context: str, kubeconfig: str | None) -> KubeClient:
-    """Connect to a context, or raise BevelError. During an observation, all callers share one client and its cache."""
+    """Connect to a context, or raise BevelError.
+
+    Inside `share_connections`, all callers get the same client and share its request cache.
+    """
     shared = get_shared_connections()
     if shared is None:
         return await GuardedClient.connect(context, kubeconfig)

@@ -28,8 +28,9 @@ class ChartProvider(Protocol):
         ...
 
     async def prepare(self, step: ReleaseStep, folder: Path, files: Mapping[str, bytes]) -> Path:
-        """Write a patched copy of the chart, including `files`, to the private `folder` (mode 0700) and return its
-        path.
+        """Write a patched copy of the chart, including `files`, to `folder` and return its path.
+
+        `folder` is private (mode 0700).
         """
         ...
 

@@ -56,7 +56,7 @@ _DELETION_TIMEOUT = 60.0
 
 
 class JobFailed(ProblemError):  # noqa: N818 - named after the event
-    """A Job failed to start or to finish. The problem's cause is a clause without a full stop."""
+    """A Job failed to start or to finish. `problem.cause` is a clause without a final period, not a sentence."""
 
 
 def name_job(role: str) -> str:

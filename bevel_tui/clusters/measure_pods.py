@@ -148,7 +148,8 @@ class _MeasurementReader:
 def _parse_usage(stats: JsonView) -> ResourceUsage:
     """Extract CPU and memory usage from kubelet stats.
 
-    RSS is preferred to the working set, which includes the page cache that a database will fill up to any limit.
+    RSS is preferred to the working set. The working set includes the page cache, so for a database it grows to the
+    memory limit no matter how high that is.
     """
     nanocores = stats.value("cpu", "usageNanoCores")
     memory = stats.value("memory", "rssBytes") or stats.value("memory", "workingSetBytes")

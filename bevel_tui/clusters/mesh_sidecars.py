@@ -1,10 +1,12 @@
-"""Let Jobs complete in namespaces where a service mesh injects a proxy, which would otherwise keep the pod running
-forever.
+"""Let Jobs complete in namespaces where a service mesh injects a proxy.
 
-Dry runs of the Job's pod reveal what the mesh injects. Running the proxy as a native sidecar, which exits with the pod,
-is preferred because under strict mutual TLS a pod without a proxy cannot reach the nodes. If that is not supported, the
-pod opts out of the mesh. The necessary labels and annotations ("marks") depend on the current state of the cluster, so
-they are not part of a release's digest, and are only added to Jobs.
+The proxy would otherwise keep a Job's pod running forever. Dry runs of the pod reveal what the mesh injects. The
+preferred solution is to run the proxy as a native sidecar, which exits with the pod. If that is not supported, the pod
+opts out of the mesh. This is only the fallback because, under strict mutual TLS, a pod without a proxy cannot reach the
+nodes.
+
+The necessary labels and annotations ("marks") are only added to Jobs. They depend on the current state of the cluster,
+so they are not part of a release's digest.
 """
 
 from __future__ import annotations
@@ -79,7 +81,10 @@ def _mark_jobs(step: ReleaseStep, marks: Marks) -> ReleaseStep:
 
 
 async def choose_marks(client: ClusterClient, job: Object) -> Marks:
-    """Return the marks that a Job needs to complete: `NATIVE`, `OUTSIDE` or none. May raise ApiError."""
+    """Return the labels and annotations that a Job needs in order to complete. May raise ApiError.
+
+    The result is `NATIVE` (use a native sidecar), `OUTSIDE` (opt out of the mesh) or empty.
+    """
     job = Workload(job)
 
     proxy, is_injection_enabled = await gather_all(

@@ -137,7 +137,7 @@ class ObjectCache:
 
 
 def drop_unused_fields(obj: MutableObject) -> MutableObject:
-    """Strip an object in place of its managed fields and, for Secrets and ConfigMaps, its values and annotations."""
+    """Remove an object's managed fields in place. For Secrets and ConfigMaps, also remove values and annotations."""
     obj["metadata"].pop("managedFields", None)
     if obj.get("kind") in {"Secret", "ConfigMap"}:
         obj["metadata"].pop("annotations", None)

@@ -1,9 +1,10 @@
 """Read the cluster state that a decision needs. This module never writes to a cluster.
 
-The first round queries all clusters in parallel for the data that almost every decision needs. What else is needed
-depends on those results, and only the rules know what that is, so each later round fetches whatever the rules request,
-again in parallel. A fixed list would have to read everything, and would require permissions for all of it. A failed
-read only aborts the command if a rule needs the result.
+Decisions are made by rules, which are pure functions of the observed state, and that state is read in rounds. The first
+round queries all clusters in parallel for the data that almost every decision needs. Which other data is needed depends
+on the results, so each later round fetches whatever the rules request, again in parallel. Without rounds, every command
+would have to read everything, and would require permissions for all of it. A failed read only aborts the command if a
+rule needs the result.
 """
 
 from __future__ import annotations
@@ -53,7 +54,7 @@ async def observe(
 ) -> ObservedState:
     """Return the observed state that `decide` needs for a command.
 
-    `readers` handle queries that are not for Kubernetes.
+    `readers` run the queries that go to something other than the Kubernetes API.
     """
     running = start_observation(network, clusters)
     first_round = read_answers(list_first_questions(network, clusters, command), running, clusters, {})
@@ -77,9 +78,9 @@ async def _prefetch(
 ) -> None:
     """Prefetch the data that a deployment would otherwise read over several rounds.
 
-    The data is chosen first from the preset and then from the recorded plan. Responses only go into the request caches,
-    so a rule still sees nothing that it has not requested. Prefetching starts before the first round, so that records
-    that are already cached do not wait for that round's ConfigMap list.
+    What to fetch is predicted first from the preset, and then from the recorded plan. The responses only go into the
+    request caches, so a rule still sees nothing that it has not requested. Prefetching starts before the first round.
+    That way, it can use records that are already cached without waiting for that round to list the ConfigMaps.
     """
     is_cached = all(is_caching(access.client) for access in clusters.values())
     if not command.goal.runs_preset or command.scope == "plan" or not is_cached:

@@ -1,8 +1,9 @@
 """The common workflow for commands that change a running network without deploying it.
 
-A command observes and decides, acquires the Lease, and then observes and decides again. Renewal, backup, contracts and
-repairs each provide a pure rule and an `execute` function for its proposal. They all pass the same guards as a
-deployment first, so they never modify a cluster other than the recorded one, not even to create a Lease.
+A command reads the clusters and decides whether it may proceed, acquires the Lease, and then reads and decides again.
+Renewal, backup, contracts and repairs each provide a pure function that decides what to do (a rule), and an `execute`
+function that does it. They all pass the same safety checks as a deployment first, so they never modify a cluster other
+than those in the network's records, not even to create a Lease.
 """
 
 from __future__ import annotations
@@ -53,7 +54,7 @@ class StopSignal:
 
 
 class NetworkOperation:
-    """Runs a command against connected clusters, taking a fresh observation for each decision."""
+    """Runs a command against connected clusters, reading their state again for each decision."""
 
     def __init__(self, network: Network, clusters: Mapping[str, ConnectedCluster], *, changes: bool = True) -> None:
         self._network = network
@@ -61,7 +62,7 @@ class NetworkOperation:
         self._command = Command("operate" if changes else "read")
 
     async def propose(self) -> Proposal:
-        """Return a proposal with the observed state and the refusals that apply to every command.
+        """Return a `Proposal` with the observed state and the results of the safety checks that all commands share.
 
         May raise BevelError.
         """

@@ -48,7 +48,7 @@ class RunOptions:
       both. The default is both after a deployment that made changes, and this machine otherwise
     - `retry` (check): how long to retry failed checks, in seconds
     - `transaction` (check): also send a zero-value transaction, if the platform supports one
-    - `close` (deploy): also close organizations that an earlier version left open to outsiders
+    - `close` (deploy): also secure organizations that an earlier version deployed with insecure defaults
     - `corrections` (deploy): also upgrade releases that are missing a correction from this version
     - `left_alone` (deploy): managed organizations that this run must not change
     - `fail_on_exposure`: treat exposure warnings as failed checks

@@ -92,8 +92,9 @@ async def read_answers(
     clusters: Mapping[str, ConnectedCluster],
     readers: Readers,
 ) -> ObservedState:
-    """Run the queries and return `running` with their results added, along with any clusters that a reader connected
-    to.
+    """Run the queries and return `running` with their results added.
+
+    If one of the `readers` connects to an additional cluster, that cluster is added too.
     """
     limits = {name: asyncio.Semaphore(_MAX_CONCURRENT_REQUESTS) for name in clusters}
     known_clusters = set(clusters)

@@ -19,9 +19,9 @@ from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer, Observed
 
 
 async def require_members(network: Network, clusters: Mapping[str, ConnectedCluster]) -> None:
-    """Raise BevelError if a cluster is a copy, a former member or part of another network.
+    """Raise BevelError if a cluster holds a copy of the network, has left it, or is part of another network.
 
-    Unreadable records are ignored, because these commands do not require permission to read them.
+    Unreadable records are ignored, because read-only commands and repairs do not require permission to read them.
     """
     with contextlib.suppress(Forbidden, NoAnswer):
         await evaluate(_refuse_outsiders, start_observation(network, clusters), clusters)

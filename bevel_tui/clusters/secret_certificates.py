@@ -70,8 +70,9 @@ def _parse_certificates(content: bytes) -> Iterator[Certificate]:
 
 
 def _read_jks_certificates(store: bytes) -> Iterator[bytes]:
-    """Yield the DER certificates in a JKS keystore, where only the keys are encrypted (OpenJDK:
-    JavaKeyStore.engineLoad).
+    """Yield the DER certificates in a JKS keystore.
+
+    No password is needed, because only the keys are encrypted (OpenJDK: JavaKeyStore.engineLoad).
     """
     offset = 12
 

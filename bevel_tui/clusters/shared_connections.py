@@ -1,4 +1,4 @@
-"""Share one caching connection per cluster while a command is observing.
+"""Share one caching connection per cluster during an observation, the read-only phase of a command.
 
 Finding the network, evaluating the rules and comparing state all read the same objects, and every request costs a round
 trip. Inside `share_connections`, `connect_client` returns the same client to all of them, so each request is sent only

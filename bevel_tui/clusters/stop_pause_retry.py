@@ -64,7 +64,7 @@ class Cancellation:
     async def unless_stopped(self, work: Awaitable[T], within: float | None = None) -> T | None:
         """Return the result of `work`, or None if a stop is requested or `within` seconds pass first.
 
-        In those cases `work` is cancelled, so it must not make any changes.
+        In those cases `work` is cancelled, so only use this for work that makes no changes.
         """
         work_task = asyncio.ensure_future(work)
         async with run_tasks(work_task, self.stopping.wait()) as tasks:

@@ -51,7 +51,7 @@ class PlannedClaim:
 
     @property
     def must_grow(self) -> bool:
-        """Whether the planned size is new and is larger than the existing claim."""
+        """Whether the planned size exceeds the existing claim, and the installed template does not have it yet."""
         is_new_size = self.is_resized or self.installed is None
         return is_new_size and self.claim is not None and quantity(self.size) > quantity(get_size(self.claim))
 
@@ -64,7 +64,10 @@ class PlannedClaim:
 async def read_planned_claims(
     get: Callable[[ObjectRef], Awaitable[Object | None]], step: ReleaseStep
 ) -> list[PlannedClaim]:
-    """Return the claims of a release's StatefulSets, if a preset can set their sizes. Errors from `get` propagate."""
+    """Return the claims of a release's StatefulSets. Errors from `get` propagate.
+
+    The result is empty if presets cannot set the volume sizes of the release's chart.
+    """
     return list_planned_claims(step, {ref: await get(ref) for ref in list_claim_refs(step)}.get)
 
 

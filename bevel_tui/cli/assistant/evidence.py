@@ -227,7 +227,7 @@ class EvidenceReader:
         return self._build_response(lines, contains, skip, note=note, gap="" if checks else "no checks have run")
 
     def mask(self, text: str) -> str:
-        """Mask the secrets in an error message and truncate it to the size limit."""
+        """Mask the secrets in an error message, and truncate the message to the size limit."""
         return "\n".join(bound_lines(mask_lines([text], self._make_redaction()), LIMIT).lines)
 
     def _make_redaction(self) -> Redaction:
@@ -247,8 +247,8 @@ class EvidenceReader:
     ) -> ToolResponse:
         """Mask, filter and truncate the lines of a tool response.
 
-        `gap` explains why some lines may not have been recorded. Without it, an empty response means that there are
-        none.
+        `gap` explains why the data may be incomplete, and is shown if no lines are left. If there is no `gap`, an empty
+        response is reported as "No results".
         """
         # Mask before filtering, or the matches could reveal a secret one character at a time.
         masked = lines if is_masked else mask_lines(lines, self._make_redaction())

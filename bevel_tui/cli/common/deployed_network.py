@@ -1,4 +1,7 @@
-"""Find the deployed network for a command run without a preset file, by name or as the only network there is."""
+"""Find the deployed network for a command that is run without a preset file.
+
+The network is looked up by name. The name can be omitted if only one network is deployed.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +35,7 @@ _CLUSTER = re.compile(r"^[a-z0-9-]+=")
 class DeployedNetwork(NamedTuple):
     """A deployed network with its most recent preset.
 
-    `unread` lists the contexts that could not be read, and so may have another network with the same name.
+    `unread` lists the contexts that could not be read. Any of them could have another network with the same name.
     """
 
     network: Network
@@ -40,7 +43,10 @@ class DeployedNetwork(NamedTuple):
     unread: tuple[str, ...]
 
     def with_all_operated(self) -> DeployedNetwork:
-        """Return a copy that manages every organization managed by a deployment to any of the discovered clusters."""
+        """Return a copy in which the managed organizations are those from `list_managed_organizations`.
+
+        This combines the deployments to all of the clusters that were found, rather than using only the latest one.
+        """
         names = list_managed_organizations(self.found) & {
             organization.name for organization in self.network.organizations
         }
@@ -56,8 +62,9 @@ def find_deployed_network(
 ) -> DeployedNetwork:
     """Find the deployed network called `name`, or the only deployed network if `name` is None. Raises BevelError.
 
-    `contexts` are the --context values. Set `accepts_copies` to tolerate conflicting copies of the network. This is for
-    commands that only print the stored preset, which the user needs after a restore.
+    `contexts` are the --context values. Set `accepts_copies` to tolerate conflicting copies of the network, which a
+    restore can leave behind. This is meant for commands that only print the stored preset, since the user needs it
+    after a restore.
     """
     try:
         search = _search(name, contexts, kubeconfig)
@@ -80,8 +87,9 @@ def _search(name: str | None, contexts: Sequence[str], kubeconfig: str | None) -
 
 
 def refuse_unknown_name(name: str, contexts: Sequence[str], kubeconfig: str | None) -> None:
-    """Raise BevelError for an unknown network name, unless the kubeconfig is unusable or the user likely meant a
-    preset.
+    """Raise BevelError for a name that matches no deployed network.
+
+    Do nothing if the kubeconfig is unusable, or if the user probably meant a preset.
     """
     try:
         search = _search(None, contexts, kubeconfig)
@@ -160,7 +168,10 @@ def require_complete_records(deployed: DeployedNetwork, kubeconfig: str | None, 
 
 
 def list_managed_organizations(found: FoundNetwork) -> set[str]:
-    """Return the organizations that the last deployment to each discovered cluster managed in that cluster."""
+    """Return the organizations that are managed according to the presets stored in the network's clusters.
+
+    Each cluster's last deployed preset only counts for the organizations in that cluster.
+    """
     operated = set()
     for site in found.sites:
         text = site.history.last_inventory.get(NETWORK_KEY)
@@ -171,9 +182,9 @@ def list_managed_organizations(found: FoundNetwork) -> set[str]:
 
 
 def describe_unfinished(deployed: DeployedNetwork) -> str:
-    """Return a warning if the stored preset's deployment did not complete, or else "".
+    """Return a warning if the deployment of the stored preset did not complete, and "" otherwise.
 
-    The warning lists the changed fields, since they may be the cause.
+    The warning lists the fields that changed since the last complete deployment, because they may be the cause.
     """
     from bevel_tui.network.changed_fields import list_changed_fields
 

@@ -77,8 +77,9 @@ def needs_new_consent(view: RunView) -> bool:
 def decide_plan_exit_code(changes: Sequence[Change], *, exit_code: bool) -> int:
     """Return the exit code for a preview's changes. Raises BevelError(DESTRUCTIVE) if a deployment would refuse them.
 
-    Records that do not identify these clusters may have been copied, so on their own they don't prove that data would
-    be lost. That case is only a warning, unless `exit_code` is set.
+    Sometimes the only sign of lost keys comes from records that do not identify these clusters. Such records may have
+    been copied from elsewhere, so they don't prove that data would be lost. In that case, only a warning is printed,
+    unless `exit_code` is set.
     """
     _refuse_losses(changes, exit_code=exit_code)
     _refuse_impossible(changes)

@@ -90,7 +90,10 @@ class SettingsOptionalCommand(GroupedCommand):
 
 
 class ClickCommand(SettingsOptionalCommand):
-    """The standard command class. It raises BevelError if it needs an invalid settings file, except for `--help`."""
+    """The standard command class.
+
+    If the command needs a setting and the settings file is invalid, it raises BevelError. `--help` always works.
+    """
 
     def _has_network_options(self) -> bool:
         return any(parameter.name == "own" for parameter in self.params)
@@ -135,7 +138,7 @@ class ClickGroup(GroupedCommand, click.Group):
         self.format_commands(ctx, formatter)
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """List the subcommands without truncating long descriptions, as click does by default."""
+        """List the subcommands with their full descriptions, which click would truncate by default."""
         names = self.list_commands(ctx)
         subcommands = [(name, self.get_command(ctx, name)) for name in names]
         with formatter.section("Commands"):

@@ -65,8 +65,8 @@ _FORMAT = "format"
 class PlaceOrFormat(click.Path):
     """The type of `-o` in commands that write files. It accepts either a format (for stdout) or a path.
 
-    In every command, `-o` selects a format. Paths are accepted for backward compatibility, but `--file` and `--folder`
-    are preferred. Use `chosen_format` to get the format.
+    `-o` is meant to select a format, as it does in all other commands. Paths are accepted for backward compatibility,
+    but `--file` and `--folder` are preferred. Use `chosen_format` to get the format.
     """
 
     def __init__(self, *formats: str, flag: str = "--file", file_okay: bool = True) -> None:
@@ -456,8 +456,9 @@ def _decide_domains(network: Network, kubeconfig: str | None) -> Network:
 def _choose_organizations(deployed: DeployedNetwork, chosen: set[str]) -> Network:
     """Apply `--as` and `-n` to the stored network, for the current command only.
 
-    A deployment stores its preset, and needs what the other organizations publish. So for a deployment, this operator's
-    unselected organizations stay managed and are merely left unchanged.
+    Deployments are a special case, because they store their preset in the clusters and need the data that the other
+    organizations publish. For a deployment, the organizations of this operator that were not selected therefore stay
+    managed, and the run just leaves them unchanged (see `get_left_alone`).
     """
     from bevel_tui.cli.common.deployed_network import list_managed_organizations
     from bevel_tui.network.ownership import managed_organizations, seen_by
@@ -481,8 +482,8 @@ def get_left_alone() -> tuple[str, ...]:
 def load_deployed(preset: str | None, *, decide: bool = True) -> Network:
     """Load the network as stored in its clusters, for commands that do not deploy.
 
-    A preset then only identifies the network and how to reach it. If the clusters have not stored the network, this
-    behaves like `load_network`. Raises BevelError.
+    If a preset is given, it is only used to identify the network and to reach its clusters. If the clusters have not
+    stored the network, this behaves like `load_network`. Raises BevelError.
     """
     network = load_network(preset, decide=False)
     if get_found_network() is not None:

@@ -19,7 +19,10 @@ if TYPE_CHECKING:
 
 
 def suggest_path_export() -> tuple[NextStep, ...]:
-    """Return a next step that adds bevel-tui to PATH, if the shell would not find it for the other suggested commands."""
+    """Return a next step that adds bevel-tui to PATH, or nothing if it is already there.
+
+    Without that step, the other suggested commands would not be found.
+    """
     from bevel_tui.views.next_steps import NextStep
 
     program = Path(sys.argv[0])

@@ -45,7 +45,10 @@ class SettingsDefaults(Mapping[str, object]):
         return 1  # click ignores an empty mapping
 
     def get(self, name: str, default: Any = None) -> Any:
-        """Return a setting or, when click looks up a subcommand's defaults by name, the same set of defaults."""
+        """Return the value of a setting.
+
+        Click also calls this with a subcommand's name to get its defaults. All subcommands get the same defaults.
+        """
         return SettingsDefaults(self._found) if name in (*COMMANDS, "invoke", "query") else super().get(name, default)
 
 
@@ -84,8 +87,8 @@ def read_appearance() -> dict[str, Any]:
 def read_run_settings() -> dict[str, Any]:
     """Return the `RunOptions` fields set by environment variables or the settings file.
 
-    Runs started from screens and prompts need this, because their commands have no options for click to fill in. Raises
-    a click usage error for an invalid value.
+    This is for runs that are started from a screen or a prompt. The commands that open those have no matching options,
+    so click does not apply the settings. Raises a click usage error for an invalid value.
     """
     in_file = SettingsDefaults()
     settings = {}

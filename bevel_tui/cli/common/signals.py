@@ -16,8 +16,8 @@ if TYPE_CHECKING:
 def cancel_on_signals() -> Iterator[Cancellation]:
     """Cancel the run on Ctrl+C, on SIGTERM, or when the terminal closes. A second Ctrl+C quits immediately.
 
-    The kernel and the shell may both send SIGHUP for a closed terminal, so it only counts once. Under nohup it is
-    ignored.
+    When a terminal closes, both the kernel and the shell may send SIGHUP, so SIGHUP never counts as a second request.
+    Under nohup, SIGHUP is ignored.
     """
     from bevel_tui.clusters.stop_pause_retry import Cancellation
 

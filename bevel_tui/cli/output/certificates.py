@@ -22,7 +22,8 @@ _COMMON_NAME = re.compile(r"(?:^|,)CN=((?:\\.|[^,\\])+)")
 def to_json(expiry: Expiry, within: float | None) -> str:
     """Return a JSON document with the keys `version`, `missing` and `certificates`.
 
-    Each certificate has `not_after` and `left` in seconds, and its expiry date in `ends`.
+    For each certificate, `not_after` is the expiry time in seconds since the epoch, `left` is the number of seconds
+    until then, and `ends` is the expiry date.
     """
     shown_certificates = expiry.certificates if within is None else expiry.within(within)
     rows = [{"ends": format_day(shown.not_after), **dataclasses.asdict(shown)} for shown in shown_certificates]

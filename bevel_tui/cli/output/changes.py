@@ -49,7 +49,7 @@ def text(network: str, preview: Preview) -> str:
 
 
 def list_remarks(network: str, preview: Preview) -> Iterator[str]:
-    """Yield lines describing what a deployment would not touch: manual changes and available corrections."""
+    """Yield lines about what a deployment would leave as it is: manual changes and optional corrections."""
     if preview.manual_changes:
         yield from preview.manual_changes
         yield f"To undo a change, select its object in: bevel-tui dashboard {network}"

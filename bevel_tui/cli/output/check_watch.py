@@ -48,28 +48,30 @@ class CheckWatcher:
         removed_results = [result for key, result in previous.items() if key not in current]
         for result in ordered(changed_results):
             was = previous.get((result.id, result.cluster, result.target, result.vantage))
-            self._line(result, f"{word(was.status)} -> {word(result.status)}" if was else f"new, {word(result.status)}")
+            self._print_line(
+                result, f"{word(was.status)} -> {word(result.status)}" if was else f"new, {word(result.status)}"
+            )
         for result in ordered(removed_results):
-            self._line(result, "removed", is_current=False)
+            self._print_line(result, "removed", is_current=False)
         if changed_results or removed_results:
-            self._printer.line(f"{self._time()}  Checks: {checks.format_check_counts(results)}")
+            self._printer.line(f"{self._format_time()}  Checks: {checks.format_check_counts(results)}")
 
     def print_error(self, words: str) -> None:
         """Print why the clusters could not be read, unless the same reason was just printed."""
         if words != self._last_error:
             self._last_error = words
-            self._printer.line((f"{self._time()}  {words}", style("failed")))
+            self._printer.line((f"{self._format_time()}  {words}", style("failed")))
 
-    def _line(self, result: CheckResult, what: str, *, is_current: bool = True) -> None:
+    def _print_line(self, result: CheckResult, what: str, *, is_current: bool = True) -> None:
         vantage = "" if result.vantage == "here" else f" from {result.vantage}"
-        heading = (f"{self._time()}  {what}", style(result.status))
+        heading = (f"{self._format_time()}  {what}", style(result.status))
         sentence = f"  {result.cluster}{vantage}  {result.id}  {about(result)}"
         if is_current and is_bad(result.status):
             self._printer.problem(replace(from_check(result), cause=sentence, places=()), heading=heading)
         else:
             self._printer.line(heading, sentence)
 
-    def _time(self) -> str:
+    def _format_time(self) -> str:
         return time_of_day(self._now(), None)
 
 

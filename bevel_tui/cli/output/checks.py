@@ -62,7 +62,10 @@ def text(
 
 
 def print_reachability(printer: TextStream, results: Sequence[CheckResult]) -> None:
-    """Print the overall result, the Ledger line, the table for the first failing origin, and the first few problems."""
+    """Print the overall result, the ledger's status, the hostname table and the first few problems.
+
+    If the checks ran from several places, the table shows the first place from which a check failed.
+    """
     canvas = Canvas(printer.width - 1 if printer.width else 79, unicode=printer.unicode)
     rows_by_origin = list_rows_by_origin(results)
     answer = host_table.draw_reachability_summary(rows_by_origin, canvas)
@@ -136,9 +139,9 @@ def _fit_table(rows: list[HostRow], canvas: Canvas, most: int) -> list[Line]:
 
 
 def _draw_untruncated(rows: Sequence[HostRow], canvas: Canvas) -> list[host_table.TableLine]:
-    """Draw the table, replacing any result that would be truncated with its state.
+    """Draw the table, showing only the state (such as "failed") for any result that is too long to fit.
 
-    Problems are printed in full later.
+    No information is lost, because problems are printed in full after the table.
     """
     fitting = [
         row if row.answer in strip_styles(line) else replace(row, answer=word(row.state))

@@ -46,7 +46,8 @@ def to_json(
 def print_causes(printer: TextStream, diagnosis: Diagnosis, *, wide: bool = False) -> None:
     """Print the root causes.
 
-    Without `wide`, a fix is shown only for the first cause with each code, and errors take precedence over warnings.
+    Without `wide`, a fix is shown only for the first cause with each code. If there are errors, warnings are listed
+    without a fix.
     """
     groups = group_by_cause(diagnosis.roots)
     explained = groups if wide else _choose_explained(groups)

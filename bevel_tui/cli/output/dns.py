@@ -58,8 +58,8 @@ def _print_domain(printer: TextStream, state: DomainState) -> None:
 def select_zone(states: Sequence[DomainState], zone: str) -> list[DomainState]:
     """Filter the domains' records to those in `zone`. Raises BevelError(USAGE) if the zone has none.
 
-    If this machine cannot see the zone (a private zone, for example), the names under it are moved into it from the
-    parent zones.
+    If the zone is not visible from this machine (a private zone, for example), its records will have been assigned to a
+    parent zone. They are reassigned to `zone`.
     """
     selected = []
     for state in states:

@@ -26,10 +26,10 @@ def text(printer: TextStream, answers: Sequence[Answer], *, wide: bool = False) 
         printer.line("")
         printer.problem(Problem(f"{subject}: {answer.summary}", answer.remedy or "", severity=severity))
     printer.line("")
-    _print_rest(printer, answers, problems)
+    _print_other_topics(printer, answers, problems)
 
 
-def _print_rest(printer: TextStream, answers: Sequence[Answer], problems: Sequence[Answer]) -> None:
+def _print_other_topics(printer: TextStream, answers: Sequence[Answer], problems: Sequence[Answer]) -> None:
     """Print the topics that have no problems, and the versions needed for a support request."""
     named_topics = {answer.topic for answer in problems}
     for status, label in (("ok", "OK         "), ("skipped", "Unchecked  ")):
@@ -52,7 +52,10 @@ def _print_all(printer: TextStream, answers: Sequence[Answer]) -> None:
 
 
 def _summarize(answers: Sequence[Answer]) -> str:
-    """Summarize the results in one sentence. A warning about contexts means that no cluster is configured."""
+    """Summarize the results in one sentence.
+
+    If the only warning is about contexts, the sentence says that no cluster is configured.
+    """
     bad = sum(answer.status == "failed" for answer in answers)
     if bad:
         return f"{plural(bad, 'problem')} to fix before you deploy."

@@ -44,28 +44,28 @@ class LineRenderer(Renderer):
         self._printed_records: dict[tuple[str, str], object] = {}
         self._printed_servers: dict[tuple[str, str], tuple[float, dict[str, str]]] = {}
         self._printers: dict[type, Callable[..., None]] = {
-            events.RunStarted: self._run_started,
-            events.StepStarted: self._step_started,
-            events.StepWaiting: lambda event: self._waiting(event.time),
-            events.StepFinished: self._step_finished,
-            events.ReleaseApplied: self._applied,
-            events.ResourceChanged: self._resource,
-            events.HandoffMoved: self._handoff,
-            events.AddressKnown: self._address,
-            events.DnsWaiting: self._dns_waiting,
-            events.DnsReady: self._dns_ready,
-            events.CheckDone: self._check,
-            events.CheckRetried: self._retry,
-            events.FindingRaised: self._finding,
-            events.LogLine: self._log,
-            events.Notice: lambda event: self._report(event, self._state(event.level), event.text),
-            events.Interrupted: self._interrupted,
+            events.RunStarted: self._print_run_started,
+            events.StepStarted: self._print_step_started,
+            events.StepWaiting: lambda event: self._print_waits(event.time),
+            events.StepFinished: self._print_step_finished,
+            events.ReleaseApplied: self._print_release_applied,
+            events.ResourceChanged: self._print_resource_change,
+            events.HandoffMoved: self._print_handoff,
+            events.AddressKnown: self._print_address,
+            events.DnsWaiting: self._print_dns_waiting,
+            events.DnsReady: self._print_dns_ready,
+            events.CheckDone: self._print_check,
+            events.CheckRetried: self._print_check_retry,
+            events.FindingRaised: self._print_finding,
+            events.LogLine: self._print_log_line,
+            events.Notice: lambda event: self._report(event, self._format_state(event.level), event.text),
+            events.Interrupted: self._print_interruption,
             events.RunPaused: lambda event: self._report(event, _RUN, "paused" if event.paused else "resumed"),
-            events.RunHeld: self._held,
-            events.StepRequeued: self._requeued,
-            events.BudgetExtended: self._extended,
-            events.RollbackStarted: self._rollback,
-            events.RunFinished: self._finished,
+            events.RunHeld: self._print_run_held,
+            events.StepRequeued: self._clear_printed_findings,
+            events.BudgetExtended: self._print_timeout_extended,
+            events.RollbackStarted: self._print_rollback,
+            events.RunFinished: self._print_run_finished,
         }
 
     def handle(self, event: events.AnyEvent) -> None:
@@ -77,51 +77,51 @@ class LineRenderer(Renderer):
         """Print any rate-limited lines that are now due, and a heartbeat if needed."""
         if self.view.started is None or self.view.finished is not None:
             return
-        self._waiting(now)
+        self._print_waits(now)
         if now - self._last_output_time >= HEARTBEAT:
             running = self.view.list_steps("running")
             waits = "; ".join(f"{self.view.name(s)}: {few(s.waiting_for) or 'in progress'}" for s in running[:3])
             more = f"; and {len(running) - 3} more" if len(running) > 3 else ""
             text = f"{plural(len(running), 'step')} running: {waits}{more}" if running else "in progress"
-            self._line(now, "", ("still", ""), text)
+            self._print_line(now, "", ("still", ""), text)
 
     # ------------------------------------------------------------ layout
 
-    def _line(self, time: float, cluster: str, label: Span, text: str) -> None:
+    def _print_line(self, time: float, cluster: str, label: Span, text: str) -> None:
         self._last_output_time = max(self._last_output_time, time)
         start = (time_of_day(time, self._zone), "dim"), f"  {cluster:<{self._width}}  "
         self._printer.line(*start, (f"{label[0]:<9}", label[1]), f" {text}", hang=self._width + 22)
 
     def _report(self, event: events.AnyEvent, label: Span, text: str) -> None:
         """Print a line with the event's time and its cluster, if any."""
-        self._line(event.time, getattr(event, "cluster", None) or "", label, text)
+        self._print_line(event.time, getattr(event, "cluster", None) or "", label, text)
 
     def _print_continuation(self, text: str, kind: str = "") -> None:
         """Print an indented continuation of the previous line."""
         self._printer.line(" " * (22 + self._width), (text, kind), hang=self._width + 22)
 
     @staticmethod
-    def _state(state: str) -> Span:
+    def _format_state(state: str) -> Span:
         return word(state), style(state)
 
-    def _label(self, step_id: str | None) -> str:
+    def _name_step(self, step_id: str | None) -> str:
         step = self.view.steps.get(step_id) if step_id else None
         return self.view.name(step) if step is not None else step_id or ""
 
     # ------------------------------------------------------------ events
 
-    def _run_started(self, event: events.RunStarted) -> None:
+    def _print_run_started(self, event: events.RunStarted) -> None:
         self._width = max((len(name) for name in event.clusters), default=0)
         description = f"{event.command} network {event.network} ({event.platform}) on {', '.join(event.clusters)}"
         self._report(event, _RUN, f"{description}; {plural(len(event.steps), 'step')}")
         if event.simulated:
             self._report(event, ("simulated", "yellow"), f"{', '.join(event.simulated)}: no containers are started")
 
-    def _step_started(self, event: events.StepStarted) -> None:
+    def _print_step_started(self, event: events.StepStarted) -> None:
         if event.kind in _QUIET and event.attempt == 1:
             return
         step = self.view.steps[event.step]
-        text = self._label(event.step)
+        text = self._name_step(event.step)
         if event.release:
             text = f"{event.kind} {text}" + (f" in {event.namespace}" if event.namespace else "")
             text += f" (chart {step.chart})" if step.chart else ""
@@ -130,27 +130,27 @@ class LineRenderer(Renderer):
         verb = "remove" if self.view.command == "destroy" else "start"
         self._report(event, (verb, ""), text)
 
-    def _waiting(self, now: float) -> None:
+    def _print_waits(self, now: float) -> None:
         for step in self.view.list_steps("running"):
             last_printed, last_reasons = self._printed_waits.get(step.id, (float("-inf"), ()))
             if step.waiting_for not in ((), last_reasons) and now - last_printed >= WAITING_LINE_INTERVAL:
                 self._printed_waits[step.id] = (now, step.waiting_for)
                 text = f"{self.view.name(step)} is waiting for: {few(step.waiting_for)}"
-                self._line(now, step.cluster, ("waiting", style("waiting")), text)
+                self._print_line(now, step.cluster, ("waiting", style("waiting")), text)
 
-    def _step_finished(self, event: events.StepFinished) -> None:
+    def _print_step_finished(self, event: events.StepFinished) -> None:
         step = self.view.steps[event.step]
         if event.outcome in ("ok", "unchanged"):
             took = "" if event.outcome == "unchanged" else f" in {duration(event.duration)}"
-            self._report(event, self._state(event.outcome), f"{self.view.name(step)}{took}")
+            self._report(event, self._format_state(event.outcome), f"{self.view.name(step)}{took}")
             return
         reason = f": {event.reason}" if event.reason else ""
         after = f" after {duration(event.duration)}" if event.outcome in ("failed", "timed-out") else ""
-        self._report(event, self._state(event.outcome), f"{self.view.name(step)}{after}{reason}")
+        self._report(event, self._format_state(event.outcome), f"{self.view.name(step)}{after}{reason}")
         if event.remedy and event.remedy not in (finding.remedy for finding in step.findings):
             self._print_continuation(f"remedy: {event.remedy}")
 
-    def _applied(self, event: events.ReleaseApplied) -> None:
+    def _print_release_applied(self, event: events.ReleaseApplied) -> None:
         source = {"own": "bevel-tui's own charts"}.get(event.chart_source, event.chart_source)
         source = "a placeholder chart" if event.stand_in else source
         revision = f", revision {event.revision}" if event.revision is not None else ""
@@ -158,21 +158,21 @@ class LineRenderer(Renderer):
         text = f"{event.action} {event.release}: {event.chart} {event.chart_version}{origin}{revision}"
         self._report(event, ("helm", ""), text)
 
-    def _resource(self, event: events.ResourceChanged) -> None:
+    def _print_resource_change(self, event: events.ResourceChanged) -> None:
         if event.state == "failed":
             namespace_prefix = f"{event.namespace}/" if event.namespace else ""
             text = f"{event.kind} {namespace_prefix}{event.name}: {event.message or 'failed'}"
-            self._report(event, self._state("failed"), text)
+            self._report(event, self._format_state("failed"), text)
 
-    def _handoff(self, event: events.HandoffMoved) -> None:
+    def _print_handoff(self, event: events.HandoffMoved) -> None:
         withheld = f"; withheld: {', '.join(event.stripped)}" if event.stripped else ""
         text = f"{event.source} to {event.target} ({event.bytes} bytes){withheld}"
         self._report(event, ("handoff", ""), text)
 
-    def _address(self, event: events.AddressKnown) -> None:
+    def _print_address(self, event: events.AddressKnown) -> None:
         self._report(event, ("address", ""), f"{event.service} is at {' '.join(event.addresses)}")
 
-    def _dns_waiting(self, event: events.DnsWaiting) -> None:
+    def _print_dns_waiting(self, event: events.DnsWaiting) -> None:
         key = (event.cluster, event.domain)
         if self._printed_records.get(key) != event.records:
             self._printed_records[key] = event.records
@@ -190,39 +190,43 @@ class LineRenderer(Renderer):
             for server, answer in event.servers.items():
                 self._print_continuation(f"{server} returns: {answer}")
 
-    def _dns_ready(self, event: events.DnsReady) -> None:
+    def _print_dns_ready(self, event: events.DnsReady) -> None:
         self._report(event, ("dns", "green"), f"{event.domain} resolves to {' '.join(event.addresses)}")
         for resolver, answer in event.behind.items():
             self._print_continuation(f"but {resolver} returns: {answer}")
 
-    def _check(self, event: events.CheckDone) -> None:
+    def _print_check(self, event: events.CheckDone) -> None:
         result = event.result
         if result.status == "warning":  # the summary shows the remedy and the other targets
             if (result.cluster, result.id, result.code) not in self._printed_warnings:
                 self._printed_warnings.add((result.cluster, result.id, result.code))
-                self._line(event.time, result.cluster, self._state("warning"), f"check {result.id}: {about(result)}")
+                self._print_line(
+                    event.time, result.cluster, self._format_state("warning"), f"check {result.id}: {about(result)}"
+                )
         elif result.status == "failed":
-            self._line(event.time, result.cluster, self._state("failed"), f"check {result.id}: {about(result)}")
+            self._print_line(
+                event.time, result.cluster, self._format_state("failed"), f"check {result.id}: {about(result)}"
+            )
             if result.remedy:
                 self._print_continuation(f"remedy: {result.remedy}")
             for fact in result.evidence:
                 self._print_continuation(f"detail: {fact}", "dim")
         elif result.id == "protocol" and result.status == "ok":
-            self._line(event.time, result.cluster, self._state("ok"), about(result))
+            self._print_line(event.time, result.cluster, self._format_state("ok"), about(result))
 
-    def _retry(self, event: events.CheckRetried) -> None:
+    def _print_check_retry(self, event: events.CheckRetried) -> None:
         result = event.result
         key = (result.cluster, f"retry {result.id}", result.code)
         if key not in self._printed_warnings and event in self.view.list_failing_links():
             self._printed_warnings.add(key)
             text = f"check {result.id}, for another {duration(event.seconds_left)}: {about(result)}"
-            self._line(event.time, result.cluster, ("retrying", style("warning")), text)
+            self._print_line(event.time, result.cluster, ("retrying", style("warning")), text)
 
-    def _requeued(self, event: events.StepRequeued) -> None:
+    def _clear_printed_findings(self, event: events.StepRequeued) -> None:
         """Clear a retried step's findings, so that they are printed again if they recur."""
         self._printed_findings = {key for key in self._printed_findings if key[0] != event.step}
 
-    def _finding(self, event: events.FindingRaised) -> None:
+    def _print_finding(self, event: events.FindingRaised) -> None:
         finding = event.finding
         finding_key = (event.step, finding.severity, finding.cause)
         if finding_key in self._printed_findings:
@@ -230,41 +234,43 @@ class LineRenderer(Renderer):
         self._printed_findings.add(finding_key)
         namespace_prefix = f"{finding.namespace}/" if finding.namespace else ""
         text = f"{finding.kind} {namespace_prefix}{finding.name}: {finding.cause} [{finding.code}]"
-        self._line(event.time, finding.cluster, self._state(finding.severity), text)
+        self._print_line(event.time, finding.cluster, self._format_state(finding.severity), text)
         self._print_continuation(f"remedy: {finding.remedy}")
         if finding.command:
             self._print_continuation(f"  $ {finding.command}")
         for fact in finding.evidence:
             self._print_continuation(f"detail: {fact}", "dim")
 
-    def _extended(self, event: events.BudgetExtended) -> None:
+    def _print_timeout_extended(self, event: events.BudgetExtended) -> None:
         self._report(
-            event, _RUN, f"extended the timeout for {self._label(event.step) or 'the run'} by {duration(event.seconds)}"
+            event,
+            _RUN,
+            f"extended the timeout for {self._name_step(event.step) or 'the run'} by {duration(event.seconds)}",
         )
 
-    def _rollback(self, event: events.RollbackStarted) -> None:
+    def _print_rollback(self, event: events.RollbackStarted) -> None:
         text = f"removing what this run created: {plural(len(event.steps), 'step')}"
         self._report(event, ("rollback", style("warning")), text)
 
-    def _held(self, event: events.RunHeld) -> None:
-        names = few([self._label(name) for name in event.steps])
+    def _print_run_held(self, event: events.RunHeld) -> None:
+        names = few([self._name_step(name) for name in event.steps])
         if names:
             text = f"all other steps have finished; stop the run, or retry these steps: {names}"
             self._report(event, ("held", style("warning")), text)
 
-    def _log(self, event: events.LogLine) -> None:
+    def _print_log_line(self, event: events.LogLine) -> None:
         if event.about != "output":
             self._report(event, ("log", "dim"), f"{event.source}: {event.text}")
 
-    def _interrupted(self, event: events.Interrupted) -> None:
+    def _print_interruption(self, event: events.Interrupted) -> None:
         text = (
             "finishing the running steps; press Ctrl+C again to stop immediately"
             if event.stage == 1
             else "stopping immediately; the next run completes the unfinished steps"
         )
-        self._report(event, self._state("cancelled"), text)
+        self._report(event, self._format_state("cancelled"), text)
 
-    def _finished(self, event: events.RunFinished) -> None:
+    def _print_run_finished(self, event: events.RunFinished) -> None:
         state = "ok" if event.exit_code == 0 else "failed"
         counts = ", ".join(f"{count} {word(name)}" for name, count in event.steps.items() if count)
         steps = f" ({counts})" if counts else ""

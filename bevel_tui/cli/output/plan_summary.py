@@ -1,6 +1,7 @@
 """The default output of `bevel-tui plan --diff`: a summary, then one line with a symbol for each change.
 
-It describes nodes, data and access, and leaves Helm releases to `-o wide`. Losses and refusals are never omitted.
+Changes are described in terms of nodes, data and access. Helm releases are only listed with `-o wide`. Data loss and
+refused steps are always shown.
 """
 
 from __future__ import annotations
@@ -55,13 +56,13 @@ def _summarize(preview: Preview) -> str:
 
 
 def _list_refusals(preview: Preview) -> list[_Row]:
-    """Return rows for the refused steps that no effect describes, grouped by reason."""
+    """Return rows for the refused steps, grouped by reason. Refused effects are listed separately."""
     refused = [change for change in preview.changes if change.group == "refuse" and not change.is_effect]
     return _group_by_cause("✗", refused)
 
 
 def _list_steps(preview: Preview) -> list[_Row]:
-    """Return rows for the steps that no effect explains."""
+    """Return rows for the steps that are not already covered by one of the preview's effects."""
     steps = [change for change in preview.changes if change.group != "refuse" and not change.is_effect]
     has_announced_loss = any(effect.is_loss for effect in preview.effects)
     # A forgotten cluster has no objects to derive an effect from.

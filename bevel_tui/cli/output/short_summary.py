@@ -1,7 +1,8 @@
 """Summarize a successful deployment or removal: the result, changes, checks, addresses and next command.
 
-The summary fits an 80x24 terminal, so that the result stays visible. Lists that don't fit are truncated, least
-important first, but losses and the first addresses are always shown. `-o plain` and the report show everything.
+The summary fits an 80x24 terminal, so that the result stays visible. Lists that don't fit are truncated, starting with
+the least important one. Data loss and the first few addresses are always shown. `-o plain` and the report show
+everything.
 """
 
 from __future__ import annotations
@@ -88,7 +89,10 @@ def write(
 
 
 def write_removal_details(printer: TextStream, view: RunView, steps: Sequence[NextStep] = ()) -> None:
-    """Print the details of a successful removal. Nothing is truncated, because every line is a loss or a to-do."""
+    """Print the details of a successful removal.
+
+    Nothing is truncated, because every line reports either lost data or something that the user has to do.
+    """
     notes = [
         notice.text
         for notice in view.notices

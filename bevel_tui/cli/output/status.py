@@ -98,7 +98,11 @@ def _print_network(
 
 
 def _print_state(printer: TextStream, network: NetworkFacts, state: NetworkState, remark: str = "") -> None:
-    """Print the network's heading. If the state concerns the ledger, the Ledger line that follows explains it."""
+    """Print the network's heading, with its state and a sentence that explains it.
+
+    If the state concerns the ledger, `remark` replaces that sentence, because the Ledger line that follows gives the
+    explanation.
+    """
     is_readable = network.platform or network.steps
     kind = network.platform if is_readable else "deployed with a newer version of bevel-tui: update your installation"
     word = (f"{state.draw_sign(unicode=printer.unicode)} {state.word}.", state.style)
@@ -170,7 +174,10 @@ def _print_no_findings(printer: TextStream, states: Collection[NetworkState], *,
 
 
 def _describe_coverage(snapshot: Snapshot) -> str:
-    """Describe which clusters were read and what was not checked, since problems there would produce no finding."""
+    """Describe which clusters were read and what was not checked.
+
+    The user needs this because a problem in an unchecked area produces no finding.
+    """
     names = [f"{cluster.cluster}{' (simulated)' if cluster.simulated else ''}" for cluster in snapshot.clusters]
     untested = "addresses and ledgers (no network was found)"
     if snapshot.networks:

@@ -18,7 +18,8 @@ from bevel_tui.clusters.terminal import TerminalUser, use_terminal
 class TransientLines:
     """Lines that stay on the terminal between `start` and `stop`.
 
-    Other output appears above them. With `keeps_stdout`, only stderr is redirected in this way.
+    Anything written to stdout or stderr in the meantime is intercepted and printed above them. With `keeps_stdout`,
+    stdout is not intercepted.
     """
 
     def __init__(self, console: Console, *, keeps_stdout: bool = False) -> None:

@@ -42,7 +42,10 @@ class Input:
             self._context.cancel()
 
     def cancel_with(self, context: Any) -> None:
-        """Register the SDK context to cancel when the parent sends "cancel". If it already has, cancel immediately."""
+        """Register the SDK context that a "cancel" from the parent should cancel.
+
+        If the parent has already sent "cancel", the context is cancelled immediately.
+        """
         self._context = context
         if self.is_cancelled:
             context.cancel()
@@ -75,11 +78,11 @@ def main() -> NoReturn:
 
 
 def _restore_program_name() -> None:
-    """Reset argv[0] to ``helm`` if a launcher has replaced it, as macOS builds of Python do [cpython:
-    Mac/Tools/pythonw.c].
+    """Reset argv[0] to ``helm`` if a launcher has replaced it.
 
-    Helm names its field manager after argv[0], and the SDK has no option to override that. Go copies the process's
-    arguments when the library is loaded, so the C string must be overwritten in place beforehand.
+    macOS builds of Python have such a launcher [cpython: Mac/Tools/pythonw.c]. The name matters because Helm names its
+    field manager after argv[0], and the SDK has no option to override that. Go copies the process's arguments when the
+    library is loaded, so the C string must be overwritten in place beforehand.
     """
     program = os.fsencode(sys.orig_argv[0])
     if program.rpartition(b"/")[2] == _PROGRAM or len(program) < len(_PROGRAM):

@@ -1,9 +1,9 @@
 """Load ledger charts from their default source, the source archive of a Bevel release.
 
-Bevel's Helm repository does not have the charts of this release. GitHub does not guarantee that source archives stay
-byte-for-byte identical, so each digest covers the contents of one chart and its local subcharts instead.
-`tools/chart_digests.py` writes the digests to `bevel_release.json`. Only the charts are cached, and they are verified
-again every time the cache is read.
+The archive is used because Bevel's Helm repository does not have the charts of this release. GitHub does not guarantee
+that source archives stay byte-for-byte identical, so the archive itself cannot be pinned. Instead, each chart has a
+digest that covers its contents and its local subcharts. `tools/chart_digests.py` writes the digests to
+`bevel_release.json`. Only the charts are cached, and they are verified again every time the cache is read.
 """
 
 from __future__ import annotations

@@ -88,8 +88,9 @@ class ArchiveSource:
         raise LookupError(f"it does not contain {path}")
 
     def _find_charts(self, name: str) -> Iterator[tuple[str, Tree]]:
-        """Yield the folders and packaged charts that may be the named chart, shallowest first so that subcharts come
-        last.
+        """Yield the folders and packaged charts that may be the named chart.
+
+        The shortest paths come first, so that a top-level chart takes precedence over a subchart.
         """
         files = self._unpack_once()
         for path in sorted(files, key=lambda path: (path.count("/"), path.endswith(".tgz"), path)):

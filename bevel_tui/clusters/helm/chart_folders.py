@@ -32,7 +32,8 @@ def is_chart_named(chart_yaml: bytes, name: str) -> bool:
 def select_chart(candidates: Iterable[tuple[Place, Tree]], name: str, version: str, absent: str) -> tuple[Place, Tree]:
     """Return the first candidate with the given name and version.
 
-    If there is none, raise a LookupError that lists the other versions found, or that has `absent` as its message.
+    If there is none, raise a LookupError that lists the other versions of the chart. If there are no other versions
+    either, the message is `absent`.
     """
     other_versions: list[str] = []
     for place, tree in candidates:

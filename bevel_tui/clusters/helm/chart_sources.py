@@ -92,7 +92,7 @@ def parse(value: str) -> ChartSource:
 
 
 def choose(*, override: ChartSource | None, preset: ChartSource | None, simulated: bool) -> Choice:
-    """Return the chart source from the command line if there is one, then the preset's, then the default.
+    """Return the chart source to use: the one from the command line, else the preset's, else the default.
 
     Simulated clusters default to placeholder charts. Real clusters default to the Bevel release, or to the upstream
     chart for a gateway.

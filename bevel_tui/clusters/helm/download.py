@@ -248,7 +248,11 @@ class Cache:
 
 
 class OnceInThreads(Generic[Result]):
-    """Calls `compute` once and shares its result or exception between threads, so they do not each wait for a timeout."""
+    """Calls `compute` once, and shares its result or exception between threads.
+
+    Sharing the exception means that if a download times out, the other threads do not have to wait for the same timeout
+    again.
+    """
 
     def __init__(self, compute: Callable[[], Result]) -> None:
         self._compute = compute

@@ -2,7 +2,8 @@
 
 A placeholder renders a simplified version of the manifests that `platforms` and `gateways` expect from the real chart,
 with the same kinds, names and hooks. This allows a complete deployment to be rehearsed without any real charts. A
-`ChartFile` in a manifest becomes a ``.Files.Get`` call, because the contents of a handoff are not known until the run.
+`ChartFile` in a manifest becomes a ``.Files.Get`` call, because the file's contents come from another release and
+are only known at run time.
 """
 
 from __future__ import annotations

@@ -1,6 +1,7 @@
 """The Helm driver that every run uses. It refuses irreversible operations unless a `Permit` allows them.
 
-Bevel's charts generate any missing keys on install, and their hooks delete the keys on uninstall.
+Both installing and uninstalling can be irreversible: Bevel's charts generate any missing keys on install, and their
+hooks delete the keys on uninstall.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Build a private copy of a chart for one installation, with its dependencies, patches and handoff files.
 
-Each installation needs its own copy because the handoff files are stored inside the chart. The copy is a single archive
-in a private folder, which the caller removes.
+Handoff files contain data from other releases, such as a genesis. They are stored inside the chart, so each
+installation needs its own copy. The copy is a single archive in a private folder, which the caller removes.
 
 If a patch does not find the text it expects, the installation stops, because an unpatched chart would not match the
 plan.

@@ -1,9 +1,9 @@
 """A client with a request cache. It sends each read only once, and serves single objects from cached lists.
 
-Entries are never refreshed or invalidated individually. The whole cache is dropped when the observation ends (see
-`clusters.shared_connections`), or as soon as the client writes or starts a watch. Responses that are still in flight go
-into the dropped cache, so new requests never see them. Responses are stored in serialized form because callers modify
-them.
+Entries are never refreshed or invalidated individually. The whole cache is dropped when the command has finished
+reading (see `clusters.shared_connections`), or as soon as the client writes or starts a watch. Responses that are still
+in flight go into the dropped cache, so new requests never see them. Responses are stored in serialized form, so that
+each caller gets a copy that it can modify.
 """
 
 from __future__ import annotations
@@ -86,16 +86,16 @@ class CachingClient(KubeClient):
     async def close(self) -> None:
         """Close the sockets once the last user is done.
 
-        The cache is retained because a command can span several event loops.
+        The cache is kept, because the command may use this client again on another event loop.
         """
         self._users = max(self._users - 1, 0)
         if not self._users:
             await super().close()
 
     async def request(self, method: str, path: str, **options: Any) -> Any:
-        """Send a request like `Transport.request`, caching plain GETs.
+        """Send a request like `Transport.request`, caching the response if it is a plain GET.
 
-        Lists are cached whole elsewhere, and logs not at all.
+        Lists and logs are not cached here: `_list` caches complete lists, and logs are never cached.
         """
         send = partial(super().request, method, path, **options)
         query = options.get("query") or {}

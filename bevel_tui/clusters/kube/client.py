@@ -224,7 +224,10 @@ class KubeClient(Transport):
         return False
 
     async def _find_written(self, obj: Object, *, is_whole: bool = False) -> MutableObject | None:
-        """Return the stored object if it contains all the fields of `obj`. With `is_whole`, it must have no others."""
+        """Return the stored object if it contains all the fields of `obj`, and None otherwise.
+
+        With `is_whole`, the stored object must not have any additional fields.
+        """
         ref = KubeObject(obj).ref
         stored = await self.get(ref) if ref.name else None  # access reviews have no name and are not stored
         if stored is None:
@@ -372,7 +375,7 @@ class KubeClient(Transport):
             query["timeoutSeconds"] = str(random.randint(240, 300))  # noqa: S311 - no secret
             try:
                 async with await self.open("GET", path, query=query, timeout=timeout, accept=accept) as response:
-                    await _require_stream(response, failures)
+                    await _raise_if_watch_rejected(response, failures)
                     async for line in response.content:
                         change, obj = _parse_event(line)
                         version = obj["metadata"]["resourceVersion"]
@@ -474,7 +477,7 @@ def _compare_lists(previous: Mapping[Key, MutableObject], current: Mapping[Key, 
             yield "MODIFIED", obj
 
 
-async def _require_stream(response: aiohttp.ClientResponse, attempt: int) -> None:
+async def _raise_if_watch_rejected(response: aiohttp.ClientResponse, attempt: int) -> None:
     """Raise ApiError if the server rejects a watch. If the server is busy, first wait for its Retry-After delay."""
     if response.status in {429, 503}:
         await asyncio.sleep(transport.retry_after(response.headers.get("Retry-After"), attempt))
@@ -503,8 +506,9 @@ def _select_content(obj: Object) -> dict[str, object]:
 
 
 def _is_subset(written: object, stored: object) -> bool:
-    """Return whether `stored` matches `written`, allowing for defaults that the server added and empty values it
-    dropped.
+    """Return whether `stored` matches `written`.
+
+    Defaults that the server added and empty values that it dropped do not count as differences.
     """
     if isinstance(written, dict) and isinstance(stored, dict):
         return all(_is_subset(value, stored.get(key)) for key, value in written.items())

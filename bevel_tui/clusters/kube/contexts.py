@@ -107,10 +107,10 @@ class ContextChoice(NamedTuple):
 
 
 class ShadowedContext(NamedTuple):
-    """A context that is changed or broken by merging.
+    """A context that is changed or broken when kubeconfig files are merged.
 
-    The earlier file `winner` has an entry with the same name in `section` (``contexts``, ``clusters`` or ``users``), so
-    the context `name` from `file` ends up using the wrong entry.
+    The context `name` in `file` depends on an entry in `section` (``contexts``, ``clusters`` or ``users``). An earlier
+    file, `winner`, has an entry with the same name, which is used instead.
     """
 
     name: str
@@ -173,7 +173,10 @@ class Kubeconfig:
         return None
 
     def list_choices(self) -> list[ContextChoice]:
-        """Return all contexts. Shadowed ones, which are common with k3s, are returned with the path of their own file."""
+        """Return all contexts.
+
+        A `ShadowedContext` (common with k3s) is returned with the path of its own file, so that it can still be used.
+        """
         hidden = dict.fromkeys(ContextChoice(context.name, str(context.file)) for context in self.hidden)
         return [*(ContextChoice(context.name) for context in self.contexts), *hidden]
 

@@ -65,9 +65,7 @@ class Credentials:
 
     @property
     def is_renewable(self) -> bool:
-        """Whether the credential comes from a plugin or an identity provider, rather than being stored in the
-        kubeconfig.
-        """
+        """Whether the credential comes from a plugin or an identity provider, rather than from the kubeconfig."""
         has_provider = bool(self.entry.user.get("auth-provider")) and not self._stored.token
         return self._is_safe and (self.login is not None or has_provider)
 

@@ -115,7 +115,8 @@ class PluginRun(asyncio.SubprocessProtocol):
     def mentions_browser(self) -> bool:
         """Return whether the plugin's stderr mentions a browser.
 
-        This detects single sign-on, where a tab opens and completes the login within a second.
+        This detects single sign-on logins that open a browser tab but finish within a second, which is too fast to
+        recognize them as interactive from their running time.
         """
         return b"browser" in self._stderr.lower()
 

@@ -53,7 +53,7 @@ class GuardedClient(CachingClient):
 
 
 def is_irreplaceable(obj: Object) -> bool:
-    """Return whether a rendered object holds data, a genesis or a load balancer address that deleting it would lose."""
+    """Return whether deleting a rendered object would lose data, a genesis or a load balancer's address."""
     if obj["kind"] == "Service":
         return KubeService(obj).type == "LoadBalancer"
     return obj["kind"] in _CASCADING_KINDS or (obj["kind"] == "ConfigMap" and may_identify_ledger(KubeObject(obj).ref))

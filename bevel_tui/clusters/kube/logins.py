@@ -6,8 +6,8 @@ and its output. There are two modes:
 - A login is *attended* if the user selected its context. Attended logins run one at a time, and the plugin's output is
   shown. Outside the full-screen UI, the plugin gets the terminal as it would with kubectl. The full-screen UI is
   suspended only if the plugin waits or fails.
-- A *listing* queries contexts that the user has not selected. It never waits for user input, and once a plugin has
-  required interaction, that plugin is not run for any more user entries.
+- In a *listing*, bevel-tui queries contexts that the user has not selected, and never waits for user input. Once a
+  plugin has required interaction, the listing does not run it for the remaining users in the kubeconfig.
 """
 
 from __future__ import annotations
@@ -53,9 +53,10 @@ is_listing = contextvars.ContextVar("is_listing", default=False)
 
 @contextlib.contextmanager
 def listing() -> Iterator[None]:
-    """Treat connections opened in this block, and in tasks started from it, as a listing.
+    """Treat connections opened in this block as a listing, whose logins never wait for user input.
 
-    The kubeconfig's current context still counts as selected by the user.
+    This also applies to tasks started from the block. The kubeconfig's current context is an exception, because it
+    counts as selected by the user.
     """
     token = is_listing.set(True)
     try:
@@ -146,7 +147,7 @@ class Login:
     async def get(self, *, is_chosen: bool) -> Credential:
         """Return a valid credential, or raise AccessError.
 
-        This waits for the plugin only if the cached one is unusable.
+        This waits for the plugin only if the cached credential is unusable.
         """
         is_due = time.time() >= self._due
         if self._credential is not None and time.time() < self._credential.expires:
@@ -209,17 +210,17 @@ class Login:
             elif time.time() < self._due and not is_requested:
                 return  # a listing has already run the plugin
             elif is_requested:  # if there is no `suspend`, the caller has already released the terminal
-                await self._hand_over(user.suspend or keep_terminal)
+                await self._run_with_terminal(user.suspend or keep_terminal)
             elif user.suspend is None:
                 await self._show(self._start(has_terminal=False), keep_terminal)
             elif not user.is_full_screen or self._plugin.mode == "Always":
-                await self._hand_over(user.suspend)
+                await self._run_with_terminal(user.suspend)
             else:
                 await self._show(self._start(has_terminal=False), user.suspend)
                 if self._failure and self._failure.state == "plugin-failed" and not self._was_handed_over:
-                    await self._hand_over(user.suspend)  # it may have failed because it could not prompt
+                    await self._run_with_terminal(user.suspend)  # it may have failed because it could not prompt
 
-    async def _hand_over(self, suspend: Suspend) -> None:
+    async def _run_with_terminal(self, suspend: Suspend) -> None:
         """Suspend the current view and run the plugin with access to the terminal."""
         attempt = self._start(has_terminal=True)
         self._was_handed_over = True
@@ -244,7 +245,7 @@ class Login:
         return attempt
 
     async def _run(self, attempt: _Attempt) -> None:
-        """Run the plugin as soon as a slot is free, and store the result."""
+        """Run the plugin as soon as the concurrency limit for its executable allows, and store the result."""
         state = _get_loop_state()
         executable = self._plugin.command
         semaphore = state.semaphores.setdefault(executable, asyncio.Semaphore(1))
@@ -272,7 +273,10 @@ class Login:
         await running
 
     def _would_open_another_tab(self) -> bool:
-        """Return whether other logins with the same executable suggest that this one would open another browser tab."""
+        """Return whether this login would probably open another browser tab.
+
+        The guess is based on how other logins with the same executable have behaved.
+        """
         is_new = self._due == self._trusted_until == 0.0  # this login has never run
         return any(
             other._is_interactive and (is_new or other._is_running() or other._failure is not None)
@@ -319,7 +323,7 @@ class Login:
 
 @dataclass(slots=True)
 class _Attempt:
-    """An attempt to run a plugin, including the time spent waiting for a slot."""
+    """An attempt to run a plugin, including the time spent waiting for other runs of the same executable."""
 
     run: PluginRun
     is_chosen: bool

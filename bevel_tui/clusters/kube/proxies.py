@@ -150,7 +150,10 @@ def for_request(proxy: str | None) -> str | None:
 
 
 def _expect_server_name(tls: ssl.SSLContext, name: str) -> ssl.SSLContext:
-    """Make the TLS context verify certificates against `name`, instead of the URL's host as the SOCKS connector would."""
+    """Make the TLS context verify certificates against `name`.
+
+    The SOCKS connector would otherwise verify them against the host in the URL.
+    """
     wrap = tls.wrap_bio
 
     def wrap_bio(*streams: Any, **options: Any) -> ssl.SSLObject:

@@ -1,5 +1,6 @@
-"""Remedies for users who run bevel-tui on a cluster node, where the kubeconfig is root-owned and in a non-standard
-location.
+"""Remedies for users who run bevel-tui on a cluster node.
+
+On a node, the kubeconfig is owned by root and is in a non-standard location.
 """
 
 from __future__ import annotations

@@ -25,9 +25,9 @@ def client_context(authority: bytes | None = None) -> ssl.SSLContext:
 
 
 def find_fallback_roots() -> str | None:
-    """Return the path of Mozilla's CA bundle if Python has no default CAs and the user has not configured any.
+    """Return the path of Mozilla's CA bundle if there are no other trusted CAs, and None otherwise.
 
-    This is the case with the macOS installer. Otherwise, return None.
+    The bundle is needed if Python has no default CAs, as with its macOS installer, and the user has not configured any.
     """
     paths = ssl.get_default_verify_paths()
     is_named = paths.openssl_cafile_env in os.environ or paths.openssl_capath_env in os.environ

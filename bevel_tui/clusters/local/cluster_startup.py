@@ -64,7 +64,10 @@ async def wait_for_pods(local: LocalNetwork, cluster: str, node_start: str) -> N
 
 
 def has_started(pods: Sequence[Pod], node_start: datetime) -> bool:
-    """Return whether all long-running pods are ready. CoreDNS must be among them, because its pods are created late."""
+    """Return whether CoreDNS's pods exist and all long-running pods are ready.
+
+    CoreDNS's pods are created late, so all existing pods can be ready before the cluster has finished starting.
+    """
     has_dns = any(pod.labels.get("k8s-app") == "kube-dns" and not pod.is_being_deleted for pod in pods)
     return has_dns and not any(is_awaited(pod, node_start) for pod in pods)
 

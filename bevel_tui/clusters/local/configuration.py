@@ -50,7 +50,7 @@ _DOMAIN_ZONE = """\
 def list_node_ports(network: Network, plan: Plan, cluster: str) -> list[int]:
     """Return the kind node's ports to publish on this machine.
 
-    A container cannot publish more ports once it is created.
+    The list includes spare peer-to-peer ports, because ports cannot be added to an existing container.
     """
     ports = {endpoint.port for endpoint in plan.endpoints if endpoint.cluster == cluster and endpoint.exposed}
     p2p_ports = p2p_range(network)

@@ -151,8 +151,8 @@ def _add_clusters(local: LocalNetwork | None, engine: Engine, network: Network, 
 def _find_free_ports(network: str) -> Iterator[int]:
     """Yield free loopback ports, starting at one derived from the network's name.
 
-    The start is deterministic so that a preset with the registry's address still works after a purge or on another
-    machine.
+    The starting port is deterministic so that the registry gets the same address after a purge or on another machine,
+    and a preset that contains this address keeps working.
     """
     reserved = set()
     for other in local_networks.list_local_networks():

@@ -98,7 +98,8 @@ class Engine:
     async def _read_mtu_option(self) -> tuple[str, ...]:
         """Return the option that gives a new network the Docker daemon's MTU.
 
-        Docker applies that MTU only to the ``bridge`` network, and a larger one makes image pulls hang behind a VPN.
+        Docker itself applies the daemon's MTU only to the ``bridge`` network. Behind a VPN, a larger MTU makes image
+        pulls hang.
         """
         if not await self.has_network("bridge"):
             return ()
@@ -114,9 +115,10 @@ class Engine:
 
 
 async def find_engine(wanted: EngineName | None) -> Engine:
-    """Return the `wanted` engine, or the first one that works if none is specified. Otherwise, raise BevelError(LOCAL).
+    """Return the `wanted` container engine or, if none is specified, the first one that works.
 
-    The error also reports a missing kind binary, so that the user sees all the requirements at once.
+    Raise BevelError(LOCAL) if there is no working engine or the kind binary is missing. The error reports both
+    problems, so that the user sees all the requirements at once.
     """
     chosen = wanted or os.environ.get(ENGINE_VARIABLE)
     names: list[EngineName] = [name for name in get_args(EngineName) if name == chosen] or list(get_args(EngineName))

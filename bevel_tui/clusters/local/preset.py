@@ -56,7 +56,10 @@ def use_local_clusters(network: Network) -> Network:
 
 
 def _has_default_policies(name: str) -> bool:
-    """Return whether an existing local network with this name got NetworkPolicies by default, and so must retain them."""
+    """Return whether a local network with this name already exists and uses the default NetworkPolicies.
+
+    Such a network must keep its policies, although they are disabled by default for new local networks.
+    """
     try:
         return load(str(locate_preset(name))).pods.network_policy is None
     except BevelError:

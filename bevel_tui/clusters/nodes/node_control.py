@@ -1,8 +1,8 @@
 """Stop or restart a node, and wait until it is working again. All commands do so through this module.
 
 `node_stops` decides when a node may be stopped. All of a node's pods stop together, so that backups of the node and its
-database are consistent. Stopped workloads are labelled, so that the next run can start a node that a killed run left
-stopped.
+database are consistent. Stopped workloads are labelled, so that if the run is killed, the next run can find them and
+start them again.
 """
 
 from __future__ import annotations
@@ -68,7 +68,7 @@ async def run_while_stopped(node: NodePods, work: Callable[[], Awaitable[T]]) ->
                 await _wait_for_pods(node, lambda pods: not pods)
         except TimeoutError:
             raise _make_timeout_error(node, "did not stop", _STOP_TIMEOUT) from None
-        result = await _work_unless_started(node, work)
+        result = await _run_unless_node_starts(node, work)
     finally:
         await start_node(node)
     if was_ready:
@@ -76,7 +76,7 @@ async def run_while_stopped(node: NodePods, work: Callable[[], Awaitable[T]]) ->
     return result
 
 
-async def _work_unless_started(node: NodePods, work: Callable[[], Awaitable[T]]) -> T:
+async def _run_unless_node_starts(node: NodePods, work: Callable[[], Awaitable[T]]) -> T:
     async with run_tasks(work()) as (working,), run_tasks(_wait_for_pods(node, bool)) as (watching,):
         both: list[asyncio.Future[Any]] = [working, watching]
         await asyncio.wait(both, return_when=asyncio.FIRST_COMPLETED)

@@ -56,7 +56,7 @@ class NodePods:
     ) -> NodePods:
         """Describe a ledger node whose workloads have one pod each.
 
-        Pass `role` if the node is being removed from the network.
+        Pass `role` if the node is being removed, because its role can then no longer be looked up in `network`.
         """
         replicas = dict.fromkeys(workloads, 1)
         role = role or find_roles(network).get(step.id, "")
@@ -94,7 +94,8 @@ async def evaluate_pod(node: NodePods, pod: Object, waited: float | None = None)
 async def _has_started(node: NodePods, pod: Pod, waited: float | None) -> bool:
     """Return whether the pod's node has joined the ledger, which happens some time after the pod becomes ready.
 
-    Older pods are assumed to have joined, because their logs may no longer include the startup messages.
+    A pod that has been ready for a long time is assumed to have joined, because its log may no longer include the
+    startup messages.
     """
     ready_since = pod.condition("Ready").changed_at or 0.0
     if waited is None and time.time() - ready_since > STARTUP_LOG_TIMEOUT:

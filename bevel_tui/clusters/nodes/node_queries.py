@@ -2,8 +2,10 @@
 
 An open port proves nothing, because the kernel accepts connections even for a hung process, so each process gets a
 request in its own protocol. Requests use port forwarding, which needs no extra pod, write access or gateway, and is not
-blocked by NetworkPolicies. This tests the process itself, but not the network path to it. Paths between organizations
-are tested by having nodes relay a request, and the nodes' request counters show what real clients are experiencing.
+blocked by NetworkPolicies. This tests the process itself, but not the network path to it.
+
+To test the paths between organizations, a node is asked to forward a read-only request to another organization (a
+"relayed read"). In addition, the nodes' request counters show what real clients are experiencing.
 """
 
 from __future__ import annotations
@@ -104,7 +106,7 @@ async def query_process(
             return ProcessResponse(
                 "unasked", f"the cluster did not forward a port within {seconds:g} s", is_unreachable=True
             )
-        started = _read_waiting_time()
+        started = _read_clock_without_cpu_time()
         try:
             page = await _send_request(Target("localhost", local_port, "127.0.0.1", Dialer(), seconds), program)
         except (ProbeError, OSError) as error:
@@ -112,7 +114,7 @@ async def query_process(
                 return ProcessResponse("silent", f"no response on port {program.port} within {seconds:g} s")
             # Sandboxed runtimes such as gVisor refuse forwarded connections even when the process is healthy.
             return ProcessResponse("unasked", f"the forwarded port {program.port} was closed")
-        return ProcessResponse("answers", page=page, seconds=_read_waiting_time() - started)
+        return ProcessResponse("answers", page=page, seconds=_read_clock_without_cpu_time() - started)
 
 
 async def read_figures(
@@ -123,7 +125,7 @@ async def read_figures(
     return metrics.read_page(reply.page, replace(UNNAMED, asked=time.time())) if reply.state == "answers" else None
 
 
-def _read_waiting_time() -> float:
+def _read_clock_without_cpu_time() -> float:
     """Return a clock reading that excludes this thread's CPU time, so that local delays are not blamed on the cluster."""
     return time.monotonic() - time.thread_time()
 
@@ -149,8 +151,8 @@ async def query_nodes(
 ) -> NodeAnswers:
     """Query every node process in a network's running pods. `clients` is keyed by the snapshot's cluster names.
 
-    Counters are compared with those in `earlier`. If `relays` is false, nodes that have already relayed a read are not
-    asked to relay another, because both sides log every one.
+    Counters are compared with those in `earlier`. If `relays` is false, the results of relayed reads in `earlier` are
+    reused instead of being repeated, because every such read shows up in the logs of both nodes.
     """
     querier = _NodeQuerier.create(network, clients, earlier)
     if querier is None:
@@ -171,12 +173,13 @@ async def query_nodes(
 async def recount_requests(
     snapshot: Snapshot, network: NetworkFacts, clients: Mapping[str, ClusterClient], nodes: NodeAnswers
 ) -> NodeAnswers:
-    """Update the responses with current request outcomes, for callers that query the nodes only once.
+    """Update `nodes` with whether client requests are currently succeeding.
 
-    A counter does not show when it increased. So if any request has ever failed or is pending, the nodes are sampled
-    repeatedly until requests succeed, no requests arrive, or the pending ones are overdue.
+    This is for callers that query the nodes only once, because a single sample of a counter does not show when it
+    increased. If any request has ever failed or is pending, the nodes are sampled repeatedly until requests succeed, no
+    requests arrive, or the pending ones are overdue.
     """
-    suspects = [counts for answer in nodes.answers for counts in answer.requests if _has_unfinished(counts)]
+    suspects = [counts for answer in nodes.answers for counts in answer.requests if _has_failed_or_pending(counts)]
     if not suspects or (querier := _NodeQuerier.create(network, clients, nodes)) is None:
         return nodes
     await querier.recount(querier.list_states(snapshot), since=max(counts.asked for counts in suspects))
@@ -189,7 +192,7 @@ async def recount_requests(
 async def query_contracts(
     health: Health, network: NetworkFacts, clients: Mapping[str, ClusterClient]
 ) -> tuple[ProcessQueryResult, ...]:
-    """Send a read to each contract in each endorsing organization, skipping paths that `health` shows to be broken.
+    """Query each contract in each endorsing organization, skipping paths that `health` shows to be broken.
 
     Call this last and only once: a peer cannot commit blocks until the contract responds, and a hung contract takes
     minutes to time out.
@@ -207,10 +210,10 @@ async def query_contracts(
 def _assign_reads(
     reads: Sequence[RelayedRead], senders: Sequence[NodeState], health: Health
 ) -> dict[NodeState, list[RelayedRead]]:
-    """Assign each read to a peer on its channel, preferring one in the target organization.
+    """Choose the peer that sends each read: one on the read's channel, preferably in the target organization.
 
-    Organizations with a broken link are skipped, unless the link only rejected a request, which does not indicate a
-    hung contract.
+    Reads are dropped if their organization has a broken link, because its contract may be hung. A link that rejects
+    requests immediately does not count, since that does not indicate a hang.
     """
     broken = {link.state.node.organization for link in health.broken_links if not link.is_refusal}
     by_sender: dict[NodeState, list[RelayedRead]] = {}
@@ -223,7 +226,10 @@ def _assign_reads(
 
 
 def _list_contract_reads(network: NetworkFacts, health: Health) -> list[RelayedRead]:
-    """Return the reads for all contracts that are not known to be down and whose nodes are all installed."""
+    """Return the reads that test the network's contracts.
+
+    A contract is skipped if it is known to be down, or if any of its nodes is not installed.
+    """
     shape = read_shape(network.document)
     absent = {state.node for state in health.nodes if state.state == "absent"}
     reads = []
@@ -269,7 +275,7 @@ def _identify_answer(answer: ProcessQueryResult) -> _Start:
     return answer.organization, answer.node, answer.start
 
 
-def _has_unfinished(counts: RequestCounts) -> bool:
+def _has_failed_or_pending(counts: RequestCounts) -> bool:
     return bool(counts.failed or counts.refused or counts.waiting)
 
 
@@ -282,8 +288,9 @@ def _is_inconclusive(counts: RequestCounts, seconds: float) -> bool:
 
 
 def add_recent_counts(counts: RequestCounts, earlier: RequestCounts) -> RequestCounts:
-    """Return `counts` with the failures and waiting time since the last successful request, based on an `earlier`
-    sample.
+    """Compare `counts` with an `earlier` sample, and return it with its fields for recent activity filled in.
+
+    These fields cover the failures and the waiting time since the last successful request.
     """
     if counts.passed > earlier.passed:
         return replace(counts, is_passing=True)
@@ -319,7 +326,10 @@ def _list_lagging(states: Sequence[NodeState]) -> list[NodeState]:
 
 
 def _add_durations(figures: LedgerMetrics, earlier: LedgerMetrics | None) -> LedgerMetrics:
-    """Return `figures` with how long the height has been unchanged and how long transactions have been pending."""
+    """Return `figures` with two durations added, based on an `earlier` sample.
+
+    `since` is how long the height has been unchanged, and `waited` is how long transactions have been pending.
+    """
     if earlier is None:
         return figures
     seconds = figures.asked - earlier.asked
@@ -332,7 +342,7 @@ def _add_durations(figures: LedgerMetrics, earlier: LedgerMetrics | None) -> Led
 
 @dataclass(slots=True)
 class _NodeQuerier:
-    """Queries nodes, and retains the latest figures and request counts for each of them."""
+    """Queries nodes, and keeps the latest metrics and request counts for each of them."""
 
     network: NetworkFacts
     metrics: NodeMetrics
@@ -370,7 +380,11 @@ class _NodeQuerier:
 
     async def recount(self, states: Sequence[NodeState], since: float) -> None:
         """Resample the nodes that have clients until all counts are conclusive or the pending requests are overdue."""
-        used = {start for start, own in self.requests.items() if any(one.passed or _has_unfinished(one) for one in own)}
+        used = {
+            start
+            for start, own in self.requests.items()
+            if any(one.passed or _has_failed_or_pending(one) for one in own)
+        }
         states = [state for state in states if _identify_start(state) in used]
         asked = since
         deadline = since + min(self.metrics.choose_request_timeout(self.seconds), _MAX_SAMPLING_SECONDS)
@@ -435,8 +449,8 @@ class _NodeQuerier:
     ) -> Mapping[RelayedRead, ReadOutcome]:
         """Send reads through a node and return their outcomes.
 
-        The result is empty if the node has no usable Secret, or if port forwarding fails, which the direct queries
-        already report.
+        The result is empty if the node has no usable Secret or if port forwarding fails. A forwarding failure is not
+        reported here, because querying the node directly already reports it.
         """
         node = state.node
         client = self.clients[state.cluster]

@@ -93,9 +93,10 @@ class NodeReader:
     async def infer_states_from_peers(
         self, witness: LedgerNode, unknown_nodes: Iterable[LedgerNode], all_nodes: Collection[LedgerNode]
     ) -> dict[LedgerNode, State]:
-        """Infer which unknown nodes in other clusters are working, using the peer count of our own node `witness`.
+        """Infer which of the `unknown_nodes` in other clusters are working, from the peer count of `witness`.
 
-        They are considered to be working if the witness is connected to all nodes.
+        `witness` is one of this operator's nodes. The unknown nodes are considered to be working if it is connected to
+        all nodes.
         """
         asked = [
             node
@@ -174,7 +175,7 @@ class NodeReader:
 def _evaluate_probe_results(results: Sequence[CheckResult]) -> State:
     """Derive a node's state from probe results.
 
-    A successful connection is not enough, because the gateway accepts it.
+    A successful connection is not enough, because the gateway accepts connections even if the node is down.
     """
     if any((result.code or "").endswith(_WITHOUT_BACKEND) for result in results):
         return "down"

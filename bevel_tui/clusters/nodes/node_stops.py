@@ -76,13 +76,17 @@ class NodeStops:
         return node if node is not None and stop_rule.is_stoppable(node) else None
 
     async def list_down(self, nodes: Sequence[LedgerNode]) -> set[LedgerNode]:
-        """Return the nodes that are down. Nodes in forgotten clusters are skipped because they have no release."""
+        """Return the nodes that are down.
+
+        Nodes without a release are skipped. These are in clusters that were dropped with `forget_clusters`.
+        """
         states = await self._reader.read_states(node for node in nodes if node.id in self._reader.steps)
         return {node for node, state in states.items() if state == "down"}
 
     async def plan_lanes(self, nodes: Sequence[LedgerNode]) -> tuple[list[list[LedgerNode]], set[LedgerNode]]:
-        """Return the order in which to stop the nodes (see `plan_stop_lanes`), and the set of nodes that are already
-        down.
+        """Return the order in which to stop the nodes, and the set of nodes that are already down.
+
+        The order is a list of lanes (see `plan_stop_lanes`). The nodes in a lane are stopped one at a time.
         """
         states = await self._reader.read_states(nodes)
         led_channels = dict(zip(nodes, await gather_all(map(self._reader.count_led_channels, nodes)), strict=True))
@@ -173,9 +177,9 @@ class NodeStops:
             yield StopReport("assumes", f"{names} cannot be reached from this machine, and will be treated as working.")
 
     async def _wait_for_discovery(self, node: LedgerNode, check_stop: Callable[[], None]) -> AsyncIterator[StopReport]:
-        """Wait until each peer knows as many peers as it did before the first stop.
+        """Wait until the peers have rediscovered each other, so each knows as many peers as before the first stop.
 
-        This matters because a client's peer only sends requests to peers that it has discovered.
+        This matters because the peer that serves a client only forwards requests to peers that it has discovered.
         """
         peers = [other for other in self._nodes.values() if self._is_peer(other)]
         if self._known_peers is None:

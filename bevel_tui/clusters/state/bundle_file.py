@@ -304,7 +304,7 @@ def bundle_error(message: str, *details: str, remedy: str | None = None) -> Beve
 
 
 def declared_private(steps: Iterable[Step], handoff: HandoffStep) -> tuple[str, ...]:
-    """Return the data keys of a handoff's source object that are declared private by the step that creates it."""
+    """Return the private data keys of a handoff's source object, as declared by the step that creates the object."""
     return tuple(
         key
         for step in steps

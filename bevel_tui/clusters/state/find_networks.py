@@ -69,7 +69,10 @@ class FoundNetwork(NamedTuple):
         return select_founding(site.history for site in self.sites)
 
     def has_several_operators(self) -> bool:
-        """Return whether the clusters were deployed for different organizations (with `--as`). May raise BevelError."""
+        """Return whether the clusters' stored presets differ in which organizations they manage.
+
+        This happens if several operators each deployed their own part with `--as`. May raise BevelError.
+        """
         texts = {site.history.last_inventory.get(NETWORK_KEY) for site in self.sites}
         networks = [parse_stored(text, source=f"the inventory of {self.name}") for text in texts if text]
         everybody = frozenset.intersection(*(_list_names(network) for network in networks)) if networks else frozenset()
@@ -104,30 +107,30 @@ class NetworkSearch(NamedTuple):
 
 
 async def find_networks(
-    name: str | None, get_context_options: Sequence[str], kubeconfig: str | None, assigned: Collection[str] = ()
+    name: str | None, context_names: Sequence[str], kubeconfig: str | None, assigned: Collection[str] = ()
 ) -> NetworkSearch:
     """Find the networks called `name`, or all networks if it is None.
 
-    Search `get_context_options`, or every context if there are none. If a network has more clusters, the remaining contexts
-    are searched for those too. `assigned` lists the named contexts that the user mapped to a cluster with
-    ``CLUSTER=CONTEXT``. Raise BevelError if the kubeconfig is unusable or a context is unknown.
+    Search the contexts in `context_names`, or every context if it is empty. If a network has more clusters, the
+    remaining contexts are searched for those too. `assigned` lists the contexts in `context_names` that the user mapped
+    to a cluster with ``CLUSTER=CONTEXT``. Raise BevelError if the kubeconfig is unusable or a context is unknown.
     """
     merged = contexts.read(kubeconfig)
     if not merged.contexts:
         raise contexts.explain_missing_contexts(kubeconfig)
     places = merged.list_choices()
-    chosen = [ContextChoice(merged.context(context).name) for context in get_context_options] or places
-    with nullcontext() if get_context_options else logins.listing():
+    chosen = [ContextChoice(merged.context(context).name) for context in context_names] or places
+    with nullcontext() if context_names else logins.listing():
         sites, failures = await read_sites(chosen, name, kubeconfig)
     names = list(dict.fromkeys(site.network for site in sites))
     others: list[NetworkSite] = []
-    if get_context_options and len(names) == 1 and not is_self_contained(sites):
+    if context_names and len(names) == 1 and not is_self_contained(sites):
         with logins.listing():
             others, _ = await read_sites([place for place in places if place not in chosen], names[0], kubeconfig)
     networks = []
     for network in names:
         own = [site for site in sites if site.network == network]
-        for group in select_named_sites(own, others, assigned) if get_context_options else select_sites(own):
+        for group in select_named_sites(own, others, assigned) if context_names else select_sites(own):
             networks.append(FoundNetwork(network, group.sites, explain_outsiders(group.outsiders, (*own, *others))))
     reasons = {place.context: " ".join((error.message, *error.details)) for place, error in failures.items()}
     login_remedy = next((error.remedy for error in failures.values() if error.code is Code.ACCESS_DENIED), None)

@@ -1,10 +1,10 @@
-"""Record that the in-cluster checks are pending, so that the next run on any machine performs them after an
-interruption.
+"""Record that the in-cluster checks are pending, so that they are not skipped after an interrupted run.
 
 A run that makes changes finishes by checking the connections between clusters. If it is interrupted before then, the
 next run has nothing to change and would not normally start any pods. To cover this, a run that makes changes annotates
-its inventories, and removes the annotations once every cluster has been checked. A single annotation is enough to
-trigger the checks. Its value also indicates whether the first deployment's transaction is pending.
+its inventories, and removes the annotations once every cluster has been checked. An annotation in any one cluster makes
+the next run perform the checks, whichever machine it runs on. The annotation's value also indicates whether the test
+transaction of the first deployment still has to be sent.
 """
 
 from __future__ import annotations

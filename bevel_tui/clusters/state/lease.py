@@ -122,7 +122,8 @@ def lease_ref(network: str) -> ObjectRef:
 async def delete_dead_lease(client: ClusterClient, network: str, now: Callable[[], float] = _read_clock) -> None:
     """Delete a Lease left behind by an interrupted run, if there is one. May raise ApiError.
 
-    This function does not wait, so it only treats a Lease as expired if no plausible clock skew could explain its age.
+    Unlike `Lease.acquire`, this function does not wait to see whether the Lease is renewed. It therefore treats a Lease
+    as expired only if no plausible clock skew could explain its age.
     """
     lease = _LeaseView(await client.get(lease_ref(network)))
     if lease and (lease.is_unheld or lease.measure_age(now()) > SKEW):
@@ -132,7 +133,7 @@ async def delete_dead_lease(client: ClusterClient, network: str, now: Callable[[
 async def _delete_unchanged(client: ClusterClient, network: str, lease: _LeaseView) -> bool:
     """Delete a Lease unless it has changed since it was read, and return False if it has. May raise ApiError.
 
-    This checks the resource version, because a takeover does not change the UID.
+    The precondition is the resource version, because the UID stays the same when another run takes over the Lease.
     """
     with suppress_status(409):
         await client.delete(lease_ref(network), version=lease.resource_version)
@@ -182,10 +183,11 @@ class Lease:
         return self._held is not None
 
     async def acquire(self, turn: Callable[[], Awaitable[bool]] | None = None) -> str | None:
-        """Acquire the Lease, and return the previous holder if it was taken over.
+        """Acquire the Lease, and return the previous holder if the Lease was taken over.
 
-        `turn` is awaited just before acquiring the Lease, and returns whether it is still needed. Raise
-        BevelError(LEASE_HELD) if another run holds the Lease, and ApiError if a request fails.
+        `turn` lets the caller acquire several Leases in a fixed order. It is awaited just before the Lease is written,
+        and if it returns False, the Lease is not acquired. Raise BevelError(LEASE_HELD) if another run holds the Lease,
+        and ApiError if a request fails.
         """
         await ensure_home(self._client)
         last_holder: str | None = None

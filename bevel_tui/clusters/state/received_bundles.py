@@ -35,8 +35,8 @@ def ref(network: str) -> ObjectRef:
 class ReceivedContent:
     """The merged content of imported bundles.
 
-    It consists of items by handoff, completed steps, and addresses by cluster, each with the creation time of its
-    bundle. `memory` is the network's recorded state, for operators whose organizations joined later.
+    `items` is keyed by handoff, `done` by completed step, and `addresses` by cluster. Each entry includes the creation
+    time of its bundle. `memory` is the network's recorded state, for operators whose organizations joined later.
     """
 
     items: dict[str, tuple[str, Item]] = field(default_factory=dict)
@@ -187,7 +187,7 @@ class Inbox:
     async def refresh(self, stamps: tuple[int, ...], *, anyway: bool) -> None:
         """Reload the content if `stamps` has changed since the last refresh, or if `anyway` is set.
 
-        May raise ApiError.
+        `stamps` are the change counters of the watched namespaces (see `ObjectCache.stamp`). May raise ApiError.
         """
         async with self._lock:
             if anyway or stamps != self._seen:

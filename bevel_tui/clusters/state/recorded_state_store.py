@@ -1,11 +1,13 @@
 """Store a network's recorded state (see `platforms.common.permanent_facts`) in its clusters.
 
-The state lives in the ConfigMap ``bevel-tui-<network>.founding``, next to the inventory. Unlike the inventory, it is
-retained when the network is destroyed without purging its data, because the remaining volumes, keys and genesis depend
-on it. It is only used while a genesis exists. Until then, any part of the preset can still change.
+The state lives in the founding record, a ConfigMap named ``bevel-tui-<network>.founding`` next to the inventory. Unlike
+the inventory, this record is retained when the network is destroyed without purging its data, because the remaining
+volumes, keys and genesis depend on it. The state is only used while a genesis exists. Before there is a genesis, any
+part of the preset can still change.
 
-A network that was destroyed without purging its data is called stopped. Its last inventory is moved into this record,
-so that later decisions are the same as for the running network. The next deployment rewrites the record without it.
+A network that was destroyed without purging its data is called stopped. Its last inventory is moved into the founding
+record, so that later decisions are the same as for the running network. The next deployment removes the inventory from
+the record again.
 """
 
 from __future__ import annotations
@@ -49,9 +51,9 @@ def document(
 ) -> MutableObject:
     """Build the ConfigMap for a network's recorded state.
 
-    It does not have the network label, which is used to select inventories. It does have a label for each organization
-    with keys, because diagnosis needs that information but does not read ConfigMap values. `keys` holds the
-    organizations' fingerprints, and `homes` the clusters' identities.
+    The ConfigMap does not have the network label, because that label is used to select inventories. It does have a
+    label for each organization with keys, because diagnosis needs that information but does not read ConfigMap values.
+    `keys` holds the organizations' fingerprints, and `homes` the clusters' identities.
     """
     data = to_data(recorded_state) | cluster_identities.format_homes(homes or {})
     if keys:

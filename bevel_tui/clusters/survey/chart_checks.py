@@ -1,5 +1,4 @@
-"""Chart checks for `bevel-tui doctor`: whether a real deployment would find its charts, and whether they are
-unmodified.
+"""Check that a real deployment would find its charts and that they are unmodified, for `bevel-tui doctor`.
 
 Bevel has changed charts without bumping their versions, so each chart is read and compared with the Bevel release.
 Charts from a user-specified source may differ, as long as the patches still apply.

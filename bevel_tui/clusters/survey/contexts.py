@@ -121,8 +121,9 @@ async def survey_contexts(
 
 
 def _merge_row(rows_by_context: dict[str, SurveyRow], row: SurveyRow) -> list[SurveyRow]:
-    """Store an updated row, cross-reference it with other contexts for the same cluster, and return the rows that
-    changed.
+    """Store an updated row, and return all the rows that changed as a result.
+
+    Other rows can change because contexts for the same cluster list each other in `same_as`.
     """
     rows_by_context[row.context] = row
     if not row.uid:
@@ -157,13 +158,13 @@ async def _survey_context(
         report(row)
         report(await _read_details(client, row))
     except TimeoutError:
-        report(_mark_dead(row, f"no response within {budget:g} s", REMEDY[Code.CLUSTER_UNREACHABLE]))
+        report(_mark_failed(row, f"no response within {budget:g} s", REMEDY[Code.CLUSTER_UNREACHABLE]))
     except ApiError as error:
         report(_mark_api_error(row, error))
     except BevelError as error:
         report(_mark_unusable(row, error))
     except Exception as error:  # an error in one context must not affect the others
-        report(_mark_dead(row, *report_bug(error)))
+        report(_mark_failed(row, *report_bug(error)))
     finally:
         if client is not None:
             await client.close()
@@ -173,11 +174,11 @@ def _mark_api_error(row: SurveyRow, error: ApiError) -> SurveyRow:
     if error.login is not None:
         return _mark_unusable(row, error.login)
     if error.state == "untrusted":
-        return _mark_dead(row, error.message, TRUST_SERVER)
+        return _mark_failed(row, error.message, TRUST_SERVER)
     if error.status not in {401, 403}:
-        return _mark_dead(row, error.message, REMEDY[Code.CLUSTER_UNREACHABLE])
+        return _mark_failed(row, error.message, REMEDY[Code.CLUSTER_UNREACHABLE])
     remedy = LOG_IN_AGAIN if error.status == 401 else REMEDY[Code.ACCESS_DENIED]
-    return _mark_dead(replace(row, is_denied=True), f"access denied: {error.message}", remedy)
+    return _mark_failed(replace(row, is_denied=True), f"access denied: {error.message}", remedy)
 
 
 def _mark_unusable(row: SurveyRow, error: BevelError) -> SurveyRow:
@@ -185,10 +186,10 @@ def _mark_unusable(row: SurveyRow, error: BevelError) -> SurveyRow:
     if isinstance(error, AccessError) and error.state == "login":
         return replace(row, state="login", cause=cause, remedy="Press L to log in.", complete=True)
     is_denied = error.code is Code.ACCESS_DENIED or (row.has_plugin and error.code is not Code.CLUSTER_UNREACHABLE)
-    return _mark_dead(replace(row, is_denied=is_denied), cause, error.remedy)
+    return _mark_failed(replace(row, is_denied=is_denied), cause, error.remedy)
 
 
-def _mark_dead(row: SurveyRow, cause: str, remedy: str) -> SurveyRow:
+def _mark_failed(row: SurveyRow, cause: str, remedy: str) -> SurveyRow:
     """Return the row marked as failed.
 
     The context name is inserted into the remedy, so its command is ready to paste.
@@ -262,7 +263,10 @@ def _has_simulated_balancer(description: Object | None) -> bool:
 
 
 def _add_checks(row: SurveyRow, facts: ClusterFacts) -> SurveyRow:
-    """Add the results that a deployment's checks would give for a network with a gateway and the default StorageClass."""
+    """Return the row with the results of the pre-deployment checks added.
+
+    The checks assume a network that has a gateway and uses the default StorageClass.
+    """
     balancer = check_load_balancer(facts)
     problems = (check_ip_family(facts), check_storage(facts), balancer.problem)
     return replace(

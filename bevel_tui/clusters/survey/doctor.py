@@ -191,7 +191,7 @@ def _check_plugins(kubeconfig: Kubeconfig, environ: Mapping[str, str]) -> Iterat
 def _check_load_balancers(kubeconfig: Kubeconfig, environ: Mapping[str, str]) -> Iterator[Answer]:
     """Check the load balancer support that gateways need on kind and minikube.
 
-    Single-cluster networks need no gateway.
+    This only matters for multi-cluster networks, because a network in a single cluster has no gateway.
     """
     names = [context.name for context in kubeconfig.contexts]
     if any(name.startswith("kind-") for name in names):

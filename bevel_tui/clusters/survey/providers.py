@@ -50,7 +50,7 @@ _GATEWAY_NAMES: Mapping[str, Literal["haproxy", "ambassador", "istio"]] = {
 def detect_provider(version: str, server: str, nodes: Sequence[Object], groups: Iterable[str]) -> Provider:
     """Return the cluster's provider, or `plain` if none is detected.
 
-    `version` and `server` help if `nodes` is empty.
+    The API server's `version` and URL (`server`) can identify the provider even if `nodes` is empty.
     """
     if "config.openshift.io" in set(groups):
         return "OpenShift"

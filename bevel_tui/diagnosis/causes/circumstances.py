@@ -122,7 +122,8 @@ def _find_removals(snapshot: ClusterSnapshot, finding: Finding) -> Problem | Non
 def _find_newer_template(snapshot: ClusterSnapshot, finding: Finding) -> Problem | None:
     """Detect a failing pod that was created from an outdated template.
 
-    Kubernetes does not replace a StatefulSet's pod while it is not ready (kubernetes/kubernetes#67250).
+    This can last indefinitely, because Kubernetes does not replace a StatefulSet's pod while the pod is not ready
+    (kubernetes/kubernetes#67250).
     """
     if finding.code in {"POD-LOG", "POD-TERMINATING"}:
         return None

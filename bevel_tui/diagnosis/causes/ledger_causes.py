@@ -1,8 +1,9 @@
 """Derive candidate causes from a network's `Health`, for the search in `root_causes`.
 
-The search follows the broken path: first the link, then its pod and all its containers, the pod's volumes, and its
-machine. A manual change on the link is the prime suspect. Errors reported by running nodes are treated as consequences,
-and anything outside the path comes last.
+A request reaches a node along a path of links, such as its DNS name, gateway, Service and pod (see `BrokenLink`). The
+search starts at the broken link, and continues with its pod and all of that pod's containers, the pod's volumes, and
+its machine. A manual change to the broken link is the most likely cause. Errors reported by running nodes are treated
+as consequences ("secondary errors"), and anything outside the path comes last.
 """
 
 from __future__ import annotations
@@ -135,8 +136,8 @@ class LedgerCauses:
         """Yield the exhausted resource limits and busy machines that explain a symptom.
 
         Nodes that are still starting are skipped, because high usage is normal for them. Busy machines are common and
-        slow down all of their pods, so they only explain general slowness, not a single unresponsive node among
-        responsive neighbours.
+        slow down all of their pods, so they only explain general slowness. They do not explain an unresponsive node if
+        other nodes on the same machine are responding.
         """
         is_slow = symptom.code in _SLOWNESS and not self.health.unknown_voters
         is_overloaded = is_timed_out(symptom) or symptom.code in {"LEDGER-BEHIND", "LEDGER-REQUESTS"}
@@ -166,9 +167,9 @@ class LedgerCauses:
         return next((f for f in self._findings.values() if f.code in codes and f.name == self.network.name), None)
 
     def list_changes(self, finding: Finding) -> Iterator[Finding]:
-        """Yield the manual changes on the broken link that a finding describes.
+        """Yield the manual changes that may have broken the link that a finding describes.
 
-        Nothing is yielded while a link closer to the ledger is broken.
+        Nothing is yielded if another link, closer to the ledger, is broken too.
         """
         if finding.code == PARTITION:
             yield from self._list_suspects(self._list_cut_off_senders(), self.health.nodes)
@@ -218,8 +219,9 @@ class LedgerCauses:
         return [self._findings[key] for key in ids if key in self._findings]
 
     def find_unreached_pod(self, failure: Finding) -> Finding | None:
-        """Return the finding about the node behind a failed host, if that node responds but its gateway cannot reach
-        it.
+        """For a failed host, return the finding that the gateway cannot reach the host's node.
+
+        Such a finding exists only if the node itself is responding. Return None if there is none.
         """
         for state in self.health.nodes if failure.kind == "Host" else ():
             if failure.name.partition(":")[0] in state.hosts:
@@ -276,13 +278,16 @@ class LedgerCauses:
                 yield from self._list_dns_outages(state)
 
     def _list_dns_outages(self, state: NodeState) -> Iterator[Finding]:
-        """Yield the outages of the cluster's DNS if a node is down. Nodes look up their peers while they start."""
+        """If a node is down, yield the DNS outages in its cluster.
+
+        These can keep the node from starting, because it looks up its peers at startup.
+        """
         for finding in self._findings.values() if state.state == "down" else ():
             if (finding.code, finding.cluster, finding.severity) == ("CLUSTER-DNS", state.cluster, "error"):
                 yield finding
 
     def find_link_symptom(self, reported: Sequence[Finding]) -> Finding | None:
-        """Return the root cause of the finding about the first broken link, even if it is only a secondary error."""
+        """Find the finding about the first broken link and return its root cause, even if that is a secondary error."""
         described = (f for broken in sort_links(self.health) for f in reported if _describes(f, broken))
         return next(map(self._find_root, described), None)
 
@@ -316,7 +321,10 @@ class LedgerCauses:
 
 
 def _describes(finding: Finding, broken: BrokenLink) -> bool:
-    """Return whether a finding is about a link's failed check or, if the link has no check, about its node."""
+    """Return whether a finding is about a broken link.
+
+    If a check detected the fault, the finding must be about that check. Otherwise, it must be about the link's node.
+    """
     check = broken.check
     if check is None:
         node = broken.state.node

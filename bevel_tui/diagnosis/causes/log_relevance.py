@@ -1,7 +1,7 @@
 """Decide which logs of running pods (POD-LOG) are relevant to a problem.
 
-If a check fails while all pods are ready, several of them may be logging warnings or errors. The closest pod is
-reported as the cause, although that is only a guess.
+If a check fails while all pods are ready, several of them may be logging warnings or errors. The pod closest to the
+failure in the dependency graph is reported as the cause, although that is only a guess.
 """
 
 from __future__ import annotations
@@ -76,7 +76,8 @@ def _is_startup_noise(snapshot: Snapshot, finding: Finding) -> bool:
 def _is_one_off_warning(line: str) -> bool:
     """Return whether a line is a one-off warning, or a one-off unrecognized failure without a log level.
 
-    A failed request in an access log does not count, because a check's own request is logged only once.
+    A failed request in an access log is never treated as a one-off. It may be the request that a check sent, which also
+    appears only once.
     """
     if read_level(line) == NO_LEVEL and is_problem_line(line) and split_count(line)[1] == 1:
         return not FAILED_REQUEST.search(line) and not find_remedy(line)
@@ -84,10 +85,10 @@ def _is_one_off_warning(line: str) -> bool:
 
 
 def _is_contradicted(graph: DependencyGraph, log: Finding, failure: Finding) -> bool:
-    """Return whether a failed check rules out a log as its cause.
+    """Return whether the way in which a check failed rules out a log as the cause.
 
-    It does if its code is unrelated to the log, if its request never got as far as the pod, or if it reached a backend
-    that the log reports as down.
+    This is the case if the log is unrelated to the check's error code, if the check's request never got as far as the
+    pod, or if the request reached a backend that the log reports as down.
     """
     code = failure.facts.check_code or failure.code
     if code in _EXPLAINING_LOGS:

@@ -1,6 +1,6 @@
-"""Attach the logs and settings of the components involved to root causes that have no explanation.
+"""Add evidence to root causes that have no explanation: the logs and settings of the components involved.
 
-The rules rarely have a remedy for a new kind of fault, but a person can often work it out from a few log lines.
+The rules rarely have a remedy for a new kind of fault, but a person can often work one out from a few log lines.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ _WITHOUT_REASON = frozenset({"CHANGED", "SHARED"})
 
 
 def add_evidence(snapshot: Snapshot, findings: Sequence[Finding]) -> Iterator[Finding]:
-    """Yield the findings, adding evidence to the first root causes that have no reason or no remedy."""
+    """Yield the findings, adding evidence to the first few root causes that have no reason or no remedy."""
     graph = DependencyGraph(snapshot)
     unexplained_roots = {root.id for root in islice(filter(_is_unexplained_root, findings), _MAX_ROOTS)}
     for finding in findings:
@@ -46,7 +46,10 @@ def _is_unexplained_root(finding: Finding) -> bool:
 
 
 def _collect_lines(graph: DependencyGraph, problems: Sequence[Finding]) -> Iterator[str]:
-    """Yield new log lines and settings from the pods involved in `problems`, a root cause followed by its consequences."""
+    """Yield the settings of the pods involved in `problems`, and their log lines that are not quoted yet.
+
+    `problems` is a root cause followed by its consequences.
+    """
     known_lines = {mask_numbers(line) for line in problems[0].evidence}
     shown_pods = 0
     for cluster, pod, is_own in _list_pods(graph, problems):

@@ -52,8 +52,9 @@ def find_outdated_lines(snapshot: Snapshot, cluster: ClusterSnapshot) -> frozens
 def _list_disproved_lines(health: Health, cluster: ClusterSnapshot, pod: Pod, log: Sequence[str]) -> Iterator[str]:
     """Yield the lines of a pod's log that later evidence contradicts.
 
-    If the chain has stopped, its last block counts as evidence. For a node that responds, so do its readiness, its peer
-    count and, if only other nodes' links are broken, the response itself.
+    If the chain has stopped, its last block proves that things were working until then. If the pod's node is
+    responding, there are three more kinds of evidence: the time when it became ready, its peer count, and the response
+    itself. The response only counts if all of the broken links belong to other nodes.
     """
     proof_ages = list(_list_block_ages(health)) if health.is_consensus_down else []
     for state in health.nodes:
@@ -89,7 +90,7 @@ def _list_older_lines(log: Sequence[str], seconds: float, now: float) -> Sequenc
     return log if has_older_entry else ()
 
 
-class _ClaimingLine(NamedTuple):
+class _RecognizedLine(NamedTuple):
     """The log line that a finding is based on. `age` is in seconds, or None if the line has no timestamp."""
 
     snapshot: Snapshot
@@ -115,16 +116,16 @@ def is_contradicted(snapshot: Snapshot, finding: Finding) -> bool:
     claim = finding.facts.claim
     if cluster is None or claim is None:
         return False
-    return _DISPROOFS[claim](_ClaimingLine(snapshot, cluster, finding, find_age(finding.evidence[0], cluster.now)))
+    return _DISPROOFS[claim](_RecognizedLine(snapshot, cluster, finding, find_age(finding.evidence[0], cluster.now)))
 
 
-def _has_leaders(line: _ClaimingLine) -> bool:
+def _has_leaders(line: _RecognizedLine) -> bool:
     networks = (network for network in line.snapshot.networks if belongs_to(network, line.finding))
     channels = [one for network in networks for one in evaluate_health(line.snapshot, network).channels.values()]
     return {channel.has_leader for channel in channels if channel.voters} == {True}
 
 
-def _has_space(line: _ClaimingLine) -> bool:
+def _has_space(line: _RecognizedLine) -> bool:
     """Return whether the pod's volumes have free space again.
 
     If they were not measured, assume that they do if the pod became ready after the line was logged.
@@ -137,7 +138,7 @@ def _has_space(line: _ClaimingLine) -> bool:
     return ready.is_true and line.age is not None and age(line.cluster, ready.changed_at) < line.age < OLDEST
 
 
-def _resolves_name(line: _ClaimingLine) -> bool:
+def _resolves_name(line: _RecognizedLine) -> bool:
     """Return whether the hostname resolves now and no check has failed.
 
     A successful lookup is not enough, because pods may use different DNS servers than this machine, and some nodes only
@@ -147,15 +148,15 @@ def _resolves_name(line: _ClaimingLine) -> bool:
     return line.is_older_than_checks and not has_failed_check and line.has_passed("dns-resolves")
 
 
-def _serves_right_certificate(line: _ClaimingLine) -> bool:
+def _serves_right_certificate(line: _RecognizedLine) -> bool:
     return (line.age is None or line.is_older_than_checks) and line.has_passed("tls-handshake")
 
 
-def _has_same_genesis(line: _ClaimingLine) -> bool:
+def _has_same_genesis(line: _RecognizedLine) -> bool:
     return line.is_older_than_checks and line.has_passed("ledger-agrees")
 
 
-_DISPROOFS: dict[LogClaim, Callable[[_ClaimingLine], bool]] = {
+_DISPROOFS: dict[LogClaim, Callable[[_RecognizedLine], bool]] = {
     "no-leader": _has_leaders,
     "no-space": _has_space,
     "unresolved-name": _resolves_name,

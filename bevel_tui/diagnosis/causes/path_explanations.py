@@ -1,4 +1,7 @@
-"""Add detail to the root causes on a broken path: the ledger node's name and, if unexplained, what was ruled out."""
+"""Add detail to the root causes on a broken path.
+
+The detail is the name of the ledger node and, if the reason for the fault is unknown, the causes that were ruled out.
+"""
 
 from __future__ import annotations
 
@@ -26,7 +29,8 @@ _CHECK_KUBE_PROXY = (
 def explain_paths(snapshot: Snapshot, findings: Sequence[Finding], candidates: Sequence[Finding]) -> list[Finding]:
     """Return the findings in the same order, with detail added to the root causes on broken paths.
 
-    The unrecognized logs among `candidates` become evidence for the first unexplained link of each network.
+    Findings in `candidates` that quote unrecognized log lines are added as evidence to each network's first broken link
+    that has no explanation.
     """
     by_id = {finding.id: finding for finding in findings}
     for ledger in list_ledger_causes(DependencyGraph(snapshot), by_id):
@@ -41,7 +45,10 @@ def explain_paths(snapshot: Snapshot, findings: Sequence[Finding], candidates: S
 
 
 def _add_node_facts(ledger: LedgerCauses, root: Finding) -> Finding:
-    """Add what the pod rules cannot know: the ledger node's name, and advice that depends on the other nodes."""
+    """Add the ledger node's name to a finding, along with any advice that depends on the other nodes.
+
+    The rules that diagnose pods have neither piece of information.
+    """
     path_pod = next((one for one in ledger.pods if one.item == locate_finding(root)), None)
     if path_pod is None or path_pod.state is None:
         return root
@@ -73,7 +80,9 @@ def _add_exclusions(ledger: LedgerCauses, symptom: Finding) -> Finding:
 
 
 def _examine_pods(pods: Sequence[PathPod]) -> Iterator[tuple[str, bool | None]]:
-    """Yield each possible cause with True if it is ruled out for all pods, False if not, or None if it was not
+    """Yield (possible cause, is ruled out) for CPU, memory, disk space and machine failure.
+
+    The second value is True if the cause is ruled out for all pods, False if it is not, and None if it was not
     measured.
     """
     for resource, label in (("cpu", "CPU"), ("memory", "memory")):

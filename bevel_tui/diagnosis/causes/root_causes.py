@@ -79,10 +79,11 @@ def link_causes(snapshot: Snapshot, found: Iterable[Finding]) -> Diagnosis:
 
 
 def _select_current(graph: DependencyGraph, found: Iterable[Finding]) -> dict[str, Finding]:
-    """Return the findings that still apply, by ID.
+    """Return the findings that still apply, by ID. These are dropped:
 
-    This drops contradicted log lines, unrecognized log lines while a path is broken, and a suspected hang if its pod
-    has a more specific problem.
+    - log lines that a current measurement contradicts
+    - unrecognized log lines, while a path is broken
+    - a suspected hang, if the pod has a more specific problem
     """
     ledgers = list_ledger_causes(graph, {})
     present: dict[str, Finding] = {}
@@ -121,19 +122,21 @@ class _CauseSearch:
         """Fill in `causes`: first for objects, then for outages, and finally for secondary errors and symptoms.
 
         The order matters, because an outage is explained by the objects' root causes and in turn explains secondary
-        errors.
+        errors. A secondary error only shows that a running node has lost contact with the others (see
+        `is_lost_contact`).
         """
         for finding in self._ranked:
-            self._choose(finding, self._list_nearest(finding))
+            self._choose(finding, self._list_candidate_causes(finding))
         self._redundant = {f.id for f in self._ranked if f.code in UNNAMED and self._repeats_other_finding(f)}
         current = [finding for finding in self.list_reported() if finding.code not in _NETWORK_CODES]
         for ledger in self._ledgers:
-            self._explain_complaints(ledger, current, self._explain_outage(ledger, current))
+            self._explain_secondary_errors(ledger, current, self._explain_outage(ledger, current))
             self._explain_symptoms(ledger)
 
     def _explain_symptoms(self, ledger: LedgerCauses) -> None:
-        """Look for resource shortages on links that are still unexplained, and treat a gateway's closed ports as one
-        fault.
+        """Look for resource shortages that explain the remaining broken links.
+
+        Also attribute all of a gateway's closed ports to a single fault.
         """
         reported = self.list_reported() if ledger.health.is_impaired else []
         for root in ledger.list_path_causes(reported):
@@ -153,7 +156,7 @@ class _CauseSearch:
         self._choose(outage, ledger.list_outage_causes(outage, current))
         return outage
 
-    def _explain_complaints(self, ledger: LedgerCauses, current: list[Finding], outage: Finding | None) -> None:
+    def _explain_secondary_errors(self, ledger: LedgerCauses, current: list[Finding], outage: Finding | None) -> None:
         """Attribute the unexplained secondary errors of running nodes to the outage, or else to a broken link.
 
         If there is no outage, a finding that has consequences of its own remains a root cause.
@@ -190,8 +193,10 @@ class _CauseSearch:
         return next((f.id for f in self._list_chain(finding) if f is not finding and f.id not in self._redundant), None)
 
     def list_reported(self) -> list[Finding]:
-        """Return the findings to report, omitting duplicates, normal waits and cause-only findings that explain
-        nothing.
+        """Return the findings to report.
+
+        Duplicates and normal waits are omitted. So are findings that only matter as a cause (see `_is_only_a_cause`),
+        if they have no consequences.
         """
         problems = [f for f in self.findings.values() if any(one.severity != "info" for one in self._list_chain(f))]
         kept = [finding for finding in problems if finding.id not in self._redundant]
@@ -203,9 +208,10 @@ class _CauseSearch:
         neighbours = self._by_subject[locate_finding(finding)]
         return finding.id in self.causes or any(neighbour.code not in UNNAMED for neighbour in neighbours)
 
-    def _list_nearest(self, finding: Finding) -> Iterator[Finding]:
-        """Yield a finding's candidate causes: definite problems first, then changes on a broken link, then logs and
-        guesses.
+    def _list_candidate_causes(self, finding: Finding) -> Iterator[Finding]:
+        """Yield a finding's candidate causes, most likely first.
+
+        Definite problems come first, then manual changes to a broken link, and then logs and guesses.
         """
         neighbours = self._by_subject.get(locate_finding(finding), ())
         hangs = [one for one in neighbours if one.code == HUNG and finding.code in _SIGNS_OF_HANG]
@@ -229,10 +235,10 @@ class _CauseSearch:
             yield from hangs
 
     def _list_last_resorts(self, finding: Finding) -> Iterator[Finding]:
-        """Yield the last-resort causes of a finding.
+        """Yield the candidate causes that are only accepted if nothing else explains a finding.
 
-        If a gateway logs that it lost a node that is in fact responding, the node's finding ranks before the gateway's
-        log, unless the gateway has lost all of its nodes.
+        A gateway may log that a node is down although the node is responding. In that case, the finding about the node
+        comes before the gateway's log, unless the gateway cannot reach any of its nodes.
         """
         pods = [pod for ledger in self._ledgers if (pod := ledger.find_unreached_pod(finding))]
         pods = [] if is_on_failing_gateway(self._graph.snapshot, finding) else pods
@@ -244,31 +250,35 @@ class _CauseSearch:
         yield from pods
 
     def _search(self, finding: Finding, *, is_last_resort: bool) -> Iterator[Finding]:
-        """Yield the possible causes, closest first: last-resort findings if `is_last_resort` is set, otherwise the
-        rest.
+        """Yield the possible causes of a finding, closest first.
+
+        With `is_last_resort`, only findings with a code in `LAST_RESORT` are yielded. Without it, only the others are.
         """
         here = locate_finding(finding)
         for candidate in self._by_subject[here]:
             if (candidate.code in LAST_RESORT) == is_last_resort and _can_explain_own_object(candidate, finding):
                 yield candidate
-        is_in_outage = self._is_outage_complaint(finding)
+        is_in_outage = self._is_outage_secondary_error(finding)
         for dependency in _walk_dependencies(self._graph, finding):
             for candidate in self._by_subject.get(dependency, ()):
                 if (
                     candidate.kind == "Ledger"
                     and is_lost_contact(candidate)
-                    and (is_in_outage or self._is_mere_halt(candidate))
+                    and (is_in_outage or self._only_reports_no_blocks(candidate))
                 ):
                     continue
                 if (candidate.code in LAST_RESORT) == is_last_resort and _can_explain(self._graph, candidate, finding):
                     yield candidate
 
-    def _is_mere_halt(self, finding: Finding) -> bool:
-        """Return whether a check only found that a node receives no blocks, which `Health` describes better."""
+    def _only_reports_no_blocks(self, finding: Finding) -> bool:
+        """Return whether a check only found that a node receives no blocks.
+
+        Such a finding adds nothing if the network's `Health` already shows the ledger to be impaired.
+        """
         impaired = (one for one in self._ledgers if one.health.is_impaired and belongs_to(one.network, finding))
         return finding.code == "LEDGER-HEIGHT" and any(not ledger.explains_halt(finding) for ledger in impaired)
 
-    def _is_outage_complaint(self, finding: Finding) -> bool:
+    def _is_outage_secondary_error(self, finding: Finding) -> bool:
         """Return whether a finding is a secondary error during an outage.
 
         During an outage all nodes are missing the same blocks, so no node is the cause of another's problem.
@@ -304,7 +314,10 @@ def _walk_dependencies(graph: DependencyGraph, finding: Finding) -> Iterator[Clu
 
 
 def _is_only_a_cause(snapshot: Snapshot, finding: Finding) -> bool:
-    """Return whether a finding is reported only if it explains another, as with those about cluster add-ons."""
+    """Return whether a finding should only be reported if it explains another finding.
+
+    Findings about cluster add-ons are an example.
+    """
     if finding.code == "CHANGED" and finding.facts.is_image_changed:  # a deployment would revert the image
         return False
     if finding.code in ONLY_AS_CAUSE or finding.code == ROUNDS or is_pod_unreachable_from_gateway(finding):
@@ -317,9 +330,10 @@ def _is_only_a_cause(snapshot: Snapshot, finding: Finding) -> bool:
 
 
 def _inherit_remedies(findings_by_id: dict[str, Finding]) -> dict[str, Finding]:
-    """Copy a consequence's remedy to the controller log that caused it, if both quote the same error.
+    """Give a controller's log finding the remedy of its consequence, if both quote the same error.
 
-    The rule for the waiting object recognizes more messages, because it knows which controller wrote them.
+    The consequence is a finding about an object that is waiting for the controller. Its rule knows which controller
+    wrote the message, so it recognizes more errors than the generic rule for logs.
     """
     inherited = dict(findings_by_id)
     for finding in findings_by_id.values():
@@ -347,10 +361,10 @@ def _escalate_warnings(findings_by_id: dict[str, Finding]) -> dict[str, Finding]
 
 
 def _rules_out_guesses(snapshot: Snapshot, finding: Finding) -> bool:
-    """Return whether guesses can be ruled out as the cause of a host's failure.
+    """Return whether findings that are only guesses can be ruled out as the cause of a host's failure.
 
-    They can if all of the gateway's hosts fail in the same way, or if this host has the wrong certificate while others
-    work.
+    This is the case if all of the gateway's hosts fail in the same way, or if this host has the wrong certificate while
+    other hosts work.
     """
     serving_clusters = {
         check.cluster for check in snapshot.checks if (check.id, check.status) == ("tls-handshake", "ok")
@@ -370,8 +384,8 @@ def _can_explain_own_object(candidate: Finding, finding: Finding) -> bool:
 def _can_explain(graph: DependencyGraph, candidate: Finding, finding: Finding) -> bool:
     """Return whether `candidate`, a problem of another object, can be the cause of `finding`.
 
-    Between two ledger findings, the cause must have the same or a lower rank. A wrong genesis block only affects its
-    own node.
+    If both are ledger findings, the candidate must not sort after the finding (see `rank_as_cause`). A wrong genesis
+    block never explains another node's problem.
     """
     # everything depends on its cluster, but a warning about this machine's access cannot break anything in it
     if candidate.severity != "error" and BY_CODE[candidate.code].group == "access":

@@ -119,8 +119,9 @@ def _is_down(snapshot: ClusterSnapshot, service: KubeService) -> bool:
 def _add_server_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
     """Quote an error that a server logged at the time the client failed.
 
-    If the client's message is not recognized, fall back to a server error that mentions a name quoted by the client, or
-    that is repeated. If the client merely timed out, any server error will do.
+    If there is none and the client's message is not recognized, look for other server errors: first one that mentions a
+    name from the client's message, and then one that is repeated. If the client merely timed out, any server error will
+    do.
     """
     servers = find_servers(snapshot, finding)
     end_times = list(_list_end_times(find_reporting_pod(snapshot, finding)))
@@ -168,7 +169,7 @@ def _is_error_at(line: str, times: list[float]) -> bool:
 def _add_unsealing_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
     """Quote the error that keeps Vault or its sidecar from unsealing.
 
-    Unready pods count, as a sealed Vault is not ready.
+    The logs of unready pods are searched too, because a sealed Vault is not ready.
     """
     vault_pods = list_service_pods(snapshot, list_named_services(snapshot, finding))
     errors = _select_lines(snapshot, vault_pods, lambda line: "unseal" in line and is_problem_line(line))
@@ -182,7 +183,7 @@ def _add_unsealing_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding
 
 
 def _add_mentioned_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
-    """Quote an error from the server that a running pod mentions in its own errors."""
+    """If a running pod's errors mention a server, quote an error from that server's log."""
     pod = snapshot.find("Pod", finding.namespace, finding.name) or Pod()
     servers = find_mentioned_servers(snapshot, pod, finding.evidence)
     errors = _select_lines(snapshot, servers, lambda line: is_problem_line(line) and not is_single_warning(line))
@@ -220,8 +221,11 @@ def _add_error(
 ) -> Finding:
     """Add the main error from the log with the most severe lines, ignoring lines that the finding already quotes.
 
-    The remedy is changed to point to that log if the finding has no remedy, if it only repeats the client's own advice
-    (the client does not know the reason), or if it blames the network even though the server was reached.
+    The remedy is changed to point to that log in three cases:
+
+    - The finding has no remedy.
+    - The remedy only repeats the advice of the client, which does not know why the request failed.
+    - The remedy blames the network, even though the server was reached.
     """
     new_lines: dict[str, list[str]] = {}
     for log_key, line in lines:

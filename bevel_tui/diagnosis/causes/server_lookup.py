@@ -81,8 +81,8 @@ def _index_routed_services(snapshot: ClusterSnapshot) -> dict[str, list[KubeServ
 def find_servers(snapshot: ClusterSnapshot, finding: Finding) -> list[Pod]:
     """Return the ready pods that a failing client refers to by address, Service name or product name.
 
-    A Job is assumed to use the other pods in its namespace if its log mentions no host, or if it timed out and mentions
-    no host in this cluster.
+    For a Job, the other pods in its namespace are assumed to be its servers in two cases: if its log mentions no host
+    at all, or if it timed out and its log mentions no host in this cluster.
     """
     hosts = _list_named_hosts(snapshot, finding)
     services = list_named_services(snapshot, finding)
@@ -117,9 +117,10 @@ def list_other_workload_pods(snapshot: ClusterSnapshot, pod: Pod) -> list[Pod]:
 
 
 def _find_databases(snapshot: ClusterSnapshot, client: Pod) -> list[Pod]:
-    """Return the ready database pods in a client's namespace whose driver appears in the client's log.
+    """Return the ready database pods in a client's namespace whose product is named in the client's log.
 
-    They are matched by product name, because driver errors rarely include an address.
+    They are matched by product name, such as "postgres", because errors from database drivers rarely include an
+    address.
     """
     products = set(_DATABASE.findall(" ".join(chain(*read_logs(snapshot, client).values())).lower()))
     servers = _list_serving_pods(snapshot, client.namespace) if products else []

@@ -33,25 +33,25 @@ SharedCause = tuple[Finding, list[Finding]]
 def find_shared_causes(snapshot: Snapshot, roots: Iterable[Finding]) -> Iterator[SharedCause]:
     """Yield a summary finding for each group of similar root causes."""
     roots = [finding for finding in roots if finding.severity != "info"]
-    yield from _join_hosts(snapshot, roots)
-    yield from _join_routes(roots)
-    yield from _join_deletions(roots)
+    yield from _summarize_hosts(snapshot, roots)
+    yield from _summarize_routes(roots)
+    yield from _summarize_deletions(roots)
     for cluster in snapshot.clusters:
-        yield from _join_pods(cluster, [f for f in roots if f.cluster == cluster.cluster and f.kind == "Pod"])
+        yield from _summarize_pods(cluster, [f for f in roots if f.cluster == cluster.cluster and f.kind == "Pod"])
 
 
 @cache_in_snapshot
-def _list_silent_gateways(snapshot: Snapshot) -> dict[tuple[str, str], set[str]]:
-    """Return the hosts of each gateway on which a check failed with the same code for every host it tested.
+def _list_failing_gateways(snapshot: Snapshot) -> dict[tuple[str, str], set[str]]:
+    """Return the hosts of the gateways whose hosts all fail in the same way, keyed by (cluster, gateway).
 
-    The result is keyed by (cluster, gateway). At least two hosts must have been tested.
+    A gateway is included if some check tested at least two of its hosts, and failed with the same code for all of them.
     """
-    silent_gateways: dict[tuple[str, str], set[str]] = {}
+    failing_gateways: dict[tuple[str, str], set[str]] = {}
     for (cluster_name, gateway, _), results in _group_checks(snapshot).items():
         hosts = {split_target(result.target)[0] for result in results}
         if len(hosts) > 1 and {(result.status, result.code) for result in results} == {("failed", results[0].code)}:
-            silent_gateways.setdefault((cluster_name, gateway), set()).update(hosts)
-    return silent_gateways
+            failing_gateways.setdefault((cluster_name, gateway), set()).update(hosts)
+    return failing_gateways
 
 
 def _group_checks(snapshot: Snapshot) -> dict[tuple[str, str, str], list[CheckResult]]:
@@ -69,13 +69,13 @@ def is_on_failing_gateway(snapshot: Snapshot, finding: Finding) -> bool:
     """Return whether a finding is about a host on a gateway whose hosts all fail in the same way."""
     return finding.kind == "Host" and any(
         cluster_name == finding.cluster and finding.name.partition(":")[0] in hosts
-        for (cluster_name, _), hosts in _list_silent_gateways(snapshot).items()
+        for (cluster_name, _), hosts in _list_failing_gateways(snapshot).items()
     )
 
 
-def _join_hosts(snapshot: Snapshot, roots: list[Finding]) -> Iterator[SharedCause]:
-    """Yield a finding for each gateway whose addresses all fail, unless one of them has a cause of its own."""
-    for (cluster_name, gateway), hosts in _list_silent_gateways(snapshot).items():
+def _summarize_hosts(snapshot: Snapshot, roots: list[Finding]) -> Iterator[SharedCause]:
+    """Yield a finding for each gateway whose addresses all fail, unless an address has a cause of its own."""
+    for (cluster_name, gateway), hosts in _list_failing_gateways(snapshot).items():
         failures = (finding for finding in roots if (finding.cluster, finding.kind) == (cluster_name, "Host"))
         members = [finding for finding in failures if finding.name.partition(":")[0] in hosts]
         if hosts == {finding.name.partition(":")[0] for finding in members}:
@@ -91,17 +91,17 @@ def _join_hosts(snapshot: Snapshot, roots: list[Finding]) -> Iterator[SharedCaus
             yield finding, members
 
 
-def _join(
+def _summarize_group(
     members: list[Finding], shared: ClusterItem, cause: str, evidence: Iterable[str] = (), first_step: str = ""
 ) -> SharedCause:
-    """Report `members` on the object that they share, using the first member's remedy and command."""
+    """Summarize `members` in one finding about their `shared` object, with the first member's remedy and command."""
     remedy = first_step + get_advice(members[0])
     command = members[0].command
     severity = _find_severity(members)
     return shared.report("SHARED", cause, remedy, command=command, evidence=evidence, severity=severity), members
 
 
-def _join_routes(roots: list[Finding]) -> Iterator[SharedCause]:
+def _summarize_routes(roots: list[Finding]) -> Iterator[SharedCause]:
     """Yield a finding for each IngressClass or TLS Secret that causes several routes to fail."""
     groups: dict[tuple[str, ClusterItem, str], list[Finding]] = {}
     for finding in roots:
@@ -117,22 +117,22 @@ def _join_routes(roots: list[Finding]) -> Iterator[SharedCause]:
         groups.setdefault((finding.code, shared, effect), []).append(finding)
     for (_, shared, effect), members in groups.items():
         if len(members) > 1:
-            yield _join(members, shared, f"{len(members)} {effect}. {members[0].cause}", members[0].evidence)
+            yield _summarize_group(members, shared, f"{len(members)} {effect}. {members[0].cause}", members[0].evidence)
 
 
-def _join_deletions(roots: list[Finding]) -> Iterator[SharedCause]:
+def _summarize_deletions(roots: list[Finding]) -> Iterator[SharedCause]:
     """Yield a finding for each group of releases whose deleted objects can be restored with a single command."""
     for members in group_pairs((f.command, f) for f in roots if f.code == "HELM-GONE" and f.command).values():
         if len(members) >= _MIN_WITH_SHARED_OBJECT:
             kinds = ", ".join(sorted({finding.kind for finding in members}))
-            yield _join(
+            yield _summarize_group(
                 members,
                 locate_finding(members[0]),
                 f"Objects belonging to {len(members)} releases were deleted ({kinds}).",
             )
 
 
-def _join_pods(cluster: ClusterSnapshot, findings: list[Finding]) -> Iterator[SharedCause]:
+def _summarize_pods(cluster: ClusterSnapshot, findings: list[Finding]) -> Iterator[SharedCause]:
     """Yield a finding for each group of pods that fail in the same way."""
     # the sentences are only compared with each other, so their wording does not matter
     groups = group_pairs(((f.code, _NUMBERS.sub("", split_cause(f)[0].replace(f.name, ""))), f) for f in findings)
@@ -145,9 +145,9 @@ def _join_pods(cluster: ClusterSnapshot, findings: list[Finding]) -> Iterator[Sh
         shared = _find_shared_object(cluster, members)
         if shared:
             cause = f"{summary}, and all use {shared.kind} {shared.name}. {first.cause}"
-            yield _join(members, shared, cause, evidence, f"Check {shared.kind} {shared.name} first. ")
+            yield _summarize_group(members, shared, cause, evidence, f"Check {shared.kind} {shared.name} first. ")
         elif len(members) >= _MIN_WITHOUT_SHARED_OBJECT:
-            yield _join(members, locate_cluster(cluster.cluster), f"{summary}. {first.cause}", evidence)
+            yield _summarize_group(members, locate_cluster(cluster.cluster), f"{summary}. {first.cause}", evidence)
 
 
 def _find_severity(findings: Iterable[Finding]) -> Severity:

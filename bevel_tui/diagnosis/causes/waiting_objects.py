@@ -86,8 +86,12 @@ def find_waits(snapshot: ClusterSnapshot, findings: Iterable[Finding]) -> Iterat
     yield from _find_unserved_objects(snapshot)
 
 
-def _wait_for_leader(key: str, component: str) -> Iterator[Wait]:
-    """Yield the waits for a control plane component, which reports ready even if it cannot reach the API server."""
+def _make_control_plane_waits(key: str, component: str) -> Iterator[Wait]:
+    """Yield the `Wait` entries for an object that is waiting for a control plane component.
+
+    The component reports ready even if it cannot reach the API server, so each entry names an error to look for in its
+    log.
+    """
     yield from (Wait(key, CONTROL_PLANE, component, subject) for subject in (_NO_UPDATES, _NO_LEASE))
 
 
@@ -107,11 +111,11 @@ def _find_scheduling_waits(snapshot: ClusterSnapshot, pod: Pod) -> Iterator[Wait
     if scheduler:
         yield Wait(key, "scheduler", scheduler)
     elif not refusal:
-        yield from _wait_for_leader(key, "kube-scheduler")
+        yield from _make_control_plane_waits(key, "kube-scheduler")
 
 
 def _find_provider_waits(snapshot: ClusterSnapshot) -> Iterator[Wait]:
-    """Yield the waits of claims that have no volume and of load balancers that have no address."""
+    """Yield a `Wait` for each claim that has no volume and each load balancer that has no address."""
     for claim in snapshot.of("PersistentVolumeClaim"):
         if claim.phase == "Pending" and _is_old(snapshot, claim):
             events = reversed(events_about(snapshot, claim, "PersistentVolumeClaim"))
@@ -120,24 +124,24 @@ def _find_provider_waits(snapshot: ClusterSnapshot) -> Iterator[Wait]:
                 yield Wait(identify_object("PersistentVolumeClaim", claim), "driver", match["driver"])
     for service in snapshot.of("Service"):
         if service.type == "LoadBalancer" and not has_address(service) and _is_old(snapshot, service):
-            yield _wait_for_balancer(service)
+            yield _make_balancer_wait(service)
 
 
-def _wait_for_balancer(service: KubeService) -> Wait:
+def _make_balancer_wait(service: KubeService) -> Wait:
     return Wait(identify_object("Service", service), "balancer", service.spec.text("loadBalancerClass"))
 
 
 def _find_waits_for_pods(snapshot: ClusterSnapshot) -> Iterator[Wait]:
-    """Yield the waits of network workloads that should have pods by now but have none."""
+    """Yield `Wait` entries for a network's workloads that should have pods by now but have none."""
     for kind in ("StatefulSet", "Deployment"):
         for workload in snapshot.of(kind):
             needs_pods = workload.replicas and snapshot.covers(workload.namespace) and _is_old(snapshot, workload)
             if needs_pods and not find_selected(snapshot, "Pod", workload.namespace, workload.match_labels):
-                yield from _wait_for_leader(identify_object(kind, workload), "kube-controller-manager")
+                yield from _make_control_plane_waits(identify_object(kind, workload), "kube-controller-manager")
 
 
 def _find_unserved_objects(snapshot: ClusterSnapshot) -> Iterator[Wait]:
-    """Yield the waits of routes and Services whose ingress or DNS controller has no ready pods."""
+    """Yield a `Wait` for each route or Service whose ingress or DNS controller has no ready pods."""
     workloads = (workload for kind in PROGRAMS for workload in snapshot.of(kind))
     stopped = [describe_workload(workload) for workload in workloads if has_stopped_serving(workload)]
     if any(map(ROLES["records"].pattern.search, stopped)):
@@ -164,7 +168,7 @@ def _list_routes(snapshot: ClusterSnapshot) -> Iterator[tuple[str, KubeObject, s
 
 
 def _find_route_waits(snapshot: ClusterSnapshot, findings: Sequence[Finding]) -> Iterator[Wait]:
-    """Yield a wait for each Ingress that has a failing host."""
+    """Yield a `Wait` for each Ingress that has a failing host."""
     hosts = {finding.name.partition(":")[0] for finding in findings if finding.kind == "Host"}
     for kind, route, controller in _list_routes(snapshot):
         if kind == "Ingress" and any(rule.text("host") in hosts for rule in route.spec.parts("rules")):
@@ -172,7 +176,10 @@ def _find_route_waits(snapshot: ClusterSnapshot, findings: Sequence[Finding]) ->
 
 
 def _find_controller_waits(finding: Finding) -> Iterator[Wait]:
-    """Yield the waits that only a finding reveals: for a certificate, a DNS name, a release or the pod network."""
+    """Yield `Wait` entries that can only be derived from a finding, not from an object's state.
+
+    The finding's object may be waiting for a certificate, a DNS name, a release or the pod network.
+    """
     key = locate_finding(finding).key
     if finding.code == "TLS-MISSING":
         yield Wait(key, "issuer")
@@ -204,11 +211,14 @@ def _list_unresolved_names(finding: Finding) -> list[str] | None:
 
 
 def _find_address_waits(snapshot: ClusterSnapshot, findings: Sequence[Finding]) -> Iterator[Wait]:
-    """Yield the waits for load balancers if an address is unreachable, and for external-dns if a DNS record is wrong."""
+    """Yield `Wait` entries for problems with external addresses.
+
+    An unreachable address implicates the load balancer controller, and a wrong DNS record implicates external-dns.
+    """
     if any(map(is_unreached_address, findings)):
         for service in filter(has_balancer_address, snapshot.of("Service")):
             if snapshot.covers(service.namespace):
-                yield _wait_for_balancer(service)
+                yield _make_balancer_wait(service)
     if any(finding.code in _DNS_CODES for finding in findings):
         # without an annotated Service, external-dns reads the hosts of routes
         domain_waits = (Wait(f"Domain//{finding.name}", "records") for finding in findings if finding.kind == "Domain")
@@ -216,8 +226,9 @@ def _find_address_waits(snapshot: ClusterSnapshot, findings: Sequence[Finding]) 
 
 
 def find_certificate_waits(findings: Iterable[Finding], related: Mapping[str, Sequence[Object]]) -> Iterator[Wait]:
-    """Yield the waits of pods that need a cert-manager Certificate's Secret, and of the Certificate once it is signed.
+    """Yield `Wait` entries for the objects that are waiting for cert-manager.
 
+    These are the pods that need a Certificate's Secret, and the Certificate itself if it has already been signed.
     `related` contains cert-manager's objects by kind.
     """
     certificates = map(KubeObject, related.get("Certificate", ()))
@@ -233,27 +244,27 @@ def find_certificate_waits(findings: Iterable[Finding], related: Mapping[str, Se
 
 
 def find_traffic_waits(findings: Iterable[Finding], suspects: Iterable[Object]) -> Iterator[Wait]:
-    """If traffic is being lost, yield the waits of the `suspects` pods for the network agents on their nodes."""
+    """If traffic is being lost, yield `Wait` entries that link each pod in `suspects` to its node's network agents."""
     if any(map(_indicates_lost_traffic, findings)):
         for pod in map(Pod, suspects):
-            yield from _wait_for_traffic(pod)
+            yield from _make_traffic_waits(pod)
 
 
 def _indicates_lost_traffic(finding: Finding) -> bool:
     return finding.code == "LEDGER-PEERS" or is_unreached_address(finding) or is_unreached_backend(finding)
 
 
-def _wait_for_traffic(pod: Pod) -> Iterator[Wait]:
+def _make_traffic_waits(pod: Pod) -> Iterator[Wait]:
     yield from (Wait(identify_object("Pod", pod), "traffic", subject=subject) for subject in (*_STALE_RULES, _NO_LEASE))
 
 
 def _find_waits_for_agents(snapshot: ClusterSnapshot, finding: Finding) -> Iterator[Wait]:
-    """Yield a failing pod's waits for the node agents that forward its traffic and mount its volumes."""
+    """Yield `Wait` entries linking a failing pod to the node agents that forward its traffic and mount its volumes."""
     pod = snapshot.find("Pod", finding.namespace, finding.name) if finding.kind == "Pod" else None
     if pod is None or finding.severity == "info":
         return
     if _has_lost_packets(finding):
-        yield from _wait_for_traffic(pod)
+        yield from _make_traffic_waits(pod)
     if finding.code == "MOUNT-FAIL" and _UNSYNCED.search(finding.facts.quotation):
         yield Wait(identify_object("Pod", pod), CONTROL_PLANE, "kube-apiserver", _NO_UPDATES)
     if finding.code in {"MOUNT-FAIL", "POD-ATTACH"} and any(map(_DRIVER_CALL.search, finding.evidence)):
