@@ -142,7 +142,10 @@ def _compare_with_clusters() -> None:
     from bevel_tui.api.previews import compare_export
 
     deployed = options.get_found_network()
-    if deployed is not None and (names := asyncio.run(compare_export(deployed.network))):
+    if deployed is None:
+        return
+    names = asyncio.run(compare_export(deployed.network))
+    if names:
         click.echo(
             "warning: the files describe this preset as a new network, ignoring changes since its first deployment. "
             f"These releases have different values or are missing: {join_names(names, most=4)}.",

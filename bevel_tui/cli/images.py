@@ -84,7 +84,8 @@ def _build_script(copy: str, images: Sequence[NeededImage], charts: Sequence[Nee
             "The preset has no mirror to copy the images to.",
             remedy="Add `pods: {mirror: registry.example.com/ledger}` to the preset.",
         )
-    lines += [command for chart in charts if (command := _format_download_command(chart))]
+    downloads = [_format_download_command(chart) for chart in charts]
+    lines += [download for download in downloads if download]
     folders = ["mkdir -p charts"] if any(line.startswith("helm") for line in lines) else []
     return ["#!/bin/sh", "set -e", *folders, *dict.fromkeys(lines)]
 

@@ -130,7 +130,8 @@ def read_local_network(name: str) -> LocalNetwork | None:
 def list_local_networks() -> list[LocalNetwork]:
     """Return the records of all local networks. Raise BevelError(LOCAL) if a record is invalid."""
     names = sorted(path.parent.name for path in locations.local_networks().glob(f"*/{_FILE}"))
-    return [local for name in names if (local := read_local_network(name)) is not None]
+    records = (read_local_network(name) for name in names)
+    return [local for local in records if local is not None]
 
 
 def find_by_context(context: str) -> LocalNetwork | None:

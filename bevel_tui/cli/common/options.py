@@ -326,7 +326,8 @@ def _accept_network(ctx: click.Context, deployed: DeployedNetwork) -> None:
         require_complete_records(deployed, ctx.params.get("kubeconfig"), has_operator=has_operator)
         state = "running" if found.state == "running" else "stopped"
         _write_note(f"Found the {state} network {found.name} in context {', '.join(found.contexts)}.")
-        if ctx.info_name == "deploy" and (unfinished := describe_unfinished(deployed)):
+        unfinished = describe_unfinished(deployed) if ctx.info_name == "deploy" else ""
+        if unfinished:
             _write_note(unfinished)
     if found.state == "unrecorded":
         _write_note(

@@ -73,8 +73,10 @@ def _print_heading(printer: TextStream, text: str) -> None:
 async def _wait_for(snapshots: AsyncIterator[Snapshot], is_reached: Callable[[Diagnosis], bool]) -> Diagnosis:
     try:
         async with asyncio.timeout(_TIMEOUT_SECONDS):
-            while not is_reached(diagnosis := api.diagnose(await anext(snapshots))):
-                pass
+            while True:
+                diagnosis = api.diagnose(await anext(snapshots))
+                if is_reached(diagnosis):
+                    break
     except TimeoutError:
         raise BevelError(
             Code.TIMEOUT, "Timed out waiting for the diagnosis to detect the simulated firewall change."

@@ -78,9 +78,11 @@ def print_changes(states: Sequence[DomainState], form: Form, provider: str | Non
     Raises BevelError(USAGE).
     """
     changes = [change for state in states for change in state.changes]
-    if form in record_formats.SINGLE_ZONE_FORMS and len(zones := list_zones(changes)) > 1:
-        message = f"The {form} format supports only one zone, but the records are in {len(zones)} zones."
-        raise BevelError(Code.USAGE, message, remedy=_suggest_zones(states))
+    if form in record_formats.SINGLE_ZONE_FORMS:
+        zones = list_zones(changes)
+        if len(zones) > 1:
+            message = f"The {form} format supports only one zone, but the records are in {len(zones)} zones."
+            raise BevelError(Code.USAGE, message, remedy=_suggest_zones(states))
     _write_texts(sys.stdout, _render_texts(states, changes, form, provider))
     _write_texts(sys.stderr, (f"{s.domain}: {s.problem or 'nothing to create'}" for s in states if not s.changes))
     if form != "external-dns":

@@ -230,7 +230,8 @@ def _print_unchecked(printer: TextStream, snapshot: Snapshot) -> None:
 
 def _parse_networks(snapshot: Snapshot) -> list[Network]:
     """Return the networks whose presets this version can parse."""
-    return [shape.network for facts in snapshot.networks if (shape := read_shape(facts.document))]
+    shapes = (read_shape(facts.document) for facts in snapshot.networks)
+    return [shape.network for shape in shapes if shape]
 
 
 def _list_corrections(snapshot: Snapshot) -> dict[str, dict[str, bool]]:
@@ -241,13 +242,14 @@ def _list_corrections(snapshot: Snapshot) -> dict[str, dict[str, bool]]:
     releases = {(c.cluster, r.namespace, r.name): r for c in snapshot.clusters for r in c.releases if r.revision}
     by_network = {}
     for network in snapshot.networks:
-        missing = {
-            (not is_security, name)
-            for step in network.steps
-            if (release := releases.get((step.cluster, step.namespace or "", step.release or "")))
-            for name, revision, is_security in step.corrections
-            if release.network == network.name and release.revisions.get(name, 0) < revision
-        }
+        missing: set[tuple[bool, str]] = set()
+        for step in network.steps:
+            release = releases.get((step.cluster, step.namespace or "", step.release or ""))
+            if not release or release.network != network.name:
+                continue
+            for name, revision, is_security in step.corrections:
+                if release.revisions.get(name, 0) < revision:
+                    missing.add((not is_security, name))
         if missing:
             by_network[network.name] = {name: not is_ordinary for is_ordinary, name in sorted(missing)}
     return by_network

@@ -125,8 +125,10 @@ def _print_failed_steps(printer: TextStream, view: RunView, finished: RunFinishe
     if finished.error and not failed and finished.outcome != "interrupted":  # no need to explain a Ctrl+C
         printer.line("")
         _print_cause(printer, from_run(finished))
-    if finished.exit_code and (unfinished := view.list_steps("skipped", "cancelled")):
-        printer.start_section(f"  not started or not finished: {plural(len(unfinished), 'step')}")
+    if finished.exit_code:
+        unfinished = view.list_steps("skipped", "cancelled")
+        if unfinished:
+            printer.start_section(f"  not started or not finished: {plural(len(unfinished), 'step')}")
 
 
 def _print_cause(printer: TextStream, problem: Problem) -> None:

@@ -126,11 +126,12 @@ async def _read_lines(process: asyncio.subprocess.Process, on_line: Callable[[st
     """
     output = bytearray()
     partial_line = b""
-    while process.stdout is not None and (chunk := await process.stdout.read(1 << 16)):
-        output += chunk
-        *lines, partial_line = (partial_line + chunk).split(b"\n")
-        for line in lines:
-            on_line(line.decode(errors="replace"))
+    if process.stdout is not None:
+        while chunk := await process.stdout.read(1 << 16):
+            output += chunk
+            *lines, partial_line = (partial_line + chunk).split(b"\n")
+            for line in lines:
+                on_line(line.decode(errors="replace"))
     await process.wait()
     return bytes(output), b""
 

@@ -185,7 +185,10 @@ def _advise_on_trust() -> str:
 def _read_body(response: http.client.HTTPResponse, progress: Callable[[int], None] | None) -> bytes:
     """Read the response body, stopping once it exceeds `MAX_BYTES`. Raise IncompleteRead if it is truncated."""
     body = bytearray()
-    while len(body) <= MAX_BYTES and (block := response.read1(1 << 16)):
+    while len(body) <= MAX_BYTES:
+        block = response.read1(1 << 16)
+        if not block:
+            break
         body += block
         if progress is not None:
             progress(len(body))

@@ -72,7 +72,10 @@ async def relay(
 
     async def receive() -> None:
         count = 0
-        while isinstance(data := (await socket.receive()).data, bytes):
+        while True:
+            data = (await socket.receive()).data
+            if not isinstance(data, bytes):
+                return
             if data[:1] == DATA:
                 count += 1
                 if count > skipped:

@@ -101,8 +101,10 @@ class Transport:
             should_retry = _should_retry(method, failures, is_retryable=is_retryable)
             if should_retry:
                 await asyncio.sleep(failures[-1].pause)
-            if find_result is not None and (result := await _check_uncertain_write(find_result, failures)):
-                return result
+            if find_result is not None:
+                result = await _check_uncertain_write(find_result, failures)
+                if result:
+                    return result
             if not should_retry:
                 raise failures[-1].error
 
@@ -142,8 +144,11 @@ class Transport:
                 credential.is_accepted = True
                 break
             await response.read()  # releases the connection while preserving the server's message
+            if not may_renew:
+                break
             refused = credential
-            if not may_renew or (credential := await self.authorize(refused)) is refused:
+            credential = await self.authorize(refused)
+            if credential is refused:
                 break
         return response
 

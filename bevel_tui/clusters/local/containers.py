@@ -160,7 +160,10 @@ def _find_free_ports(network: str) -> Iterator[int]:
         reserved |= {port for cluster in other.clusters.values() for port in cluster.ports.values()}
     first = zlib.crc32(network.encode()) % len(_PORTS)
     for port in (*_PORTS[first:], *_PORTS[:first]):
-        if port not in reserved and (listener := _bind_port(port)) is not None:
+        if port in reserved:
+            continue
+        listener = _bind_port(port)
+        if listener is not None:
             listener.close()
             yield port
     raise BevelError(Code.LOCAL, f"There are not enough free ports in {_PORTS[0]}-{_PORTS[-1]} on {LOOPBACK}.")

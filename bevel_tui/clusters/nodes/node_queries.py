@@ -180,7 +180,10 @@ async def recount_requests(
     requests arrive, or the pending ones are overdue.
     """
     suspects = [counts for answer in nodes.answers for counts in answer.requests if _has_failed_or_pending(counts)]
-    if not suspects or (querier := _NodeQuerier.create(network, clients, nodes)) is None:
+    if not suspects:
+        return nodes
+    querier = _NodeQuerier.create(network, clients, nodes)
+    if querier is None:
         return nodes
     await querier.recount(querier.list_states(snapshot), since=max(counts.asked for counts in suspects))
     answers = (

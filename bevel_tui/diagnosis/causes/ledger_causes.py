@@ -240,8 +240,10 @@ class LedgerCauses:
             return
         yield from map(self._find_root, self._list_blamed(reported, [parse_key("", key) for key in outage.blames]))
         for broken in self.health.broken_links:
-            if broken.state in self.health.failed_nodes and (cause := self.find_link_cause(broken, reported)):
-                yield cause
+            if broken.state in self.health.failed_nodes:
+                cause = self.find_link_cause(broken, reported)
+                if cause:
+                    yield cause
         roots = [self._find_root(finding) for finding in own if is_lost_contact(finding)]
         yield from filter(self.explains_halt, roots)
         rounds = self.find_outage(ROUNDS)

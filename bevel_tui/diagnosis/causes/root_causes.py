@@ -240,7 +240,8 @@ class _CauseSearch:
         A gateway may log that a node is down although the node is responding. In that case, the finding about the node
         comes before the gateway's log, unless the gateway cannot reach any of its nodes.
         """
-        pods = [pod for ledger in self._ledgers if (pod := ledger.find_unreached_pod(finding))]
+        unreached = (ledger.find_unreached_pod(finding) for ledger in self._ledgers)
+        pods = [pod for pod in unreached if pod]
         pods = [] if is_on_failing_gateway(self._graph.snapshot, finding) else pods
         if self._has_last_resort and _may_have_last_resort(finding):
             for candidate in self._search(finding, is_last_resort=True):

@@ -208,7 +208,8 @@ def _add_driver_error(snapshot: ClusterSnapshot, finding: Finding) -> Finding:
         return finding
     if not has_no_remedy(finding) and not any(map(is_bare_timeout, finding.evidence)):
         return finding
-    volumes = [volume for claim in list_claims(snapshot, pod) if (volume := claim.spec.text("volumeName"))]
+    volume_names = (claim.spec.text("volumeName") for claim in list_claims(snapshot, pod))
+    volumes = [name for name in volume_names if name]
     lines = [(key, line) for key, line in list_program_lines(snapshot, program) if _has_any(line, volumes)]
     # the generic timeout advice does not apply if the driver reports an error
     unexplained = replace_remedy(finding, NO_REMEDY)

@@ -65,7 +65,8 @@ def _extract_hosts(lines: tuple[str, ...]) -> tuple[str, ...]:
 def list_named_services(snapshot: ClusterSnapshot, finding: Finding) -> list[KubeService]:
     """Return the Services whose names or addresses appear in a failing client's log."""
     hosts = _list_named_hosts(snapshot, finding)
-    return [service for host in hosts if (service := find_service(snapshot, host, finding.namespace))]
+    matches = (find_service(snapshot, host, finding.namespace) for host in hosts)
+    return [service for service in matches if service]
 
 
 @cache_in_snapshot
@@ -132,7 +133,8 @@ def find_mentioned_servers(snapshot: ClusterSnapshot, client: Pod, lines: Iterab
     """Return the other ready pods behind any Service that a pod's errors mention by name or address."""
     text = " ".join(filter(is_problem_line, lines))
     names = dict.fromkeys((*_SERVER.findall(text), *_WORD.findall(text.lower())))
-    services = [service for each in names if (service := find_service(snapshot, each, client.namespace))]
+    matches = (find_service(snapshot, name, client.namespace) for name in names)
+    services = [service for service in matches if service]
     return [server for server in list_ready_pods(snapshot, services) if server.json is not client.json]
 
 

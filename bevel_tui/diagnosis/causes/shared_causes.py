@@ -156,7 +156,8 @@ def _find_severity(findings: Iterable[Finding]) -> Severity:
 
 def _find_shared_object(cluster: ClusterSnapshot, members: list[Finding]) -> ClusterItem | None:
     """Return the node or mounted object, if any, that all of the failing pods use and no healthy pod does."""
-    pods = [pod for finding in members if (pod := cluster.find("Pod", finding.namespace, finding.name))]
+    matches = (cluster.find("Pod", finding.namespace, finding.name) for finding in members)
+    pods = [pod for pod in matches if pod]
     common = _list_used_keys(pods[0]) if pods else []
     for uses in map(_list_used_keys, pods[1:]):
         common = [key for key in common if key in uses]

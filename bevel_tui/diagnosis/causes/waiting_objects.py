@@ -204,8 +204,10 @@ def _list_unresolved_names(finding: Finding) -> list[str] | None:
         if any(map(_SERVER_FAILURE.search, finding.evidence)):
             return [""]
         return [key.removeprefix("Host//") for key in finding.blames if key.startswith("Host//")]
-    if finding.code == "LEDGER-PEERS" and (address := _DOMAIN.match(finding.facts.check_target)):
-        return [address["domain"]]  # a node may not log failed lookups
+    if finding.code == "LEDGER-PEERS":
+        address = _DOMAIN.match(finding.facts.check_target)
+        if address:
+            return [address["domain"]]  # a node may not log failed lookups
     lookup = find_failed_lookup(finding)
     return [lookup.host] if lookup and lookup.host else None
 
