@@ -1,8 +1,8 @@
-"""Let a step start early, as soon as an earlier step meets a condition, instead of waiting for it to finish.
+"""Let a step start as soon as an earlier step meets a condition, instead of waiting for it to finish.
 
-Normally, a step can rely on all of its transitive dependencies having finished. That no longer holds if one of its
-dependencies started early. The step therefore also waits for those earlier steps to finish, unless the platform defines
-a weaker condition.
+Normally, a step can rely on all of its transitive dependencies having finished. That no longer holds with early starts:
+if C depends on B, and B started early, then A (which B depends on) may still be running when B finishes. C therefore
+also waits for A to finish, unless the platform defines a weaker condition.
 """
 
 from __future__ import annotations
@@ -62,7 +62,10 @@ def _find_gateway_wait(step: Step, earlier: ReleaseStep, inherited: StepNeed | N
 def _find_inherited_waits(
     step: Step, waits_by_step: Mapping[str, Mapping[str, StepNeed | None]]
 ) -> dict[str, StepNeed]:
-    """Return the earlier steps that a step's dependencies only waited for in part, each with its condition."""
+    """Return the indirect dependencies that may be unfinished, because a direct dependency started early.
+
+    Each is mapped to the condition that the direct dependency waited for.
+    """
     return {
         name: wait
         for need in step.needs

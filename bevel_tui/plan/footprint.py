@@ -1,7 +1,8 @@
-"""Calculate the resources that a plan needs in each cluster: pods, Jobs, volumes, and CPU and memory requests.
+"""Calculate the resources that a plan needs in each cluster: pods, Jobs, volumes, CPU and memory.
 
 The numbers come from the objects that the charts render. Without the pod policy, Bevel's charts only request CPU and
-memory for ledger nodes, so pods without requests are counted too.
+memory for ledger nodes, so the totals can be too low. The number of pods without requests is therefore reported as
+well.
 """
 
 from __future__ import annotations

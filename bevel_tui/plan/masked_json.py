@@ -111,13 +111,16 @@ def endpoint(item: Endpoint) -> dict[str, object]:
         "exposed": item.exposed,
         "trust": None if item.trust is None else {**object_ref(item.trust[0]), "key": item.trust[1]},
         "certificate_names": list(item.certificate_names),
-        **_if_set(address=masked(item.address), node_port=item.node_port),
-        **_if_set(recorded=item.recorded and _convert_recorded(item.recorded)),
+        **_omit_unset(address=masked(item.address), node_port=item.node_port),
+        **_omit_unset(recorded=item.recorded and _convert_recorded(item.recorded)),
     }
 
 
-def _if_set(**fields: object) -> dict[str, object]:
-    """Return only the fields that are set, so that rarely used fields don't change the IDs of other plans."""
+def _omit_unset(**fields: object) -> dict[str, object]:
+    """Return only the fields that are set, so that an optional field does not affect plans that don't use it.
+
+    This matters because the plan ID is a digest of this data.
+    """
     return {name: value for name, value in fields.items() if value}
 
 
@@ -151,12 +154,12 @@ def step(item: Step, cache: MaskedTrees | None = None) -> dict[str, object]:
         "expects": [{**object_ref(e.ref), "hook": e.hook} for e in (release.expects if release else ())],
         "estimate": item.estimate,
         # `waits` lists the dependencies that are satisfied before the other step finishes
-        "detail": {**_convert_detail(item), **_if_set(waits=[_convert_need(need) for need in item.waits])},
+        "detail": {**_convert_detail(item), **_omit_unset(waits=[_convert_need(need) for need in item.waits])},
     }
 
 
 def _convert_need(item: StepNeed) -> dict[str, object]:
-    parts = _if_set(objects=_convert_refs(item.objects), names=list(item.names))
+    parts = _omit_unset(objects=_convert_refs(item.objects), names=list(item.names))
     return {"step": item.step, "until": item.until, **parts}
 
 
@@ -175,11 +178,11 @@ def _convert_detail(item: Step) -> dict[str, object]:
         return _convert_handoff(item)
     if isinstance(item, AddressStep):
         node_ports = {str(port): number for port, number in item.node_ports.items()}
-        forwarding = _if_set(public_address=item.public_address, node_ports=node_ports)
+        forwarding = _omit_unset(public_address=item.public_address, node_ports=node_ports)
         return {"service": object_ref(item.service), "ports": list(item.ports), **forwarding}
     if isinstance(item, DnsStep):
         names = {"domain": item.domain, "hosts": list(item.hosts), "mode": item.mode, "address_step": item.address_step}
-        return {**names, **_if_set(annotate=item.annotate, update=item.update and _convert_update(item.update))}
+        return {**names, **_omit_unset(annotate=item.annotate, update=item.update and _convert_update(item.update))}
     if isinstance(item, CheckStep):
         return {"domain": item.domain, "endpoints": [e.id for e in item.endpoints]}
     raise TypeError(f"unknown kind of step: {type(item).__name__}")
@@ -192,7 +195,7 @@ def _convert_release(item: ReleaseStep) -> dict[str, object]:
         "patches": list(item.patches),
         "lane": item.lane,
         "endpoints": [e.id for e in item.endpoints],
-        **_if_set(rerun=item.rerun, later=_convert_refs(item.later), awaits=_convert_refs(item.awaits)),
+        **_omit_unset(rerun=item.rerun, later=_convert_refs(item.later), awaits=_convert_refs(item.awaits)),
     }
 
 
@@ -202,7 +205,7 @@ def _convert_handoff(item: HandoffStep) -> dict[str, object]:
         "key": item.key,
         "keep": list(item.keep),
         "keep_base64": item.keep_base64,
-        **_if_set(member=item.member, keep_fields=list(item.keep_fields), log=item.log and item.log.container),
+        **_omit_unset(member=item.member, keep_fields=list(item.keep_fields), log=item.log and item.log.container),
         "target_cluster": item.target_cluster,
         "target_step": item.target_step,
         "target_file": item.target_file,

@@ -1,7 +1,7 @@
-"""Collect the facts that `Health` and the diagnosis need about a network: its planned objects, endpoints and voters.
+"""Collect the planned objects, endpoints and voters of a network for `Health` and the diagnosis.
 
-The observed state contains keys, so it cannot be saved in a snapshot. These facts are its non-secret part, and every
-command that prints the Ledger line gets them from here. This module performs no I/O.
+The observed state contains keys, so it cannot be saved in a snapshot. These facts are its non-secret part. Every
+command that prints the "Ledger" status line gets them from here. This module performs no I/O.
 """
 
 from __future__ import annotations
@@ -109,7 +109,11 @@ def _list_endpoints(plan: Plan, gateways: Mapping[str, ObjectRef]) -> tuple[Plan
 
 
 def list_voters(network: Network, recorded_state: PermanentFacts) -> tuple[ListedVoters, ...]:
-    """Return the voter lists reported by the ledger (`recorded_state.listed`), and recorded lists with departed voters."""
+    """Return the voter lists that cannot be derived from the preset alone.
+
+    These are the lists that the ledger itself reports (`recorded_state.listed`), and the recorded lists that still
+    contain voters that have left the network.
+    """
     lists = []
     for membership in list_memberships(recorded_state):
         if membership.is_interim or not membership.list_name:
@@ -166,7 +170,7 @@ def _make_key(ref: ObjectRef) -> str:
 
 
 def _list_release_objects(step: ReleaseStep, passwords: Mapping[str, str]) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """Return the objects that a release renders, and those that it produces.
+    """Return the objects that a release's chart renders, and the objects that it produces at runtime.
 
     Password Secrets count as produced, because losing them means losing the keys that they protect.
     """

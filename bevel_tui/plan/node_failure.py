@@ -2,10 +2,11 @@
 
 Running networks get these rules as corrections.
 
-The scheduler does not score a Kubernetes node that is missing any topology key in a pod's soft spread constraints. A
-zone constraint therefore disables the hostname constraint on kind, k3s and bare metal. A preferred anti-affinity does
-not need the label, and also considers voters in other namespaces. Both are only preferences, so a small cluster can
-still schedule all pods.
+The rules use pod anti-affinity, because topology spread constraints are not enough. The scheduler ignores a pod's soft
+constraints on a Kubernetes node that is missing any of their topology labels. On kind, k3s and bare metal, nodes have
+no zone label, so a zone constraint also disables the hostname constraint. A preferred anti-affinity works without the
+label, and also considers voters in other namespaces. Both mechanisms are only preferences, so a small cluster can still
+schedule all pods.
 """
 
 from __future__ import annotations

@@ -1,14 +1,15 @@
-"""Divide a plan among the operators of a consortium into own, awaited and owed steps.
+"""Divide a plan's steps among the operators of a consortium.
 
-Each operator plans the whole network, but only performs the steps of its own organizations. Two kinds of steps cross
-the boundary between operators:
+Each operator plans the whole network, but only performs the steps of its own organizations. Operators exchange files
+called bundles, because two kinds of steps cross the boundary between them:
 
 - A handoff from another operator gets its content from the bundle that the other operator exports. It does not wait for
   any of that operator's other steps.
 - Another operator's step is *awaited* if one of our steps depends on it directly, such as the channel that a peer joins
   or a gateway's address. The other operator's bundle reports when it is done.
 
-On the sending side, these are handoffs to export and *owed* steps. This module performs no I/O.
+From the sender's point of view, the first kind is a handoff to export, and the second kind is an *owed* step. This
+module performs no I/O.
 """
 
 from __future__ import annotations
@@ -92,7 +93,10 @@ def _is_import(step: Step) -> bool:
 
 
 def _is_needed_by_receiver(step: Step, need: Step) -> bool:
-    """Return whether an exported handoff only depends on `need` on the receiving side, like its target namespace."""
+    """Return whether `step` is an exported handoff, and `need` is a dependency that only its receiver needs.
+
+    An example is the namespace that the handoff is delivered to.
+    """
     if not isinstance(step, HandoffStep) or step.crossing != "export":
         return False
     if need.organization is None:
@@ -101,7 +105,10 @@ def _is_needed_by_receiver(step: Step, need: Step) -> bool:
 
 
 def awaited_steps(steps: Iterable[Step]) -> dict[str, tuple[Step, ...]]:
-    """Map the ID of each other operator's step that our steps directly depend on to those dependent steps."""
+    """Return the other operators' steps that our steps directly depend on.
+
+    The result maps the ID of each such step to our steps that depend on it.
+    """
     steps = tuple(steps)
     unmanaged = {step.id: step for step in steps if not step.managed}
     dependants_by_step: dict[str, list[Step]] = {}
@@ -114,7 +121,10 @@ def awaited_steps(steps: Iterable[Step]) -> dict[str, tuple[Step, ...]]:
 
 
 def owed_steps(steps: Iterable[Step]) -> dict[str, tuple[Step, ...]]:
-    """Map the ID of each of our steps that other operators directly depend on to their dependent steps."""
+    """Return our steps that other operators' steps directly depend on.
+
+    The result maps the ID of each such step to the steps that depend on it.
+    """
     steps = tuple(steps)
     ours = {step.id for step in steps if step.managed and not isinstance(step, HandoffStep)}
     dependants_by_step: dict[str, list[Step]] = {}
@@ -157,7 +167,7 @@ def senders(network: Network, step: Step) -> tuple[str, ...]:
 
 
 def facts_of(steps: Iterable[Step], clusters: Iterable[str]) -> dict[ClusterFact, list[Step]]:
-    """Map each address in `clusters` that is referenced in Helm values to the releases that reference it."""
+    """Map each gateway or node address in `clusters` to the releases whose Helm values refer to it."""
     cluster_names = set(clusters)
     releases_by_fact: dict[ClusterFact, list[Step]] = {}
     for step in steps:
@@ -181,20 +191,20 @@ def describe_bundles(network: Network, steps: Iterable[Step]) -> tuple[str, ...]
 
 def _list_expected_content(network: Network, steps: Sequence[Step]) -> Iterator[tuple[Iterable[str], str]]:
     by_id = {step.id: step for step in steps}
-    yield from ((senders(network, step), _content_of(step)) for step in steps if _is_import(step))
+    yield from ((senders(network, step), _read_content_name(step)) for step in steps if _is_import(step))
     yield from ((senders(network, by_id[name]), f"{name} to finish") for name in awaited_steps(steps))
 
 
 def _list_owed_content(network: Network, steps: Sequence[Step]) -> Iterator[tuple[Iterable[str], str]]:
     for step in steps:
         if isinstance(step, HandoffStep) and step.crossing == "export":
-            yield step.receivers, _content_of(step)
+            yield step.receivers, _read_content_name(step)
     for name, dependants in owed_steps(steps).items():
         yield from ((senders(network, dependant), f"{name} to finish") for dependant in dependants)
 
 
 def _join_by_operator(contents: Iterable[tuple[Iterable[str], str]]) -> dict[str, str]:
-    """Return a summary of the bundle contents for each organization on the other side."""
+    """Summarize the bundle contents for each of the other operators' organizations, by organization name."""
     parts: dict[str, dict[str, None]] = {}
     for names, content in contents:
         for name in names:
@@ -206,6 +216,6 @@ def _abbreviate(parts: Collection[str], most: int = 4) -> str:
     return join_names(parts, most=most) if len(parts) > most else ", ".join(parts)
 
 
-def _content_of(step: Step) -> str:
+def _read_content_name(step: Step) -> str:
     """Extract the content name from a handoff's ID, which has the form ``handoff/<what>/<from>-><to>``."""
     return step.id.split("/")[1] if step.id.count("/") >= 2 else step.id

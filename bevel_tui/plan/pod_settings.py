@@ -58,9 +58,10 @@ _OVERRIDABLE_VALUES = frozenset({"logLevel", "replicaCount", "readinessProbe", "
 
 
 def without_placement(network: Network) -> Network:
-    """Return the network to pass to the planners, with `placement` cleared where the pod policy handles it.
+    """Return the network to pass to the planners, with `placement` cleared if the pod policy applies it.
 
-    Planners only write `placement` into releases that may already have it.
+    It is kept for networks with adopted organizations or the old defaults, because their installed releases may already
+    have `placement` in their values.
     """
     is_adopted = any(organization.state == "existing" for organization in network.organizations)
     if is_adopted or not network.has_current_defaults or network.placement == Placement():
@@ -110,7 +111,10 @@ def _classify_pods(step: ReleaseStep, roles: Mapping[str, Role]) -> tuple[Role, 
 
 
 def _prepare_for_node_failure(network: Network, step: ReleaseStep, role: Role) -> ReleaseStep:
-    """Spread redundant pods across Kubernetes nodes. A DaemonSet gateway is skipped, as it already runs on all."""
+    """Spread redundant pods across Kubernetes nodes.
+
+    A gateway that runs as a DaemonSet is skipped, because it already has a pod on every node.
+    """
     defaults = platform(network.platform.type).pod_defaults
     is_replicated_gateway = step.id == gateway_ready_id(step.cluster) and list_rendered(step, "Deployment")
     if defaults is None or not network.has_current_defaults or not (role in _SPREAD_ROLES or is_replicated_gateway):
@@ -131,8 +135,8 @@ def _prepare_for_node_failure(network: Network, step: ReleaseStep, role: Role) -
 def apply_to_job(network: Network, cluster: str, job: Object, *, as_node: bool = False) -> MutableObject:
     """Apply the settings of the ``job`` role to a Job that bevel-tui starts itself.
 
-    The Job keeps its user unless `as_node` is set, in which case it runs like a restricted node. On OpenShift, any
-    non-root user is left for the cluster to assign.
+    The Job keeps its own user ID. If `as_node` is set, it gets the restricted security context of a ledger node
+    instead. On OpenShift, the user and group IDs of a non-root Job are removed, so that the cluster assigns them.
     """
     values = pod_policy.extend_policy({}, rules=list_job_rules(network, cluster, as_node=as_node))
     changed_job = dict(pod_policy.change_manifest(job, values))
@@ -308,7 +312,7 @@ def _build_security(network: Network, cluster: str) -> dict[str, object]:
 
 
 def _describe_node(network: Network, cluster: str, role: Role) -> dict[str, object] | None:
-    """Return the labels and spread constraints for a node's pod, before the correction in `node_failure`."""
+    """Return the labels and spread constraints for a node's pod. `node_failure` corrects them afterwards."""
     labels = {NODE_ROLE: role}
     if has_restricted_pods(network):
         constraints = [
@@ -329,7 +333,7 @@ def _add_preset_values(step: ReleaseStep, role: str, values: Mapping[str, object
     """Merge the `values` that the preset sets for a role into the release.
 
     Raise BevelError(PRESET_INVALID) if they override planned values, since bevel-tui relies on every value that it
-    plans. `network.rules.pods` refuses overrides of the chart defaults that it relies on.
+    plans. bevel-tui also relies on some chart defaults, but overrides of those are refused in `network.rules.pods`.
     """
     if not values:
         return step

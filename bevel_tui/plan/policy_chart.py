@@ -103,8 +103,8 @@ def has_budget(step: ReleaseStep) -> bool:
 def relax_budgets(step: ReleaseStep) -> ReleaseStep:
     """Remove all of the release's budgets except the voters', and relax that one to permit every eviction.
 
-    The release keeps its corrections, because `status` compares the stored ones with a plan that is built without
-    looking at the Kubernetes nodes.
+    The release's list of corrections is left unchanged. `status` builds its plan without looking at the Kubernetes
+    nodes, so it expects the same corrections as for a release whose budgets were not relaxed.
     """
     values = {key: value for key, value in step.values.items() if key != "budgets"}
     if "budget" in values:
@@ -170,7 +170,7 @@ def _build_client_rule(
 
 
 def build_gateway_rule(network: Network, gateway: AddressStep, endpoints: Sequence[Endpoint]) -> Object:
-    """Return the ingress rule that admits a gateway to the ports it publishes.
+    """Return the ingress rule that lets a gateway reach the ports that it publishes.
 
     A Gateway object does not reveal where its proxies run, so these ports accept any source unless the preset lists the
     clients.

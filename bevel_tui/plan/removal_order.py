@@ -55,7 +55,7 @@ def removal_needs(steps: Iterable[Step]) -> dict[str, tuple[str, ...]]:
     releases = select_releases(order)
     removed_before = _find_removed_dependants(steps, order)
     for step in order:
-        removed_before[step.id].update(release.id for release in _select_outlasted(step, releases))
+        removed_before[step.id].update(release.id for release in _select_removed_first(step, releases))
     gateways = [step for step in releases if step.origin == "gateways"]
     for gateway, release in product(gateways, releases):
         if (release.origin, release.cluster) != ("ledger", gateway.cluster):
@@ -80,8 +80,11 @@ def _find_removed_dependants(steps: Sequence[Step], order: Sequence[Step]) -> di
     return {step.id: dependants[step.id] & ids_by_cluster[cluster_of(step)] for step in order}
 
 
-def _select_outlasted(step: Step, releases: Sequence[ReleaseStep]) -> list[ReleaseStep]:
-    """Return the releases in a step's namespace that must be removed before it. `releases` is in removal order."""
+def _select_removed_first(step: Step, releases: Sequence[ReleaseStep]) -> list[ReleaseStep]:
+    """Return the releases in a step's namespace that must be removed before the step.
+
+    `releases` must be in removal order.
+    """
     neighbours = [other for other in releases if (other.cluster, other.namespace) == (step.cluster, step.namespace)]
     if isinstance(step, NamespaceStep | SecretStep | KeysStep):
         return neighbours

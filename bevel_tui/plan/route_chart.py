@@ -1,8 +1,9 @@
 """Generate the chart that contains the routes for gateways that Bevel's charts do not support.
 
-The node releases keep the values for their charts' own gateway, and only that gateway's objects are dropped. The pods
-are therefore identical behind every gateway. Each node has its own routes release, which a departing node keeps until
-it is removed. Release names include the gateway type, so the routes for two gateways can coexist while a network moves.
+The node releases keep the values for the gateway that their charts do support, and only that gateway's routing objects
+are dropped. The pods are therefore identical behind every gateway. Each node has a separate release for its routes, so
+a node that is leaving the network keeps its routes until it is removed. Release names include the gateway type, so the
+routes for two gateways can coexist while a network moves from one to the other.
 """
 
 from __future__ import annotations
@@ -66,7 +67,10 @@ def _drop_routes(node: ReleaseStep) -> ReleaseStep:
 
 
 def _keep_previous_gateway(steps: Sequence[Step]) -> list[Step]:
-    """Make sure that only the DNS steps move the hostnames, and keep the previous gateway's routes until then."""
+    """Keep the previous gateway serving the network until the DNS steps have switched to the new one.
+
+    No other step may move the hostnames, and the previous gateway's routes are only removed after the DNS steps.
+    """
     dns_ids = [step.id for step in steps if isinstance(step, DnsStep) and step.managed]
 
     def adapt(step: Step) -> Step:
@@ -94,7 +98,7 @@ def _plan_routes(network: Network, node: ReleaseStep) -> ReleaseStep:
 
 
 def _plan_access(network: Network, nodes: Sequence[ReleaseStep], steps: Sequence[Step]) -> Iterator[ReleaseStep]:
-    """Yield a release for each organization with the objects that its routes share."""
+    """Yield one release per organization, containing the objects that all of its routes share."""
     gateways = {step.cluster: step for step in steps if isinstance(step, AddressStep)}
     for any_node in {node.organization: node for node in nodes}.values():
         gateway = gateways[any_node.cluster]

@@ -70,7 +70,7 @@ def add_dependent_ids(needs: Needs, ids: Iterable[str]) -> set[str]:
 
 
 def put_needs_first(needs: Needs) -> Needs:
-    """Move each step ahead of the first step that depends on it, and otherwise preserve the priority order."""
+    """Reorder the steps so that each comes before the steps that depend on it, and otherwise keep their order."""
     ordered_needs: dict[str, tuple[str, ...]] = {}
 
     def add_step(step_id: str) -> None:

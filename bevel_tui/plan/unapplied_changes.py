@@ -2,7 +2,8 @@
 
 To find out which releases a field affects, the plan is built with both the new and the previous value. A change is lost
 if it only affects releases that are never reapplied: genesis releases and those of adopted organizations. `READ_ONCE`
-covers what a plan cannot show, namely values that the scripts in Bevel's charts only read until their output exists.
+covers a case that comparing plans cannot detect: values that the scripts in Bevel's charts ignore once they have
+produced their output.
 
 Only changes since the last complete deployment count, so a preset that already contains such a value remains usable.
 The user can allow each change, because it may be intended for nodes that are created later, or may reflect a manual
@@ -70,12 +71,12 @@ def list_unapplied_changes(
             yield _make_effect(change, reason, "risk")
     moved = {effect.name for effect in effects if effect.kind == "move"}
     guarded_paths = {effect.path for effect in effects if effect.is_guarded}
-    for effect in _compare_plans(planner, recorded_state, wanted, _select_losable(changes, wanted), moved):
+    for effect in _compare_plans(planner, recorded_state, wanted, _select_possibly_unapplied(changes, wanted), moved):
         if effect.path not in guarded_paths:
             yield effect
 
 
-def _select_losable(changes: Sequence[ChangedField], wanted: Network) -> Sequence[ChangedField]:
+def _select_possibly_unapplied(changes: Sequence[ChangedField], wanted: Network) -> Sequence[ChangedField]:
     """Return the changes that might not be applied. With an adopted organization, that can be any change."""
     if any(organization.state != "new" for organization in wanted.organizations):
         return changes
@@ -92,7 +93,7 @@ def _compare_plans(
     if former_steps is None or steps is None:
         return
     running = _select_running(steps, former_steps, moved)
-    may_lose = any(_ignores(former_steps[step.id], step) for step in _select_affected(running, former_steps))
+    may_lose = any(_is_upgrade_skipped(former_steps[step.id], step) for step in _select_affected(running, former_steps))
     for change in changes:
         if not (may_lose or _is_read_once(change)) or _is_initial_value(recorded_state, wanted, change):
             continue
@@ -112,7 +113,7 @@ def _select_running(steps: Steps, former_steps: Steps, moved: set[str]) -> list[
 
 
 def _select_affected(steps: Iterable[Step], without_change: Steps) -> list[Step]:
-    return [step for step in steps if step.id in without_change and _differs(without_change[step.id], step)]
+    return [step for step in steps if step.id in without_change and _has_changed(without_change[step.id], step)]
 
 
 def _is_read_once(change: ChangedField) -> bool:
@@ -127,7 +128,7 @@ def _report_read_once(change: ChangedField, affected: Iterable[Step]) -> Iterato
 
 
 def _report_ignored(change: ChangedField, affected: Sequence[Step], undone: Steps) -> Iterator[Effect]:
-    applying = {step.organization for step in affected if not _ignores(undone[step.id], step)}
+    applying = {step.organization for step in affected if not _is_upgrade_skipped(undone[step.id], step)}
     keeping = _list_organizations(step for step in affected if step.organization not in applying)
     if keeping:
         reason = f"the running releases of {keeping} keep their values; only new releases get the new value"
@@ -144,13 +145,13 @@ def _plan_steps(planner: _Planner, recorded_state: PermanentFacts, network: Netw
         return None
 
 
-def _differs(previous: Step, step: Step) -> bool:
+def _has_changed(previous: Step, step: Step) -> bool:
     if isinstance(previous, ReleaseStep) and isinstance(step, ReleaseStep):
         return (previous.values, previous.patches) != (step.values, step.patches)
     return replace(previous, needs=step.needs, waits=step.waits) != step
 
 
-def _ignores(previous: Step, step: Step) -> bool:
+def _is_upgrade_skipped(previous: Step, step: Step) -> bool:
     """Return whether a release that was installed as `previous` would not be upgraded to `step`."""
     if not isinstance(previous, ReleaseStep) or not isinstance(step, ReleaseStep):
         return False
@@ -174,7 +175,7 @@ def _reads_once(step: Step, change: ChangedField) -> bool:
 
 
 def _is_initial_value(recorded_state: PermanentFacts, wanted: Network, change: ChangedField) -> bool:
-    """Return whether a change restores the value that the nodes were created with, and therefore still have."""
+    """Return whether a change goes back to the value that the nodes were created with and are still using."""
     if change.is_entry or change.path[0] not in _LEDGER_SECTIONS:
         return False
     first = recorded_state.founding.model_copy(update={"organizations": tuple(recorded_state.joined.values())})
@@ -187,14 +188,14 @@ def _is_initial_value(recorded_state: PermanentFacts, wanted: Network, change: C
 # ---------------------------------------------------------------- fields that the recorded state overrides
 
 
-def _keep_closed(recorded_state: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
+def _explain_ignored_reopening(recorded_state: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
     organization = wanted.organizations[int(change.path[1])]
     if change.after == "open" and recorded_state.is_closed(organization):
         return f"{organization.name} is closed and cannot be reopened"
     return None
 
 
-def _keep_ports(recorded_state: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
+def _explain_kept_ports(recorded_state: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
     if wanted.gateway.type == "none":
         return None
     ports = {
@@ -213,17 +214,17 @@ def _keep_ports(recorded_state: PermanentFacts, wanted: Network, change: Changed
     return f"running nodes keep the ports that their peers have stored: {listed}" if kept else None
 
 
-def _keep_token(recorded_state: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
+def _explain_kept_token(recorded_state: PermanentFacts, wanted: Network, change: ChangedField) -> str | None:
     if change.after is None and wanted.exposure.rpc == "token":
         return "the previous token remains valid until you delete its Secret and deploy again (docs/besu.md)"
     return None
 
 
 _OVERRIDDEN: dict[str, Callable[[PermanentFacts, Network, ChangedField], str | None]] = {
-    "organizations.exposure": _keep_closed,
-    "organizations.release_ports": _keep_ports,
-    "gateway.p2p_ports": _keep_ports,
-    "exposure.rpc_token": _keep_token,
+    "organizations.exposure": _explain_ignored_reopening,
+    "organizations.release_ports": _explain_kept_ports,
+    "gateway.p2p_ports": _explain_kept_ports,
+    "exposure.rpc_token": _explain_kept_token,
 }
 
 

@@ -1,4 +1,4 @@
-"""Determine how a run for some organizations affects the others.
+"""Determine how a run that deploys or removes only some organizations affects the others.
 
 ``--as`` limits what is changed, not what is checked. The rules compare the running nodes and existing keys before and
 after the run. An organization that cannot be observed is assumed to match its records.
@@ -43,7 +43,7 @@ class Presence(NamedTuple):
 
 
 def list_partial_changes(proposal: Proposal, removed: Iterable[Step]) -> list[Effect]:
-    """Return an effect if only some organizations would make a change that requires all of them.
+    """Return an effect if the run makes a change that needs all organizations, but includes only some.
 
     `removed` holds the steps that the run removes.
     """
@@ -59,7 +59,10 @@ def list_partial_changes(proposal: Proposal, removed: Iterable[Step]) -> list[Ef
 
 
 def list_lasting_stops(proposal: Proposal) -> list[Effect]:
-    """Return a warning if a deployment starts this operator's nodes, but the ledger also needs other, stopped nodes."""
+    """Return a warning if a ledger service will still be down after the deployment.
+
+    This happens if the service needs stopped nodes of other organizations, which this run does not start.
+    """
     recorded_state = proposal.former_state
     if recorded_state is None or (proposal.was_deployed and not proposal.command.left_alone):
         return []
@@ -89,10 +92,10 @@ def list_departure_effects(proposal: Proposal) -> list[Effect]:
     if names <= gone | leaving:
         return []
     losses = _list_lost_quorums(proposal, recorded_state, gone, leaving - gone) if proposal.command.purge else []
-    return losses or _list_stops(recorded_state, presence, leaving, is_purged=proposal.command.purge)
+    return losses or _warn_about_stopping_services(recorded_state, presence, leaving, is_purged=proposal.command.purge)
 
 
-def _list_stops(
+def _warn_about_stopping_services(
     recorded_state: PermanentFacts, presence: Mapping[str, Presence], leaving: Collection[str], *, is_purged: bool
 ) -> list[Effect]:
     """Return a warning if stopping the nodes of the `leaving` organizations also stops ledger services."""
@@ -164,7 +167,10 @@ def _select_running(nodes: Iterable[LedgerNode], presence: Mapping[str, Presence
 def _list_stopping_services(
     recorded_state: PermanentFacts, before: set[LedgerNode], after: set[LedgerNode]
 ) -> list[str]:
-    """Return the names of the shared services that have a quorum with the `before` nodes but not the `after` nodes."""
+    """Return the names of the shared services that lose their quorum between `before` and `after`.
+
+    Both arguments are sets of running nodes.
+    """
     shared = [service for service in list_services(recorded_state.applied) if service.kind != "access"]
     names = [service.name for service in shared if service.quorum.is_met(before) and not service.quorum.is_met(after)]
     return list(dict.fromkeys(names))

@@ -1,4 +1,7 @@
-"""Summarize what a removal deletes in each cluster. This is shown before the first deletion, even without a prompt."""
+"""Summarize what a removal deletes in each cluster.
+
+The summary is shown before anything is deleted, even if the user is not asked to confirm.
+"""
 
 from __future__ import annotations
 
@@ -49,7 +52,7 @@ def _list_parts(proposal: Proposal, cluster: str) -> Iterator[str]:
 def _list_data_owners(proposal: Proposal, cluster: str, removed: Sequence[Step]) -> list[str]:
     """Return the organizations whose data in the cluster is purged.
 
-    A stopped network has no releases, so an existing namespace counts as data.
+    An organization counts as having data if its namespace exists, because a stopped network has no releases to check.
     """
     present = {step.organization for step in removed}
     own = [organization for organization in proposal.own_organizations if organization.cluster == cluster]

@@ -1,8 +1,8 @@
-"""Determine what a deployment, a `destroy` or a rollback removes, and which of those removals are irreversible.
+"""Determine what a deployment, a `destroy` or a rollback removes, and which removals are irreversible.
 
-`destroy` leaves keys and volumes behind, without releases or an inventory. The facts therefore come from the data
-itself, and from the labels and records that are retained with it. `loss_gate` evaluates the effects, and only steps
-that appear in an effect can get a permit.
+`destroy` deletes the releases and the inventory, but leaves the keys and volumes. This module therefore looks at the
+data itself, and at the labels and records that are retained with it. `loss_gate` evaluates the resulting effects, and
+only permits the removal of steps that appear in one of them.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ InstalledReleases = Mapping[tuple[str, str, str], tuple[Record, ...]]
 
 
 def records_id(cluster: str) -> str:
-    """Return the pseudo step ID that represents the network's records in a cluster in `Effect.steps`."""
+    """Return the pseudo step ID that stands for a cluster's network records in `Effect.steps`."""
     return f"{cluster}/records"
 
 
@@ -131,10 +131,10 @@ def list_unnamed(proposal: Proposal, present: Sequence[Step]) -> list[Effect]:
 def list_for_rollback(
     proposal: Proposal, created: Sequence[Step], inherited: Collection[str], founded: Container[str]
 ) -> list[Effect]:
-    """Return the effects of removing the steps that a run `created`.
+    """Return the effects of rolling back a run by removing the steps that it `created`.
 
-    Existing data of the `inherited` steps is kept, and so are the records in the clusters that were `founded` before
-    the run.
+    The existing data of the steps in `inherited` is kept. So are the records in the `founded` clusters, which had them
+    before the run.
     """
     effects = _list_removals(proposal, proposal.plan.steps, created, created, spared=inherited)
     return [*effects, _describe_records(name for name in proposal.running.clusters if name not in founded)]
@@ -149,7 +149,10 @@ def _list_removals(
     purge: bool = True,
     spared: Collection[str] = (),
 ) -> list[Effect]:
-    """Return the effects of removing some of the network's `steps`, noting any networks and routes that need them."""
+    """Return the effects of removing the steps in `removed`, out of all the network's `steps`.
+
+    The effects include any other networks and routes that still need the removed objects.
+    """
     effects = [
         Effect(action="remove-shared", steps=(step.id,), owner=proposal.shared.used_by(step) or "") for step in removed
     ]
@@ -172,7 +175,10 @@ def _describe_records(clusters: Iterable[str]) -> Effect:
 def _list_retained_data(
     proposal: Proposal, namespace: NamespaceStep, removed: Collection[Step], staying: Collection[str]
 ) -> list[Effect]:
-    """Return effects for the data deleted with an organization's namespace, other than that of installed releases."""
+    """Return effects for the data that is deleted along with an organization's namespace.
+
+    The data of installed releases is not included.
+    """
     if namespace.organization is None:
         return []
     running = proposal.running
@@ -202,7 +208,11 @@ def _describe_shared_parts(proposal: Proposal, cluster: str, steps: Sequence[Ste
 
 
 def _is_staying(proposal: Proposal, steps: Sequence[Step], organization: Organization) -> bool:
-    """Return whether another operator's organization has releases, or has data whose records a purge would delete."""
+    """Return whether another operator's organization remains in the cluster after the removal.
+
+    It does if it has installed releases. For a purge, it also does if it only has data, because the purge would delete
+    the records for that data.
+    """
     planned = {step.release for step in select_releases(steps, organization.name)}
     try:
         if not planned.isdisjoint(proposal.namespace_of(organization).releases):

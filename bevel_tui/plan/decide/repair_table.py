@@ -1,9 +1,9 @@
-"""Compare an installed release with the plan, and look up the repair. docs/development/repair.md explains the table.
+"""Compare an installed release with the plan, and look up the repair in a table.
 
-The table follows two rules. First, a release is never uninstalled with its hooks, because the pre-delete hooks in
-Bevel's charts delete keys. Second, an install hook that has not run yet must run. ``helm upgrade`` does not run install
-hooks, so a failed first installation is repeated on top of the existing objects, which Helm adopts because they have
-its annotations.
+docs/development/repair.md explains the table, which follows two rules. First, hooks are always skipped when a release
+is uninstalled, because the pre-delete hooks in Bevel's charts delete keys. Second, an install hook that has not run yet
+must run. ``helm upgrade`` does not run install hooks, so a failed first installation is repeated on top of the existing
+objects. Helm adopts those objects because they have its annotations.
 """
 
 from __future__ import annotations

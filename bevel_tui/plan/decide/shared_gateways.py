@@ -1,7 +1,8 @@
 """Handle gateways that are shared by several networks in one cluster. This module performs no I/O.
 
-Every network stores an inventory, from which the others can plan its steps to find out which gateway ports and releases
-it needs. A gateway is installed with the ports of all networks, and is kept for as long as any of them needs it.
+Every network stores its preset in an inventory. Building the plan for that preset shows which gateway ports and
+releases the network needs. A gateway is installed with the ports of all networks, and is kept for as long as any of
+them needs it.
 """
 
 from __future__ import annotations
@@ -39,7 +40,7 @@ class Neighbour:
     recorded_ports: frozenset[int] = frozenset()
 
     def has_port(self, gateway: ObjectRef | None, port: int) -> bool:
-        """Return whether the network uses `port` on the gateway with the given Service."""
+        """Return whether the network uses `port` on a gateway. `gateway` refers to the gateway's Service."""
         return any(isinstance(s, AddressStep) and s.service == gateway and port in s.ports for s in self.steps)
 
 
@@ -78,7 +79,10 @@ class OtherNetworks:
         return label_network if label_network in names else network
 
     def without(self, gone: Collection[tuple[str, str, str]]) -> OtherNetworks:
-        """Return a copy without the StorageClasses owned by the given (cluster, namespace, release) entries."""
+        """Return a copy without the StorageClasses that belong to the releases in `gone`.
+
+        Each release is given as (cluster, namespace, name).
+        """
         stay = {
             key: owner for key, owner in self.storage_classes.items() if owner is None or (key[0], *owner) not in gone
         }
@@ -127,7 +131,10 @@ def join_shared_releases(steps: Iterable[Step], shared: OtherNetworks, network: 
 
 
 def _with_existing_class(step: Step, shared: OtherNetworks) -> Step:
-    """Make a release reuse a StorageClass that it does not own, because Helm allows only one owner per object."""
+    """Make a release reuse an existing StorageClass that it does not own, instead of creating its own.
+
+    Helm allows only one release to own an object.
+    """
     if not isinstance(step, ReleaseStep):
         return step
     own_release = (str(step.namespace), step.release)
@@ -318,7 +325,7 @@ def find_source_ranges(values: object) -> tuple[str, ...]:
 
 
 def _gateways_by_domain(steps: Iterable[Step]) -> dict[str, ObjectRef]:
-    """Return the gateway Service for each domain whose DNS records a run waits for."""
+    """Map each domain whose DNS records the run waits for to the Service of its gateway."""
     steps = tuple(steps)
     services = {step.id: step.service for step in steps if isinstance(step, AddressStep)}
     return {

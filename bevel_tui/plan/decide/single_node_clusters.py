@@ -1,8 +1,10 @@
 """Adjust the production defaults for single-node clusters, such as kind or minikube on a laptop.
 
-A new network gets the small size if the Kubernetes node is short of resources and the cluster cannot grow, and its
-record retains that choice. A disruption budget would block a drain forever, because an evicted pod has nowhere to go.
-The budget therefore permits all evictions until the first deployment after the cluster has grown.
+A new network gets the small size if the Kubernetes node is short of resources and the cluster cannot add nodes. The
+choice is saved in the network's record.
+
+On a single node, a disruption budget would block a drain forever, because an evicted pod has nowhere to go. Budgets are
+therefore relaxed to permit all evictions. The first deployment after the cluster has gained a node restores them.
 
 Explicit settings in the preset are never overridden, and nothing is adjusted if the user cannot list nodes.
 """
@@ -55,7 +57,7 @@ def choose_small_sizes(proposal: Proposal) -> Proposal:
 
 
 def _find_fixed_node(proposal: Proposal, cluster: str) -> KubeObject | None:
-    """Return the only Kubernetes node of a cluster that cannot grow, or None.
+    """Return the cluster's Kubernetes node if it has only one and cannot add more, otherwise None.
 
     A cloud cluster never qualifies, because it can get more nodes and volumes of any size.
     """

@@ -1,8 +1,9 @@
-"""Detect nodes that are missing from the preset of a network whose records are lost.
+"""Detect existing nodes that are missing from the preset after a network's records have been lost.
 
-With records, such a preset would remove the nodes after updating the ledger's member lists. Without records, a
-deployment would just forget them and close their ports. The nodes can be found by their volumes, which carry the
-network's name. If their cluster is missing from the preset too, they only show up in the ledger's member lists.
+With records, deploying such a preset would update the ledger's member lists and then remove the nodes. Without records,
+the deployment would not know about the nodes, and would just close their ports. They can still be found by their
+volumes, which carry the network's name. If their cluster is missing from the preset too, they only show up in the
+ledger's member lists.
 """
 
 from __future__ import annotations
@@ -66,7 +67,7 @@ def _is_planned(proposal: Proposal, cluster: str, claim: KubeObject) -> bool:
 def _describe_unknown_members(proposal: Proposal, recorded_state: PermanentFacts) -> list[str]:
     """Describe each member list whose quorum depends on members that are not in the preset.
 
-    Return nothing if the nodes do not respond, since that proves nothing.
+    Return an empty list if the nodes do not respond, because the member lists are then unknown.
     """
     if "member_reader" not in platform(proposal.network.platform.type).modules:
         return []

@@ -1,4 +1,8 @@
-"""Determine whether a cluster can grow. A managed cluster's current nodes only reflect what its pods have requested."""
+"""Determine whether a cluster can add nodes.
+
+The current nodes of a managed cluster don't show its capacity, because they only cover what its pods have requested so
+far.
+"""
 
 from __future__ import annotations
 
@@ -46,7 +50,10 @@ def can_grow(running: ObservedState, cluster: str) -> bool:
 
 
 def is_in_cloud(provider: str, nodes: Sequence[Object]) -> bool:
-    """Return whether `provider` or the nodes indicate a cloud, where volume sizes don't depend on the node's size."""
+    """Return whether the cluster runs in a cloud, judging by `provider` and the nodes.
+
+    In a cloud, the size of a volume is not limited by the size of the node.
+    """
     return provider in _CLOUD_PROVIDERS or any(
         node.spec.text("providerID").startswith(_CLOUD_IDS)
         or any(label.startswith(_CLOUD_LABELS) for label in node.labels)

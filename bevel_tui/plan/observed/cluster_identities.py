@@ -26,7 +26,10 @@ SYSTEM = ObjectRef("v1", "Namespace", "kube-system")
 
 @dataclass(frozen=True, slots=True)
 class Home:
-    """The Kubernetes cluster that one of a network's cluster names refers to. A higher `moves` count means newer."""
+    """The Kubernetes cluster, identified by its UID, that a cluster name in the preset refers to.
+
+    `moves` counts how often the name has been moved to another cluster, so the entry with the higher count is newer.
+    """
 
     uid: str
     moves: int = 0
@@ -43,14 +46,14 @@ def read_homes(record: Mapping[str, str]) -> dict[str, Home]:
 
 
 def format_homes(homes: Mapping[str, Home]) -> dict[str, str]:
-    """Serialize the homes as entries for a record."""
+    """Serialize each cluster's `Home` as data entries for a record."""
     uids = {name: home.uid for name, home in homes.items() if home.uid}
     moves = {name: home.moves for name, home in homes.items() if home.moves}
     return {key: json.dumps(value, sort_keys=True) for key, value in ((KEY, uids), (MOVES_KEY, moves)) if value}
 
 
 def format_successor(home: Home) -> str:
-    """Format a home as the value of the `MOVED_TO` annotation."""
+    """Format the cluster that replaces this one as the value of the `MOVED_TO` annotation."""
     return f"{home.uid}/{home.moves}"
 
 

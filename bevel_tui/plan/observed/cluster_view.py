@@ -38,7 +38,7 @@ class ObservedClusterView:
         return self.running.get(self.name, ref)
 
     def find_all(self, refs: Iterable[ObjectRef]) -> dict[ObjectRef, Object | None]:
-        """Look up several objects with `ObservedState.find`, in a single observation round."""
+        """Look up several objects with `ObservedState.find`, so that all missing data is fetched in one batch."""
         return dict(pair_each(partial(self.running.find, self.name), refs))
 
     def unpack(self, step: ReleaseStep, record: Record, unpack: Callable[[Object], T]) -> T:

@@ -1,14 +1,14 @@
-"""Compute an organization's fingerprint: a hash for each Secret or ConfigMap entry that holds its keys or genesis.
+"""Compute an organization's fingerprint, which has a hash of each entry that holds its keys or genesis.
 
 Names cannot identify a ledger, because the same preset can be used for production and staging. The recorded state
-therefore includes each organization's fingerprint. It is derived from content, so it can be compared with a backup from
-any version. Keys, claims and namespaces also carry it as an annotation, so their ledger can be identified even if the
-records are lost.
+therefore includes each organization's fingerprint. It is derived from the contents of Secrets and ConfigMaps, so it can
+be compared with a backup from any version. Keys, claims and namespaces also carry it as an annotation, so the ledger
+that they belong to can be identified even if the records are lost.
 
 The private keys are hashed, because not every platform stores the matching public keys. Passwords and short values are
 not used for identification, because they could be guessed from a hash.
 
-A *key* is a secret that the ledger knows, or one that is needed to read such a secret. It is never replaced. A
+A *key* is a secret that the ledger depends on, or a secret that is needed to read one. It is never replaced. A
 *password* is a secret that a deployment regenerates if it is missing, such as a token. A fingerprint contains two bytes
 of each password's hash, which is enough for a restore to detect that a password was replaced, but too little to confirm
 a guess.
@@ -88,10 +88,11 @@ def _hash_passwords(secret: KubeObject) -> dict[str, str]:
 
 
 def contradicts(recorded: Fingerprint, objects: Iterable[Object]) -> bool:
-    """Return whether the objects belong to a different organization, because none of their keys match the record.
+    """Return whether the objects belong to a different organization than the recorded fingerprint.
 
-    Individual nodes get new keys over a network's lifetime, so one matching key is enough. If the objects contain none
-    of the recorded keys, as in a network that uses HashiCorp Vault, the genesis is compared instead.
+    That is the case if none of their keys match. Individual nodes get new keys over a network's lifetime, so a single
+    match proves that the organization is the same. If the objects have none of the recorded Secret entries, as in a
+    network that uses HashiCorp Vault, the genesis is compared instead.
     """
     present = _hash_entries(objects)
     for kind in ("Secret/", "ConfigMap/"):

@@ -43,9 +43,10 @@ def list_consensus_sets(step: ReleaseStep) -> list[ObjectRef]:
 def plan_stop_lanes(
     services: Iterable[Service], nodes: Sequence[LedgerNode], releases: Mapping[str, ReleaseStep]
 ) -> list[list[LedgerNode]]:
-    """Divide the nodes into lanes, like `stop_rule.plan_lanes`. `releases` maps each node's ID to its step.
+    """Group the nodes into lanes, within which they are stopped one at a time (see `stop_rule.plan_lanes`).
 
-    All nodes that run the consensus container share one lane, so that a bad change only reaches one of them.
+    `releases` maps each node's ID to its step. All nodes that run the consensus container share one lane, so that a bad
+    change only reaches one of them.
     """
     consensus_nodes = [node for node in nodes if find_consensus_container(releases[node.id].chart)]
     lanes = (consensus_nodes, *(lane for lane in plan_lanes(services, nodes) if lane[0] not in consensus_nodes))

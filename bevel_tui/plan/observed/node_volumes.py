@@ -1,4 +1,4 @@
-"""List the nodes' volumes and the images that have opened them, based on their pods and `volume_marks`."""
+"""List the nodes' volumes and the images that have run on each, based on the pods and `volume_marks`."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from bevel_tui.records.steps import ReleaseStep, Step
 class NodeVolume:
     """A claim that belongs to one of a release's StatefulSets.
 
-    `mark` is None if neither the claim nor a pod shows which images have opened the volume.
+    `mark` records which images have run on the volume. It is None if neither the claim nor a pod shows this.
     """
 
     step: ReleaseStep
@@ -54,9 +54,9 @@ def plan_images(step: ReleaseStep) -> Mapping[str, Images]:
 
 
 def infer_volume_mark(volume: NodeVolume, former_step: Step | None) -> VolumeMark:
-    """Infer the mark for a volume that has none.
+    """Infer which images may have run on a volume that has no `VolumeMark`.
 
-    The images in the recorded plan may have opened the volume, except for those that its pod is still waiting to start.
+    These are the images in the recorded plan, except for those that the volume's pod is still waiting to start.
     """
     if not isinstance(former_step, ReleaseStep):
         return VolumeMark()

@@ -172,7 +172,7 @@ class ObservedState:
         return self.get(cluster, ref) if cluster in self.clusters else None
 
     def find(self, cluster: str, ref: ObjectRef) -> Object | None:
-        """Like `get`, but look the object up in a shared list of its kind in the namespace.
+        """Like `get`, but list all objects of the kind in the namespace, so that lookups share one request.
 
         Return None if the cluster does not serve the kind.
         """
@@ -259,7 +259,7 @@ class ObservedState:
 
     @cached_property
     def placement(self) -> NetworkPlacement:
-        """The standing of each connected cluster, and the network's clusters according to the records."""
+        """Which of the connected clusters belong to the network, and which clusters its records list."""
         sites = {}
         for name, history in pair_each(self.records_in, self.clusters):
             cluster = self.clusters[name]
@@ -297,7 +297,7 @@ class ObservedState:
 
     @property
     def pending_checks(self) -> Mapping[str, str]:
-        """The pending-check markers left by a deployment that did not reach its final checks, by cluster."""
+        """The checks that are still due because a deployment stopped before its final checks, by cluster."""
         return {name: each.pending_checks for name, each in self.records.items() if each.pending_checks is not None}
 
 

@@ -1,4 +1,4 @@
-"""Read the certificates of an organization with a CA from its Secrets, and track which are due for renewal."""
+"""Read an organization's CA-issued certificates from its Secrets, and track which are due for renewal."""
 
 from __future__ import annotations
 
@@ -100,7 +100,10 @@ def renewal_error(words: str, *details: str) -> BevelError:
 
 
 def read_identities(module: RenewalModule, secrets: Iterable[Object]) -> Identities:
-    """Return the identities in a namespace's Secrets. The module gets copies, because it erases what it reads."""
+    """Return the identities in a namespace's Secrets.
+
+    `module` gets copies of the Secrets, because it erases the data that it reads.
+    """
     return module.identities({**secret, "data": dict(secret.data)} for secret in map(KubeObject, secrets))
 
 
@@ -113,7 +116,7 @@ def read_organization(network: Network, organization: Organization, running: Obs
 
 
 def list_own_organizations(network: Network, running: ObservedState) -> list[OrganizationCertificates]:
-    """Return the certificates of this operator's organizations that have a CA in the observed clusters."""
+    """Return the certificates of each of this operator's organizations that has a CA in an observed cluster."""
     if platform(network.platform.type).renewal() is None:
         return []
     own = running.select_own(network)

@@ -30,7 +30,7 @@ def observe_other_cluster(
 
 
 def find_newer_records(preset: Network, running: ObservedState) -> list[StoredHistory]:
-    """Return newer records from unconnected clusters if the connected clusters only have records from a backup.
+    """Look for newer records in the unconnected clusters, if the connected ones were restored from a backup.
 
     The ledger may have changed since the backup, for example through a fork, and nodes must not start without that
     change.

@@ -1,11 +1,12 @@
 """Determine which clusters belong to a network, by UID.
 
-Every command resolves a preset, a network name or a watch through this module.
+Every command uses this module to find the clusters for a preset, a network name or a watch. A *site* is one cluster
+together with the network's records in it, and its *standing* says whether it belongs to the network.
 
 Records can disagree, because a restore copies them into another cluster and a move leaves them behind in the old one.
-They are never merged. A cluster is only a member if the other clusters that it lists agree. It is only retired if one
-of those clusters, or an annotation in the cluster itself, points to a newer replacement. A restore drill can therefore
-never retire production.
+They are never merged. A cluster is only a member if the records in the other clusters that it lists confirm this. It is
+only retired if one of those clusters, or an annotation in the cluster itself, points to a newer replacement. A test
+restore can therefore never cause a production cluster to be treated as retired.
 """
 
 from __future__ import annotations
@@ -65,7 +66,7 @@ class NetworkSite:
 
     @cached_property
     def cluster(self) -> str:
-        """The network's name for this cluster, or "" if the records don't include it."""
+        """The name that the network uses for this cluster, or "" if the records don't include it."""
         return self.history.name_cluster(self.uid)
 
     @property
@@ -115,7 +116,8 @@ class NetworkSite:
 class SiteStanding:
     """A site and its standing.
 
-    If the site is not a member, `rival` is the cluster that the records in `witness` list in its place.
+    If the site is not a member, `rival` is the cluster that is recorded in its place, and `witness` is the site whose
+    records say so.
     """
 
     site: NetworkSite
@@ -145,7 +147,7 @@ def find_standing(site: NetworkSite, sites: Iterable[NetworkSite]) -> SiteStandi
     if own.uid != site.identity:  # another tool has cloned the cluster
         return SiteStanding(site, Standing.COPY, own, site)
     if not claims:
-        return _find_unwitnessed_standing(site, own, peers, others)
+        return _find_standing_without_peer_records(site, own, peers, others)
     rival, witness = max(claims, key=lambda claim: (claim[0].moves, claim[0].uid != own.uid))
     if rival.uid == own.uid:
         return SiteStanding(site, Standing.MEMBER)
@@ -167,10 +169,10 @@ def _find_restored_standing(site: NetworkSite, claims: Sequence[tuple[Home, Netw
     return SiteStanding(site, Standing.MEMBER) if is_home else SiteStanding(site, Standing.COPY, rival, witness)
 
 
-def _find_unwitnessed_standing(
+def _find_standing_without_peer_records(
     site: NetworkSite, own: Home, peers: Sequence[NetworkSite], others: Sequence[NetworkSite]
 ) -> SiteStanding:
-    """Return the standing of a site that no other cluster has recorded a UID for.
+    """Return the standing of a site whose UID is not recorded in any other cluster.
 
     This is normal in a network with a single cluster or with separate operators.
     """
@@ -188,7 +190,8 @@ def _find_unwitnessed_standing(
 def _are_namesakes(first: NetworkSite, second: NetworkSite) -> bool:
     """Return whether two sites belong to different networks with the same name.
 
-    This is the case if neither lists the other, and at least one has recorded a different cluster in the other's place.
+    This is the case if neither site lists the other's UID, and at least one of them lists a different UID under the
+    other's cluster name.
     """
     matches = []
     for site, other in ((first, second), (second, first)):
@@ -216,7 +219,8 @@ class NetworkPlacement:
     def ignored(self) -> Sequence[str]:
         """The clusters whose records are ignored.
 
-        These are clusters of another network with the same name, and outdated clusters if a member is connected.
+        These are the clusters of another network with the same name. If at least one member is connected, they also
+        include retired, disputed and dropped clusters.
         """
         outdated = (Standing.RETIRED, Standing.DISPUTED, Standing.DROPPED) if self.select(Standing.MEMBER) else ()
         return self.select(Standing.NAMESAKE, *outdated)
@@ -243,9 +247,9 @@ class NetworkPlacement:
         return {name: home.uid for name, home in self.homes.items() if home.uid}
 
     def predict_homes(self) -> dict[str, Home]:
-        """Return each cluster's `Home` after a deployment to the connected clusters.
+        """Return each cluster's `Home` as it will be after a deployment to the connected clusters.
 
-        Other operators' stay as recorded.
+        Other operators' clusters keep their recorded `Home`.
         """
         homes = dict(self.homes)
         for name, each in self.standings.items():
@@ -256,7 +260,11 @@ class NetworkPlacement:
 
 
 def resolve_placement(sites: Mapping[str, NetworkSite]) -> NetworkPlacement:
-    """Return the standing of each of a preset's clusters. If two networks have the same name, the first one wins."""
+    """Return the standing of each of a preset's clusters.
+
+    If the clusters hold two different networks with the same name, the preset is taken to mean the one that is found
+    first.
+    """
     standings = {name: find_standing(site, sites.values()) for name, site in sites.items()}
     candidates = [name for name, each in standings.items() if each.standing in _CANDIDATES and each.site.is_deployed]
     trusted: list[NetworkSite] = []
@@ -270,7 +278,10 @@ def resolve_placement(sites: Mapping[str, NetworkSite]) -> NetworkPlacement:
 
 
 def _compare_with_backups(standing: SiteStanding, sites: Iterable[NetworkSite]) -> SiteStanding:
-    """Mark a site as retired if a backup restored into another of the preset's clusters records a later move."""
+    """Mark a site as retired if a restored backup shows that the network has since moved to another cluster.
+
+    The backup must have been restored into another of the preset's clusters.
+    """
     site = standing.site
     own = site.homes.get(site.cluster)
     for other in sites:
@@ -285,7 +296,10 @@ def _compare_with_backups(standing: SiteStanding, sites: Iterable[NetworkSite]) 
 
 @dataclass(frozen=True, slots=True)
 class SiteGroup:
-    """The clusters of one network. `outsiders` are the copies and former members that its records are linked to."""
+    """The clusters of one network.
+
+    `outsiders` are clusters that hold records of this network but are not members, such as copies and former members.
+    """
 
     sites: tuple[NetworkSite, ...]
     outsiders: tuple[SiteStanding, ...] = ()
@@ -294,16 +308,17 @@ class SiteGroup:
 def select_sites(sites: Sequence[NetworkSite]) -> list[SiteGroup]:
     """Group sites with the same network name into networks, for a command that does not specify a context.
 
-    Each group only lists the outsiders that could be the live cluster, because the user has to choose in that case.
+    A group's `outsiders` only include those that could be the live cluster, because the user then has to choose between
+    them and the members.
     """
     groups = []
     for group in _group_sites(sites):
-        rivals = tuple(each for each in group.outsiders if _may_be_home(each, group.sites))
+        rivals = tuple(each for each in group.outsiders if _may_be_live_cluster(each, group.sites))
         groups.append(SiteGroup(group.sites, rivals))
     return groups
 
 
-def _may_be_home(outsider: SiteStanding, members: Iterable[NetworkSite]) -> bool:
+def _may_be_live_cluster(outsider: SiteStanding, members: Iterable[NetworkSite]) -> bool:
     is_replaced = any(member.cluster == outsider.site.cluster for member in members)
     return outsider.standing is Standing.UNCONFIRMED or (outsider.standing is Standing.DISPUTED and not is_replaced)
 
@@ -311,10 +326,10 @@ def _may_be_home(outsider: SiteStanding, members: Iterable[NetworkSite]) -> bool
 def select_named_sites(
     named: Sequence[NetworkSite], others: Sequence[NetworkSite], assigned: Collection[str]
 ) -> list[SiteGroup]:
-    """Return the networks in the sites that the user `named`, completed with the members that they list from `others`.
+    """Group the sites that the user `named` into networks, adding the members that they list from `others`.
 
-    Only named sites are reported as outsiders. A context that the user `assigned` to a cluster takes that cluster's
-    place, as it would in a preset, and the command's rules then decide whether that is allowed.
+    Only named sites are reported as outsiders. If the user `assigned` a context to a cluster name, that context
+    replaces the cluster, as it would in a preset. The command's rules then decide whether that is allowed.
     """
     groups = []
     for group in _group_sites((*named, *others)):
@@ -333,7 +348,10 @@ def select_named_sites(
 
 
 def is_self_contained(sites: Sequence[NetworkSite]) -> bool:
-    """Return whether other contexts can be ignored, because the sites include every listed cluster and none has moved."""
+    """Return whether the sites form a complete network, so that no other context needs to be searched.
+
+    That is the case if they include every cluster in their records, and no cluster has moved.
+    """
     return _has_all_homes(sites) and all(map(_is_original, sites))
 
 

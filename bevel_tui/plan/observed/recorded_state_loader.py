@@ -111,7 +111,8 @@ def update_from_live_nodes(recorded_state: RecordedState, running: ObservedState
 def resolve_recorded(network: Network, recorded_state: PermanentFacts | None, running: ObservedState) -> Network:
     """Fill in the network's defaults from its recorded state.
 
-    If there is none, use the defaults of a first deployment that stopped before the genesis.
+    Without a recorded state, a first deployment may have stopped before it created the genesis. In that case, use the
+    defaults that it chose.
     """
     if recorded_state is not None:
         return resolve_defaults(network, recorded_state.deployed, recorded_state.founding)
@@ -120,7 +121,7 @@ def resolve_recorded(network: Network, recorded_state: PermanentFacts | None, ru
 
 
 def _keep_installed_names(network: Network, running: ObservedState) -> Network:
-    """Keep full names for a network without records if its releases were not installed with short names."""
+    """Keep the full Service names for a network that has no records, if its installed releases use them."""
     if not is_naming_omitted(network):
         return network
     try:
@@ -164,9 +165,9 @@ def has_genesis(founding: Network, running: ObservedState) -> bool:
 def has_created_genesis(founding: Network, running: ObservedState) -> bool:
     """Return whether a genesis was ever created.
 
-    This is the case if its ConfigMaps exist, or if both its release and something that depends on it exist. The release
-    alone proves nothing, because Bevel's Jobs complete even after errors. A platform without a genesis release is
-    founded by its first release.
+    This is the case if the genesis ConfigMaps exist, or if both the genesis release and something that depends on it
+    exist. The release alone proves nothing, because Bevel's Jobs complete even after errors. On a platform without a
+    genesis release, the first release founds the ledger.
     """
     first = founder(founding)
     if first.cluster not in running.clusters:
@@ -221,10 +222,10 @@ def infer_exposure(recorded_state: RecordedState, running: ObservedState) -> Rec
 
 
 def _infer_created(recorded_state: RecordedState, running: ObservedState, applied: Network | None) -> frozenset[str]:
-    """Infer which organizations already had their keys, for records from an earlier version that did not list them.
+    """Infer which organizations already have their keys. Records from earlier versions don't list them.
 
-    All of them did, unless the last run was interrupted. In that case, the organizations that it added may not exist
-    yet.
+    All organizations do, unless the last run was interrupted. In that case, the organizations that the run was adding
+    may not exist yet.
     """
     first = founder(recorded_state.founding)
     is_without_genesis = not has_genesis(recorded_state.founding, running)

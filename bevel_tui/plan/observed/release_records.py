@@ -1,8 +1,8 @@
-"""Parse Helm's release records from the ``sh.helm.release.v1.<name>.v<revision>`` Secrets, without their values.
+"""Parse Helm's release records from the ``sh.helm.release.v1.<name>.v<revision>`` Secrets.
 
 A record is gzipped JSON in base64, which the Secret encodes in base64 again. With ``HELM_DRIVER=configmap``, the
-records are stored in ConfigMaps [helm: pkg/storage/driver/util.go, cfgmaps.go]. Values may contain secrets, so they are
-never retained.
+records are stored in ConfigMaps [helm: pkg/storage/driver/util.go, cfgmaps.go]. The parsed records omit the release's
+values, because those may contain secrets.
 """
 
 from __future__ import annotations

@@ -24,7 +24,10 @@ class SecretValues(Protocol):
 
 
 class PinnedChart(NamedTuple):
-    """A chart from the pinned Bevel release. `changed_templates` differ from those in Bevel's Helm repository."""
+    """A chart from the pinned Bevel release.
+
+    `changed_templates` are the templates that differ from those of the same chart in Bevel's Helm repository.
+    """
 
     version: str
     digest: str
@@ -48,7 +51,10 @@ class UnpackedRecord(Question[T | ValueError]):
 
 @dataclass(frozen=True, slots=True)
 class UncorrectedChart(Question[LocatedChart]):
-    """Query for a release's chart without its missing corrections. Generated charts depend on the values."""
+    """Query for a release's chart as it is without the corrections that the release has not received yet.
+
+    Corrections can change the values, and a generated chart depends on its values.
+    """
 
     step_id: str
     step: ReleaseStep = field(compare=False, repr=False)

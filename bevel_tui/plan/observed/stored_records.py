@@ -102,7 +102,7 @@ class StoredHistory:
         return self.inventory or self.kept_inventory
 
     def name_cluster(self, uid: str) -> str:
-        """Return the network's name for the cluster that has these records and this UID, or "" if it is unknown."""
+        """Return the name that the network uses for this cluster, given its UID, or "" if it is unknown."""
         names = {home.uid: name for name, home in cluster_identities.read_homes(self.founding).items()}
         return self.last_inventory.get("cluster") or names.get(uid, "")
 
@@ -121,8 +121,8 @@ def group_records(config_maps: Iterable[Object]) -> dict[str, StoredHistory]:
 def load_last_preset(name: str, histories: Collection[StoredHistory]) -> Network:
     """Return the last deployed preset. Raise BevelError if the records are unreadable.
 
-    If only founding records remain, return the original preset plus the organizations that later joined in its
-    clusters.
+    If only founding records remain, return the original preset, plus any organizations that joined later and run in one
+    of that preset's clusters.
     """
     text = select_inventory(histories).get(NETWORK_KEY)
     if text:
@@ -148,8 +148,9 @@ def list_stopped_presets(records: Mapping[str, Mapping[str, str]]) -> dict[str, 
 def select_inventory(histories: Collection[StoredHistory]) -> Mapping[str, str]:
     """Return the authoritative inventory among a network's clusters, or an empty mapping.
 
-    Inventories of a running network are preferred, then those that `destroy` saved, then those from backups. If they
-    differ after an interruption, one that still lists the removed parts wins, followed by the most common one.
+    Inventories of a running network are preferred, then those that `destroy` saved, then those from backups. After an
+    interrupted run, the inventories may differ. One that still lists what the run was removing then wins, and otherwise
+    the most common one.
     """
     records = [(history.inventory, history.inventory_backup) for history in histories]
     if not any(data and not backup for data, backup in records):
@@ -195,8 +196,8 @@ def select_latest(records: Iterable[tuple[Mapping[str, str], str]]) -> list[Mapp
 def add_joined(recorded_state: RecordedState, network: Network) -> RecordedState:
     """Add the organizations that joined later to a recorded state that has no inventory.
 
-    The inventory may have been lost, or deleted by version 0.3 or earlier. Only the organizations' own entries remain,
-    so their clusters are taken from the preset.
+    The inventory may have been lost, or deleted by version 0.3 or earlier. The founding record lists these
+    organizations, but not the settings of their clusters, so those are taken from `network`.
     """
     applied = recorded_state.applied
     present = {organization.name for organization in applied.organizations}
@@ -213,7 +214,7 @@ def add_joined(recorded_state: RecordedState, network: Network) -> RecordedState
 def find_applied_network(name: str, histories: Collection[StoredHistory]) -> Network | None:
     """Return the last applied network, or None if there is no inventory.
 
-    After an interrupted removal, this is the network that still contains the removed parts.
+    If a run was interrupted while removing parts of the network, the result still contains those parts.
     """
     data = select_inventory(histories)
     if not data:

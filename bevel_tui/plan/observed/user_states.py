@@ -26,9 +26,9 @@ from bevel_tui.records.steps import ObjectRef
 class RevocationRecord:
     """An organization's record of revocations.
 
-    `lists` holds base64-encoded PEM revocation lists, and `identities` the names registered with the CA that have no
-    valid certificate. `channels` holds the channels that are known to have all lists, and is None if the organization
-    has no record.
+    `lists` holds base64-encoded PEM revocation lists. `identities` holds the names that are registered with the CA but
+    have no valid certificate. `channels` holds the channels that are known to have all lists, and is None if the
+    organization has no record.
     """
 
     lists: set[str] = field(default_factory=set)
@@ -96,13 +96,19 @@ def list_deviations(org: OrganizationCertificates) -> dict[str, str]:
 
 
 def list_own_identities(org: OrganizationCertificates) -> list[EnrolledIdentity]:
-    """Return the identities that are in the preset, excluding removed nodes and users that still have Secrets."""
+    """Return the identities that are in the preset.
+
+    Nodes and users that were removed from the preset are excluded, even if their Secrets still exist.
+    """
     names = {*org.own.list_users(org.organization), *(one.name for one in releases(org.network, org.organization))}
     return [one for one in org.known.all if one.name in names or one.role == "administrator"]
 
 
 def refuse_own(org: OrganizationCertificates, identities: Collection[str], serials: Collection[int]) -> None:
-    """Raise BevelError(USAGE) if an identity or serial number to revoke is one of the organization's own."""
+    """Raise BevelError(USAGE) if an identity or serial number to revoke is still in use.
+
+    That applies to the organization's administrators, and to the nodes and users in its preset.
+    """
     own_names = [
         one.enrolment for one in list_own_identities(org) if one.enrolment in identities or one.serials & {*serials}
     ]

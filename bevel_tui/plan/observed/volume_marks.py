@@ -1,8 +1,8 @@
-"""Track which images have opened a node's volumes.
+"""Track which images have run on a node's volumes, and may therefore have written to them.
 
-The pod shows this while it exists, and an annotation on the claims preserves it afterwards. The information therefore
-lives as long as the data: it survives `destroy`, and a restored volume brings its own. Before a run changes a node, it
-records the images that may open the volume, and the pod later shows whether they did.
+While the node's pod exists, its status shows this. An annotation on the claims (the *mark*) preserves it afterwards.
+The information therefore lives as long as the data: it survives `destroy`, and is restored along with a volume. Before
+a run changes a node, it records the images that may start on the volume, and the pod later shows whether they did.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ def list_images(pod_spec: Object) -> Images:
 
 
 def read_mark(claim: Object, pod: Object | None) -> VolumeMark | None:
-    """Return the mark that results from a claim's annotation and its pod, or None if neither has any information."""
+    """Combine a claim's annotation with the status of its pod. Return None if neither has any information."""
     stored = _parse(KubeObject(claim).annotations.get(ANNOTATION))
     if pod is None:
         return stored

@@ -31,7 +31,10 @@ _ADOPTED = "bevel-tui does not modify the pods or the genesis of an adopted orga
 
 
 def list_rule_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
-    """Yield an effect for each changed rule, plus one if the new Besu version does not support earlier rule changes."""
+    """Yield an effect for each changed rule.
+
+    Yield another effect if the new Besu version does not support the chain's earlier rule changes.
+    """
     time = read_history(recorded_state).unrecorded_change_time
     if time:
         yield _describe_forgotten_change(wanted, time)

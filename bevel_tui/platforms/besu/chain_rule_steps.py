@@ -1,9 +1,11 @@
-"""Plan the steps that confirm chain rule changes. See `chain_rules` for the design. This module does no I/O.
+"""Plan the steps that confirm chain rule changes. See `chain_rules` for the design.
 
 All confirmation Secrets of a proposed change depend on the same steps, so a run writes them at the same moment. Writing
-them from Jobs would require a pod in each cluster, and could fail in some clusters but not in others. In later runs,
-the confirmations are ordinary Secrets in the plan, which new, restored and resumed nodes receive before they start. The
-Jobs wait for the first blocks under the new rules.
+them from Jobs would require a pod in each cluster, and could fail in some clusters but not in others. The Jobs that are
+planned here only wait for the first blocks under the new rules.
+
+In later runs, the confirmations are ordinary Secrets in the plan, which new, restored and resumed nodes receive before
+they start. This module does no I/O.
 """
 
 from __future__ import annotations
@@ -49,8 +51,9 @@ def add_confirmations(network: Network, recorded_state: PermanentFacts | None, s
 
 
 def _add_secrets(network: Network, changes: Sequence[RuleChange], steps: Sequence[Step]) -> list[Step]:
-    """Prepend the Secrets of already confirmed changes to `steps`, and make each node depend on its organization's
-    Secrets.
+    """Prepend the Secrets of already confirmed changes to `steps`.
+
+    Each node is made to depend on the Secrets of its organization.
     """
     confirmations = [
         _plan_confirmation(network, organization, change)
@@ -80,8 +83,7 @@ def _list_own_ids(steps: Sequence[Step], organization: str | None) -> tuple[str,
 def _plan_confirmation(network: Network, organization: Organization, change: RuleChange) -> SecretStep:
     """Plan the Secret that confirms a change in one organization.
 
-    The Secret is retained with the volumes, so that it is still known that the rules changed after the network is
-    stopped.
+    The Secret is retained along with the volumes, so that a stopped network keeps its record of the rule change.
     """
     step = release_steps.secret_step(network, organization, change.secret, ((CONFIRMED_KEY, "yes"),))
     return replace(step, fixed_reason="a chain rule change cannot be withdrawn")

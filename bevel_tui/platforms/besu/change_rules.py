@@ -31,7 +31,7 @@ def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Ef
     yield from change_rules.list_effects(recorded_state, wanted)
     yield from list_rule_effects(recorded_state, wanted)
     yield from _find_account_changes(read_settings(recorded_state.founding), read_settings(wanted))
-    yield from _find_stopped_leavers(recorded_state, wanted)
+    yield from _find_stopped_departing_validators(recorded_state, wanted)
     yield from _find_allowlist_change(recorded_state, wanted)
     yield from _find_size_limit(recorded_state, wanted)
     if wanted.gateway.type == "none":
@@ -87,10 +87,11 @@ def _describe_accounts(besu: Besu) -> str:
     return ", ".join(sorted(f"{one.address.lower()} with {one.ether} ether" for one in besu.accounts)) or "none"
 
 
-def _find_stopped_leavers(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
+def _find_stopped_departing_validators(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Report validators that must be voted out but are not running.
 
-    A vote requires new blocks and the validator's address, which is only available from its release.
+    A vote needs a chain that is producing blocks. It also needs the validator's address, which is only available from
+    the validator's release.
     """
     absent = [
         leaver for leaver in read_history(recorded_state).absent_leavers if not has_left(recorded_state, leaver.release)

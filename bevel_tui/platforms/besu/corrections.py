@@ -1,7 +1,9 @@
-"""Corrections to Besu's pods. New releases get them immediately, and running releases get them on their next upgrade.
+"""Corrections to Besu's pods.
 
-Add new corrections at the end. The Besu container keeps all of its node's keys mounted, because a deleted Secret is
-recovered from that mount.
+New releases get them immediately, and running releases get them on their next upgrade. Add new corrections at the end.
+
+The corrections leave all of a node's keys mounted in the Besu container, because a deleted Secret is recovered from
+that mount.
 """
 
 from __future__ import annotations
@@ -122,8 +124,8 @@ def _correct_containers(network: Network, step: ReleaseStep, role: Role, *, has_
 def _shorten_failover(network: Network, step: ReleaseStep, role: Role) -> ReleaseStep:
     """Reduce the downtime caused by losing a gateway pod or draining a Kubernetes node.
 
-    The small size gets no stop delay, because it is meant for trials, where fast removal matters more than a smooth
-    drain.
+    Containers get a delay before they are stopped, except at the small size. That size is meant for trials, where fast
+    removal matters more than a smooth drain.
     """
     if network.gateway.type != "none":
         step = replace(step, patches=(*step.patches, DIRECT_PEERS))

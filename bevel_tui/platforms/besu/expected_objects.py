@@ -168,7 +168,7 @@ def _config_toml(chart: Chart, privacy: bool) -> str:
 
 
 def _hash_settings(chart: Chart, privacy: bool) -> str:
-    """Return a checksum of config.toml, including the values behind the lines that `_config_toml` omits."""
+    """Return a checksum of config.toml that also covers the settings that `_config_toml` leaves out."""
     sections = ("logging", "p2p", "rpc", "ws", "graphql", "http", "metrics", "metricsPush", "permissions")
     settings = [chart.value(f"node.besu.{section}") for section in sections]
     text = _config_toml(chart, privacy) + json.dumps(settings, sort_keys=True, default=str)

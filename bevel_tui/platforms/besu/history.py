@@ -90,7 +90,7 @@ def plan_change(recorded_state: PermanentFacts, network: Network) -> RuleChange 
     rules = ChainRules.of(read_settings(network))
     if rules == read_rules(recorded_state):
         return None
-    room = max(_choose_room(network), ledger.min_rollout_seconds)
+    room = max(_estimate_rollout_seconds(network), ledger.min_rollout_seconds)
     earliest = max([ledger.observed_at, *(change.time for change in ledger.changes)])
     if rules.evm_version != FORKS[0]:
         return RuleChange(earliest + room, rules, room)
@@ -99,7 +99,7 @@ def plan_change(recorded_state: PermanentFacts, network: Network) -> RuleChange 
     return RuleChange(earliest + room, rules, room, block=(ledger.newest_block or 0) + most_blocks)
 
 
-def _choose_room(network: Network) -> int:
+def _estimate_rollout_seconds(network: Network) -> int:
     return choose_rollout_seconds(
         sum(len(releases(network, organization)) - 1 for organization in network.organizations)
     )
@@ -188,7 +188,7 @@ def _correct_changes(recorded_state: PermanentFacts, objects: Sequence[Object]) 
     if node.time <= _find_last_time(ledger):
         return recorded_state
     confirmed = observed_rules.list_confirmed_times(objects)
-    room = _choose_room(recorded_state.applied)
+    room = _estimate_rollout_seconds(recorded_state.applied)
     changes = observed_rules.rebuild_changes(read_settings(recorded_state.founding), node, confirmed, room)
     if not changes:
         return replace(recorded_state, ledger=replace(ledger, unrecorded_change_time=node.time))
@@ -197,8 +197,9 @@ def _correct_changes(recorded_state: PermanentFacts, objects: Sequence[Object]) 
 
 
 def _correct_restrictions(recorded_state: PermanentFacts, objects: Sequence[Object]) -> PermanentFacts:
-    """Record the allowlist and the RPC token found on running nodes, so that a preset that removes them triggers a
-    warning.
+    """Add the allowlist and the RPC token to the recorded state if the running nodes use them.
+
+    A preset that removes either one then triggers a warning.
     """
     applied = recorded_state.applied
     known = (recorded_state.deployed, recorded_state.applied)
@@ -227,7 +228,10 @@ def _find_last_confirmed(network: Network, objects: Mapping[str, Sequence[Object
 
 
 def _keeps_previous_rules(network: Network, unconfirmed: Sequence[Organization]) -> bool:
-    """Return whether the chain keeps its previous rules because the validators without a confirmation form a quorum."""
+    """Return whether the validators that have no confirmation form a quorum.
+
+    If they do, the chain keeps its previous rules.
+    """
     needed = quorum(count_validators(network), read_settings(network).consensus)
     return sum(besu_roles(organization).validators for organization in unconfirmed) >= needed
 
@@ -237,8 +241,8 @@ def undoes_rules(
 ) -> bool:
     """Return whether rolling a release back to its `earlier` objects would undo a rule change.
 
-    That is the case if they are missing a change from the last `complete` revision, or a confirmed change from the
-    `present` one.
+    That is the case if `earlier` is missing a change that the last `complete` revision has, or a confirmed change that
+    the `present` revision has.
     """
     known = observed_rules.find_newest_rules(earlier).time
     tried = observed_rules.find_newest_rules(present).time
@@ -268,13 +272,14 @@ def observe(
     read: Read,
     read_height: Callable[[], int | None] = lambda: None,
 ) -> BesuHistory:
-    """Return the history updated with the state of the clusters at the Unix time `now`, before `wanted` is deployed.
+    """Return the history, updated from the state of the clusters before `wanted` is deployed.
 
-    `read_height` returns the latest block number, or None if no node that has the block responds.
+    `now` is the current Unix time. `read_height` returns the latest block number, or None if no node that has the block
+    responds.
     """
     ledger = _settle_last_change(recorded_state, now, read)
     change = plan_change(replace(recorded_state, ledger=ledger), wanted)
-    leavers = _find_leavers(recorded_state, wanted, read)
+    leavers = _find_departing_validators(recorded_state, wanted, read)
     return replace(
         ledger,
         observed_at=int(now),
@@ -324,7 +329,8 @@ def _is_ready(workload: Object | None) -> bool:
 def _find_job(network: Network, organization: Organization, change: RuleChange, read: Read) -> Object | None:
     """Return the organization's Job for this change, if any.
 
-    The Job either starts after the confirmation or writes it.
+    Such a Job shows that a run has started to confirm the change, because it either starts after the confirmation
+    Secret is written or writes the Secret itself.
     """
     job = read(organization.cluster, _locate(network, organization, "batch/v1", "Job", CONFIRMATION))
     variable = {"name": "SECRET", "value": change.secret}
@@ -346,10 +352,12 @@ def _has_reached_all_nodes(network: Network, change: RuleChange, read: Read) -> 
     return True
 
 
-def _find_leavers(recorded_state: PermanentFacts, wanted: Network, read: Read) -> dict[Member, Object | None]:
-    """Return the StatefulSet, or None, of each of this operator's validators that was removed from the preset.
+def _find_departing_validators(
+    recorded_state: PermanentFacts, wanted: Network, read: Read
+) -> dict[Member, Object | None]:
+    """Map each of this operator's validators that was removed from the preset to its StatefulSet, or None.
 
-    No plan installs or repairs these validators.
+    These validators are no longer in the plan, so a deployment neither installs nor repairs them.
     """
     staying = set(list_nodes(wanted, "validator"))
     foreign_names = {organization.name for organization in wanted.organizations if not organization.managed}
@@ -364,7 +372,10 @@ def _find_leavers(recorded_state: PermanentFacts, wanted: Network, read: Read) -
 
 
 def grew(recorded_state: PermanentFacts) -> bool:
-    """Return whether a member organization needs the recorded history, because its nodes must apply the rule changes."""
+    """Return whether other organizations need the recorded history in addition to the preset.
+
+    They do once the chain's rules have changed, because their nodes must apply the same changes.
+    """
     return bool(read_history(recorded_state).changes)
 
 
@@ -389,8 +400,9 @@ def of_data(data: Mapping[str, str], founding: Network) -> BesuHistory:
 
 
 def _read_change(entry: JsonView) -> RuleChange:
-    """Parse a change strictly, because it may come from another operator's bundle and its values end up in a shell
-    script.
+    """Parse a change and validate it strictly.
+
+    The change may come from another operator's bundle, and its values end up in a shell script.
     """
     rules = ChainRules.of(Besu.model_validate({**entry["rules"], "type": "besu"}))
     if entry["state"] not in get_args(State):

@@ -53,17 +53,17 @@ _LIST_METHODS = {
 _DOWNLOAD_SECONDS = 600
 
 
-def plan_membership(network: Network, count_peak_validators: Mapping[str, int]) -> list[Step]:
+def plan_membership(network: Network, peak_validator_counts: Mapping[str, int]) -> list[Step]:
     """Plan the announcement and admission steps of all organizations.
 
-    `count_peak_validators` maps each organization to the highest number of validators it has ever had. It is empty as long as
-    all validators are in the genesis.
+    `peak_validator_counts` maps each organization to the highest number of validators it has ever had. It is empty as
+    long as all validators are in the genesis.
     """
     steps: list[Step] = []
     if read_settings(network).node_allowlist:
-        steps += _AdmissionRound(network, "nodes", count_peak_validators).plan()
-    if count_peak_validators:
-        steps += _AdmissionRound(network, "validators", count_peak_validators).plan()
+        steps += _AdmissionRound(network, "nodes", peak_validator_counts).plan()
+    if peak_validator_counts:
+        steps += _AdmissionRound(network, "validators", peak_validator_counts).plan()
     return steps
 
 
@@ -73,12 +73,12 @@ class _AdmissionRound:
 
     network: Network
     subject: Literal["nodes", "validators"]
-    count_peak_validators: Mapping[str, int]
+    peak_validator_counts: Mapping[str, int]
 
     def plan(self) -> list[Step]:
         deployed = [organization for organization in self.network.organizations if organization.state == "new"]
         sources = [
-            source for source in deployed if self.subject == "nodes" or source.name in self.count_peak_validators
+            source for source in deployed if self.subject == "nodes" or source.name in self.peak_validator_counts
         ]
         # member organizations already know the founder's nodes
         organizations = deployed if len(sources) > 1 else sources
@@ -114,15 +114,16 @@ class _AdmissionRound:
         return [node for node in self._list_nodes(organization) if self.subject == "nodes" or node.role == "validator"]
 
     def _make_set_name(self, organization: Organization) -> str:
-        """Return a name that changes with the set of announced nodes, so that outdated announcements and bundles are
-        ignored.
+        """Return a name that identifies the set of announced nodes.
+
+        The name changes whenever the set does, so that outdated announcements and bundles are ignored.
         """
         roles = besu_roles(organization)
         return f"{roles.validators}-validators" + (f"-{roles.members}-members" if self.subject == "nodes" else "")
 
     def _list_removed_validators(self, organization: Organization) -> list[NamedRelease]:
         """Return the validators that an organization has removed. They keep running until they are voted out."""
-        most = list_validators(self.network, organization, self.count_peak_validators.get(organization.name, 0))
+        most = list_validators(self.network, organization, self.peak_validator_counts.get(organization.name, 0))
         return list(most[besu_roles(organization).validators :])
 
     def _get_hostname(self, organization: Organization, node: NamedRelease) -> str:
@@ -135,8 +136,8 @@ class _AdmissionRound:
     def _list_needs(self, organization: Organization) -> tuple[str, ...]:
         """Return the IDs of the steps that must finish before an organization's Jobs start.
 
-        With the allowlist, a node has no peers until it is admitted, so the round for all nodes cannot wait for the
-        nodes.
+        The Jobs that admit nodes to the allowlist wait for the genesis release instead of the nodes, because a node has
+        no peers until it is admitted.
         """
         genesis, *nodes = releases(self.network, organization)
         earlier = [genesis] if self.subject == "nodes" else nodes
@@ -230,8 +231,9 @@ class _AdmissionRound:
         }
 
     def _wait_for_names(self, organization: Organization, others: Sequence[Organization]) -> tuple[StepNeed, ...]:
-        """Return a wait for the DNS names of the other organizations' nodes, because Besu resolves a peer's name only
-        once.
+        """Return the conditions that wait for the DNS names of the other organizations' nodes.
+
+        The names must exist first, because Besu resolves a peer's name only once.
         """
         names = tuple(host for source in others for host in self._map_hosts(source).values())
         if self.network.gateway.type == "none" or not names:
@@ -243,7 +245,7 @@ class _AdmissionRound:
 
         Each block carries one vote, and a change needs a vote from each proposer.
         """
-        validators = sum(self.count_peak_validators.values())
+        validators = sum(self.peak_validator_counts.values())
         return validators * validators / 2 * idle_period(read_settings(self.network))
 
     def _map_hosts(self, organization: Organization) -> dict[str, str]:

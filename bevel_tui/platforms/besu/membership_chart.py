@@ -1,8 +1,8 @@
-"""A built-in chart whose single Job announces an organization's nodes, admits the network's nodes, or confirms new
-rules.
+"""bevel-tui's own chart for the Jobs that manage a Besu network's members and chain rules.
 
-See `membership` and `chain_rules` for the design. The values become the Job's environment, so the Job reruns when they
-change.
+Each release has a single Job, which announces an organization's nodes, admits the network's nodes, or confirms new
+rules. See `membership` and `chain_rules` for the design. The values become the Job's environment, so the Job reruns
+when they change.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Plan the steps for a Besu network that has changed since its genesis.
 
-Votes read each node's address from the ConfigMap that the genesis Job or a hook wrote.
+To vote on a validator, a Job reads its address from the ConfigMap that the genesis Job or a hook wrote.
 """
 
 from __future__ import annotations

@@ -29,7 +29,10 @@ _MALFORMED = (ValueError, LookupError, TypeError, AttributeError, StopIteration)
 
 
 class NodeRules(NamedTuple):
-    """A node's additions to the genesis before and after its latest change, and the Unix time of that change."""
+    """The entries that a node adds to the genesis, both before and after the latest rule change.
+
+    `time` is the Unix time of that change.
+    """
 
     time: int = 0
     former: str = ""
@@ -103,7 +106,8 @@ def read_genesis(objects: Iterable[Object], presumed: Besu) -> Besu:
 def with_gas_limit(besu: Besu, limit: int) -> Besu:
     """Return the settings with the given gas limit.
 
-    The maximum can be written in two ways, and the preset's form is preserved.
+    The maximum can be given as a number or by omitting `gas_limit`. If the limit is unchanged, the preset's form is
+    preserved.
     """
     if limit == (besu.gas_limit or HIGHEST_GAS_LIMIT):
         return besu
@@ -132,7 +136,8 @@ def rebuild_changes(founded: Besu, node: NodeRules, confirmed: Collection[int], 
 def _list_changes(founded: Besu, config: JsonView, confirmed: list[int], room: int) -> list[RuleChange]:
     """Return the changes in `config` in chronological order.
 
-    A chain only uses block numbers before its first fork, so sorting them ahead of the timestamps is correct.
+    A change is scheduled by block number or by timestamp. Sorting them as numbers puts the block numbers first, which
+    is correct because a chain only uses block numbers before its first fork.
     """
     transitions = {int(entry["block"]): entry.json for entry in config.parts("transitions", founded.consensus)}
     points = sorted({*transitions, *(int(config[key]) for key in config if key.endswith("Time"))})

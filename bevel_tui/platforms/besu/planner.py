@@ -131,8 +131,8 @@ class _BesuPlanner(EthereumPlanner):
     def earlier_forms(self, values: Mapping[str, Any], step: ReleaseStep) -> tuple[EarlierForm, ...]:
         """Return the forms in which older versions of bevel-tui deployed this release.
 
-        They all had the chart's CPU limit and Besu's default redial interval, neither of which justifies restarting a
-        node.
+        These forms all had the chart's CPU limit and Besu's default redial interval. Neither difference is worth
+        restarting a node for.
         """
         patches = tuple(patch for patch in step.patches if patch != PEER_RETRY)
         forms = (EarlierForm(step.values, patches), *super().earlier_forms(values, replace(step, patches=patches)))

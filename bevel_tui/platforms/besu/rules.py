@@ -42,10 +42,10 @@ def _explain_limit(prefix: str) -> str:
 
 
 def check_release_names(network: Network) -> Iterator[PresetProblem]:
-    """Check that no release name appears in another node's enode URL, because the hook would remove that node from the
-    peer list.
+    """Check that no release name appears in another node's enode URL.
 
-    The chart uses the release name as a regular expression and matches it against every entry in static-nodes.json.
+    The chart's hooks use the release name as a regular expression and match it against every entry in
+    static-nodes.json, so they would remove the other node from the peer list.
     [besu-node/templates/node-hooks-pre-install.yaml, node-hooks-pre-delete.yaml]
     """
     ports = names_and_ports.p2p_ports(network)
@@ -83,8 +83,9 @@ def list_addresses(network: Network, organization: Organization, node: NamedRele
 def _find_conflict(
     own: Sequence[tuple[NamedRelease, str]], others: Sequence[tuple[NamedRelease, str]]
 ) -> tuple[NamedRelease, NamedRelease] | None:
-    """Return the first node in `own` whose name appears in the entries of a node in `others`, along with that other
-    node.
+    """Find a node in `own` whose name appears in the peer list entries of a node in `others`.
+
+    Return the first such pair of nodes, or None.
     """
     all_entries = "\n".join(entries for _, entries in others)
     for release, _ in own:
@@ -164,8 +165,9 @@ def _has_wrong_checksum(address: str) -> bool:
 
 
 def check_allowlist(network: Network) -> Iterator[PresetProblem]:
-    """Check that the allowlist can be enforced, which requires a static peer list and bevel-tui's Jobs and containers
-    in every organization.
+    """Check that the allowlist can be enforced.
+
+    That requires a static peer list, and every organization must run bevel-tui's Jobs and containers.
     """
     besu = versions.read_settings(network)
     path = ("platform", "node_allowlist")

@@ -48,8 +48,9 @@ def has_change(version: Version | None, change: str) -> bool:
 
 
 def requires_balance(version: Version | None) -> bool:
-    """Return whether a version, by default, never includes transactions from accounts with no balance, even though gas
-    is free.
+    """Return whether a version requires the sender of a transaction to have a balance, even if gas is free.
+
+    By default, such a version never includes transactions from accounts with no balance in a block.
     """
     return has_change(version, "balance_check") and not has_change(version, "free_gas_without_balance")
 
@@ -60,7 +61,10 @@ def list_forks(version: Version | None, consensus: str) -> list[str]:
 
 
 def find_fork_fix_version(version: Version | None, fork: str) -> Version | None:
-    """Return the version to use instead if this one supports the fork but cannot run it with bevel-tui's configuration."""
+    """Return the version that fixes this version's bug with `fork`, or None if it has no such bug.
+
+    Some versions support a fork, but cannot run it with bevel-tui's configuration.
+    """
     for faulty_fork, first, corrected in version_facts.list_fork_faults("besu"):
         if version is not None and first <= version < corrected and FORKS.index(fork) >= FORKS.index(faulty_fork):
             return corrected

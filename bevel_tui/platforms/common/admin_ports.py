@@ -1,4 +1,4 @@
-"""Find routes and Services that expose a port that only administrators need. All functions are pure."""
+"""Find routes and Services that expose a node's administration ports. All functions are pure."""
 
 from __future__ import annotations
 

@@ -33,9 +33,9 @@ class InstalledRelease(ValueReader):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AdoptedNamespace:
-    """A namespace that contains a ledger's releases, in natural sort order.
+    """A namespace that contains a ledger's releases.
 
-    `config_maps` maps ConfigMap names to their data.
+    `releases` is in natural sort order, and `config_maps` maps ConfigMap names to their data.
     """
 
     cluster: str
@@ -98,8 +98,9 @@ class Description:
 
 
 def as_planned(step: ReleaseStep) -> tuple[Endpoint, ...]:
-    """Return the planned endpoints unchanged, for platforms whose charts provide them without patches (see
-    `Adoption.endpoints`).
+    """Return the planned endpoints unchanged.
+
+    This implements `Adoption.endpoints` for platforms whose charts provide these endpoints without any patches.
     """
     return step.endpoints
 
@@ -127,7 +128,7 @@ def list_installed(places: Sequence[AdoptedNamespace], chart: str) -> list[Insta
 
 
 def find_founder(places: Sequence[AdoptedNamespace], chart: str) -> AdoptedNamespace | None:
-    """Return the first namespace with a release of `chart` that is not a copy of another organization's genesis."""
+    """Return the first namespace whose release of the genesis `chart` created the genesis rather than copied it."""
     for place in places:
         if not all(release.on("settings.secondaryGenesis") for release in place.of(chart)):
             return place
@@ -142,8 +143,9 @@ def put_first(founder: AdoptedNamespace, places: Sequence[AdoptedNamespace]) -> 
 def choose_version(
     nodes: Iterable[InstalledRelease], path: str, words: str = "nodes are running"
 ) -> tuple[dict[str, object], list[tuple[str, str]]]:
-    """Return a `version` setting with the latest tag at `path`, plus a `Description.unknown` entry if the nodes' tags
-    differ.
+    """Return a `version` setting with the latest of the nodes' image tags, which are read from `path`.
+
+    If the tags differ, also return an entry for `Description.unknown`.
     """
     tags = sorted({node.text(path) for node in nodes} - {""}, key=natural_key)
     several = ("platform.version", f"{words} {', '.join(tags)}; the preset uses the latest of these")
@@ -151,8 +153,9 @@ def choose_version(
 
 
 def name_single(planned: str, releases: Sequence[InstalledRelease]) -> dict[str, str]:
-    """Return the `release_names` entry for a chart that is installed once per organization, unless it has the planned
-    name.
+    """Return the `release_names` entry for a chart that is installed once per organization.
+
+    The result is empty if the release already has the planned name.
     """
     return given_names([planned], [release.name for release in releases[:1]])
 

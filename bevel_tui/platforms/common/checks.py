@@ -30,7 +30,8 @@ class RoundTimers:
     """The parameters for `reset_round_timers.resume_ledger`.
 
     `needed_validators` is the number of validators required to produce blocks. `pause` is the longest time between
-    blocks on a healthy ledger, in seconds. `release` is the release that starts once all validators have the ledger.
+    blocks on a healthy ledger, in seconds. `release` names the release that is installed once all validators have
+    synced the ledger.
     """
 
     needed_validators: int

@@ -140,8 +140,8 @@ def upgrade_containers(
 ) -> ReleaseStep:
     """Apply `change_containers` and script patches to a step that may already be installed without them.
 
-    The step must already have its `expects`. A release with a long-running workload is upgraded, but one with only Jobs
-    is left alone so that they do not run again.
+    The step must already have its `expects`. An installed release is upgraded if it has a long-running workload. If it
+    only has Jobs, it is left alone so that the Jobs do not run again.
     """
     if not changes:
         return step
@@ -201,7 +201,7 @@ def change_manifest(manifest: Object, values: Mapping[str, object]) -> Object:
     if copy_containers:
         pod["initContainers"] = [copy_containers[0], *(pod.get("initContainers") or ())]
     if changes and manifest["kind"] != "Job":
-        volume_names += _protect_roots(pod, settings.texts("readOnlyContainers"))
+        volume_names += _make_roots_read_only(pod, settings.texts("readOnlyContainers"))
     for name in dict.fromkeys(volume_names):
         pod["volumes"] = [*(pod.get("volumes") or ()), {"name": name, "emptyDir": {}}]
     return changed
@@ -229,7 +229,7 @@ def _remove_unmounted_claims(manifest: MutableObject) -> None:
         manifest["spec"]["volumeClaimTemplates"] = [claim.json for claim in claims if claim.name in mounted_names]
 
 
-def _protect_roots(pod: MutableObject, names: Sequence[str]) -> list[str]:
+def _make_roots_read_only(pod: MutableObject, names: Sequence[str]) -> list[str]:
     """Make the named containers' root file systems read-only, and return the names of their /tmp volumes."""
     volume_names = []
     for container in list_containers(pod):
@@ -271,8 +271,8 @@ def _change_mounts(container: MutableObject, change: JsonView) -> list[str]:
 def add_container_changes(tree: Tree) -> Tree:
     """Pass the output of every template that contains a workload through `container_changes.tpl`.
 
-    This uses ``block`` because, unlike ``define``, it can be nested in the definition that the pod policy wraps around
-    the template.
+    The pod policy later wraps the whole template in a ``define``. This patch therefore uses ``block``, which can be
+    nested in a ``define``, whereas another ``define`` cannot.
     """
     if any(text.startswith("{\n") for text in templates(tree).values()):
         return tree  # one of bevel-tui's own charts, generated as JSON from the output of `change_manifest`

@@ -1,4 +1,4 @@
-"""Find what the objects in a namespace expose to outsiders.
+"""Find security weaknesses in the objects of a namespace.
 
 The checks evaluate the actual cluster state rather than bevel-tui's records, so they also work for adopted networks and
 after manual changes. Each weakness is a `Problem` with a code from the `exposure-objects` check. Its evidence lists

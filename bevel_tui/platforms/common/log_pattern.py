@@ -16,9 +16,10 @@ class LogPattern(NamedTuple):
     The `host` and `address` groups capture the unreachable or untrusted server. `passes` is true if the failure is
     transient and resolves once the other side is ready.
 
-    `reasons` is set if the line is a rejection whose reason appears only in the server's log. In the TOML file, it
-    refers to a list in the `reasons` table. The first pattern that matches is used, and its `reason` group captures the
-    cause. If that pattern has no remedy, the general remedy for the cause applies.
+    `reasons` is set if the line reports a rejection whose reason appears only in the server's log. It holds the
+    patterns to search that log with, which the TOML file lists in its `reasons` table. The first of them that matches
+    is used, and its `reason` group captures the cause. If that pattern has no remedy, the general remedy for the cause
+    applies.
     """
 
     pattern: re.Pattern[str]

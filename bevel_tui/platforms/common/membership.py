@@ -50,7 +50,8 @@ class Member:
 class Membership:
     """One of a ledger's member lists.
 
-    `service` stops unless at least `needed` members are working. Its text must fit the phrase "SERVICE would stop".
+    `service` names the ledger service that stops unless at least `needed` members are working. The name must fit into
+    the phrase "SERVICE would stop".
     """
 
     service: str
@@ -82,8 +83,9 @@ def list_nodes(network: Network, role: str = "") -> list[tuple[str, str]]:
 
 
 def list_nodes_with_keys(recorded_state: PermanentFacts, role: str = "") -> list[tuple[str, str]]:
-    """Return `list_nodes` for the last deployment, including the nodes that an incomplete deployment was going to
-    remove.
+    """Return the nodes of the last deployment as (organization, release) pairs, like `list_nodes`.
+
+    If that deployment was incomplete, the nodes that it was going to remove are included.
     """
     return list(dict.fromkeys((*list_nodes(recorded_state.deployed, role), *list_nodes(recorded_state.applied, role))))
 

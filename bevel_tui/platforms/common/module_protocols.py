@@ -73,14 +73,14 @@ class History(Protocol):
         ...
 
     def settle(self, recorded_state: PermanentFacts, releases: Mapping[str, Installed]) -> object:
-        """Reconcile the history with what actually happened.
+        """Update the history to reflect how far the last deployment actually got.
 
-        `releases` are the releases in the plan for `recorded_state`, keyed by step ID.
+        `releases` holds the observed state of the releases in the plan for `recorded_state`, keyed by step ID.
         """
         ...
 
     def grew(self, recorded_state: PermanentFacts) -> bool:
-        """Return whether members need the recorded state because the preset alone is no longer sufficient."""
+        """Return whether the ledger has changed so that other operators need its history as well as the preset."""
         ...
 
     def to_data(self, ledger: Any) -> dict[str, str]:
@@ -103,7 +103,10 @@ class ChangeRules(Protocol):
         ...
 
     def bound(self, recorded_state: PermanentFacts, organization: str) -> str | None:
-        """Return why an organization that is not in the genesis cannot be moved, or None if it can."""
+        """Return the reason why an organization cannot be moved, or None if it can.
+
+        This only applies to organizations that are not in the genesis.
+        """
         ...
 
 
@@ -111,8 +114,9 @@ class Members(Protocol):
     """The `members` module, which describes the member lists that the ledger stores itself. All methods are pure."""
 
     def list_memberships(self, recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
-        """Yield each member list that the ledger has during the change from `recorded_state` to `wanted`, according to the
-        records.
+        """Yield each member list that the ledger has during the change from `recorded_state` to `wanted`.
+
+        The lists are derived from the records, not read from the ledger.
         """
         ...
 
@@ -241,8 +245,9 @@ class Contracts(Protocol):
         ...
 
     async def deploy(self, network: Network, access: ContractAccess, source: ContractSource) -> ContractResult:
-        """Deploy a contract. If it is part of the preset, it was just deployed with the network, so only report the
-        result.
+        """Deploy a contract.
+
+        A contract that is part of the preset has just been deployed with the network, so only its result is reported.
         """
         ...
 
@@ -296,8 +301,9 @@ class Certificates(Protocol):
     NOT_RENEWED: Mapping[str, str]
 
     def self_signed(self, network: Network, organization: Organization, secret: str) -> SelfSignedSecret | None:
-        """Return the entries of an organization's Secret if its certificate is renewed by self-signing, or None
-        otherwise.
+        """Describe the entries of an organization's Secret that hold a self-signed certificate and its key.
+
+        Return None if the Secret has no certificate that is renewed by self-signing.
         """
         ...
 

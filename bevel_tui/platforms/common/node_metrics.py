@@ -37,7 +37,7 @@ def read_samples(page: str, *names: str) -> list[Sample]:
 def count_outcomes(
     step: RequestStep, passed: int, errors: Mapping[str, int], failures: Container[str], waiting: int = 0
 ) -> RequestCounts:
-    """Summarize request outcomes, separating failures from requests that were rejected because of the client.
+    """Summarize request outcomes, separating the node's own failures from errors caused by the client.
 
     `errors` maps the node's error names to request counts. `failures` contains the errors that a client cannot cause.
     """
@@ -88,13 +88,15 @@ class ReadOutcome(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Relay:
-    """How nodes with the given `role` forward a read, which tests their connections to other organizations and to
-    contracts.
+    """How to make nodes with the given `role` forward a read request to other organizations and to contracts.
+
+    This tests whether the nodes can connect to them.
 
     - `secret` is the name of the Secret with the node's identity, and contains a ``{release}`` placeholder.
-    - `list_partners` returns one read for each organization that a given organization's nodes must be able to reach.
-    - `ask` takes the node, the Secret's data, the target for `port` and the reads, and returns the outcomes that are
-      conclusive about connectivity. It raises ProbeError on failure, or KeyError or ValueError if the Secret is
+    - `list_partners` takes an organization's name, and returns one read for each organization that its nodes must be
+      able to reach.
+    - `ask` takes the node, the Secret's data, the target for `port` and the reads. It returns only the outcomes that
+      show whether the connection works. It raises ProbeError on failure, or KeyError or ValueError if the Secret is
       unusable.
     """
 
@@ -111,8 +113,8 @@ class Relay:
 class NodeMetrics:
     """How to interpret the ``/metrics`` page that nodes with one of `roles` serve on `port`.
 
-    `read_page` takes the page and a record that identifies the node. It returns filled-in copies of the record, one per
-    channel, or none.
+    `read_page` takes the page and a `LedgerMetrics` that only identifies the node. It returns a copy for each channel,
+    filled in with the channel's metrics. The result may be empty.
     """
 
     port: int

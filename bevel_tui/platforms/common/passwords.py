@@ -1,6 +1,6 @@
-"""Plan the passwords of closed organizations.
+"""Plan the random passwords of closed organizations (``exposure: closed``).
 
-A plan only refers to their Secret, because they are generated during deployment.
+The passwords are generated during deployment, so a plan only refers to the Secret that holds them.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ def plan_passwords(
 ) -> PasswordsStep:
     """Return the step that generates an organization's passwords.
 
-    A plain string in `passwords` is the data key of a password that has no previous value.
+    A plain string in `passwords` is short for ``Password(key)``, a password with no former value to fall back on.
     """
     namespace = namespace_of(network, organization)
     return PasswordsStep(

@@ -1,7 +1,7 @@
 """The permanent facts about a running network that its platform's planners and rules need.
 
-Planners and rules receive only this value. Storing it and settling provisional records is the job of `network.history`,
-which they must not import.
+Planners and rules receive only this value, and must not import `network.history`. That module stores the facts, and
+reconciles provisional records with the outcome of a deployment.
 """
 
 from __future__ import annotations
@@ -20,7 +20,10 @@ Progress = Literal["absent", "begun", "done"]
 
 @dataclass(frozen=True, slots=True)
 class Installed:
-    """The observed state of a release. `progress` refers to `values`, which may come from an earlier plan."""
+    """The observed state of a release.
+
+    `progress` describes the rollout of the installed `values`, which may come from an earlier plan.
+    """
 
     progress: Progress
     #: empty if the release is absent or not visible; may contain passwords
@@ -44,7 +47,7 @@ class PermanentFacts:
     - `applied` is the Network that the last deployment requested, and `founding` is the one that created the ledger.
     - `joined` contains the organizations as they were when they joined.
     - `ports` maps (cluster, namespace, release) to the assigned p2p port.
-    - `ledger` is read only by the platform's `history` module.
+    - `ledger` is the platform's own history, which only its `history` module reads.
     - `created` lists the organizations that had their keys while a genesis existed.
     - `is_complete` is true if every step of `applied` succeeded. Otherwise, `completed` is the Network of the last
       complete deployment.

@@ -56,7 +56,10 @@ def share(total: int, index: int, count: int) -> int:
 
 
 def _locate_service_names(network: Network, organization: Organization) -> str:
-    """Return what stores the Service names. Behind a gateway nothing does, because nodes use their public names."""
+    """Return a phrase for messages that says where the ledger stores an organization's Service names.
+
+    Return "" behind a gateway, where nodes use their public names instead.
+    """
     return "the addresses of the nodes" if network.gateway.type == "none" else ""
 
 

@@ -242,7 +242,7 @@ def _set_resources(container: MutableObject, purpose: str, sizes: Object) -> Non
     if "default" in sizes and not _has_all_resources(ContainerSpec(container)):
         container["resources"] = copy.deepcopy(sizes["default"])
     if purpose in sizes:
-        container["resources"] = _replace_amounts(ContainerSpec(container).part("resources"), sizes[purpose])
+        container["resources"] = _override_resources(ContainerSpec(container).part("resources"), sizes[purpose])
 
 
 def find_purpose(pod: Object, container: str) -> str:
@@ -267,8 +267,12 @@ def _has_all_resources(container: ContainerSpec) -> bool:
     return all(amounts.get(name) for amounts in (container.requests, container.limits) for name in ("cpu", "memory"))
 
 
-def _replace_amounts(own: JsonView, stated: Object) -> MutableObject:
-    """Replace both the request and the limit for each specified resource, so that no request exceeds its limit."""
+def _override_resources(own: JsonView, stated: Object) -> MutableObject:
+    """Override a container's `own` resources with the `stated` ones.
+
+    If either the request or the limit of a resource is stated, both old amounts are dropped, so that the request cannot
+    end up above the limit.
+    """
     names = {name for amounts in stated.values() for name in amounts}
     return {
         bound: {

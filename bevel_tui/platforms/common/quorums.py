@@ -57,15 +57,16 @@ class NodeQuorum:
 
 @dataclass(frozen=True, slots=True)
 class Service:
-    """A ledger function that is available while its quorum is met. `name` must fit the phrase "losing X would stop
-    NAME".
+    """A service that the ledger provides while its quorum is met.
+
+    `name` must fit into the phrase "losing X would stop NAME". There are three kinds:
 
     - ``consensus``: the voters order transactions. The quorum contains only nodes.
     - ``endorsement``: organizations sign calls to `contract`, or to any contract with the default policy.
     - ``access``: an organization's applications have a node to connect to. The quorum contains only nodes.
 
-    `unknown_voters` are additional voters that the ledger lists. Their state is unknown, and `quorum` assumes that they are
-    working.
+    `unknown_voters` are additional voters that the ledger lists. Their state is unknown, and `quorum` assumes that they
+    are working.
     """
 
     kind: Literal["consensus", "endorsement", "access"]
@@ -96,7 +97,7 @@ def build_consensus(
 def list_access_services(nodes: Sequence[LedgerNode], role: str) -> list[Service]:
     """Return an access service for each organization that has nodes with `role`.
 
-    Its applications need any one of those nodes.
+    The service is available as long as any one of those nodes is working.
     """
     by_organization: dict[str, list[LedgerNode]] = {}
     for node in nodes:

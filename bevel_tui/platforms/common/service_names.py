@@ -38,7 +38,7 @@ def is_naming_omitted(network: Network) -> bool:
 
 
 def keep_full_names(network: Network) -> Network:
-    """Return the network with the full names that Bevel's charts use, unless its preset makes a choice."""
+    """Return the network set to use full Service names, as Bevel's charts do, unless the preset says otherwise."""
     if not is_naming_omitted(network):
         return network
     return network.model_copy(update={"platform": network.platform.model_copy(update={SETTING: "full"})})

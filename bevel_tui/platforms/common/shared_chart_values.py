@@ -18,10 +18,10 @@ VAULT_CA = "vault-ca"
 
 
 def chart_provider(cluster: Cluster) -> str:
-    """Return the value for global.cluster.provider, hiding a known provider if the preset has its own storage settings.
+    """Return the value for global.cluster.provider.
 
-    Bevel derives a provisioner and default parameters from the provider. These would get mixed with the user's own
-    provisioner or class, so the charts get ``other`` in that case.
+    Bevel derives a provisioner and default parameters from a provider that it knows. If the preset sets its own
+    provisioner or class, the two would get mixed, so the value is ``other`` in that case.
     """
     chosen = cluster.storage.provisioner is not None or cluster.storage.class_name is not None
     return "other" if chosen and cluster.provider in PROVISIONERS else cluster.provider

@@ -69,7 +69,10 @@ def vault_ca(chart: Chart, key: str = "ca.crt.pem") -> list[MutableObject]:
 
 
 def own_vault_ca(chart: Chart) -> list[MutableObject]:
-    """Return the Vault CA volume for pods in which the fabric-vault-ca patch adds the certificate to the public CAs."""
+    """Return the volume with Vault's CA certificate if the release has the fabric-vault-ca patch.
+
+    That patch makes the pods trust this certificate in addition to the public CAs.
+    """
     name = chart.value("global.vault.tls")
     if not name or "fabric-vault-ca" not in chart.step.patches:
         return []

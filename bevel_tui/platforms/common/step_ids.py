@@ -84,7 +84,7 @@ def check_step_id(cluster: str) -> str:
 def handoff_id(what: str, source: str, target: str) -> str:
     """Return the ID of the step that copies `what` from `source` to `target`.
 
-    These are organization names, or release names if there are several targets.
+    `source` and `target` are organization names, or release names if there are several targets.
     """
     return f"handoff/{what}/{source}->{target}"
 

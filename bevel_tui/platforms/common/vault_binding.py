@@ -1,7 +1,7 @@
 """Optionally omit the ClusterRoleBinding that lets Vault review a namespace's tokens.
 
-It is the only cluster-wide permission that Bevel's ledger charts grant, so a cluster administrator can create it in
-advance for a team that is not allowed to.
+It is the only cluster-wide permission that Bevel's ledger charts grant. If a team is not allowed to create
+ClusterRoleBindings, a cluster administrator can create this one in advance.
 """
 
 from __future__ import annotations

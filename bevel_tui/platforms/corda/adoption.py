@@ -105,7 +105,8 @@ class CordaCharts:
 def _is_notary(node: InstalledRelease) -> bool:
     """Return whether a node is a notary.
 
-    In Enterprise, only notaries have the notary values. In open source, they include an ``enabled`` flag.
+    In Corda Enterprise, only notaries have ``nodeConf.notary`` values. In open-source Corda, these values include an
+    ``enabled`` flag that decides it.
     """
     settings = node.value("nodeConf.notary")
     return bool(settings) and bool(settings.get("enabled", True))

@@ -168,7 +168,7 @@ def write_network(writing: YamlWriting) -> dict[str, object]:
         if version not in VERSIONS:
             writing.lose(("platform", "version"), f"Bevel's schema only supports {', '.join(VERSIONS)}")
             version = VERSIONS[-1]
-        services = [{"service": None, "type": kind, "uri": _add_dot(url)} for kind, url in urls.items()]
+        services = [{"service": None, "type": kind, "uri": _qualify_hostname(url)} for kind, url in urls.items()]
         return {"version": float(version), "network_services": services}
     for name in ("version", "cenm_version", "images"):
         if getattr(platform, name) != type(platform).model_fields[name].default:
@@ -178,7 +178,7 @@ def write_network(writing: YamlWriting) -> dict[str, object]:
             "service": None,
             "name": name,
             "type": name,
-            "uri": _add_dot(url),
+            "uri": _qualify_hostname(url),
             "certificate": f"/tmp/{name}/ambassador.pem",  # noqa: S108 - where Bevel's playbooks keep it
         }
         for name, url in zip(("idman", "networkmap"), urls.values(), strict=True)
@@ -186,8 +186,8 @@ def write_network(writing: YamlWriting) -> dict[str, object]:
     return {"version": "4.10", "network_services": services}
 
 
-def _add_dot(url: str) -> str:
-    """Append ``.svc`` to a hostname that has no dot, because Bevel's schema requires one before the port."""
+def _qualify_hostname(url: str) -> str:
+    """Append ``.svc`` to a URL's hostname if it has no dot, because Bevel's schema requires a dot in it."""
     scheme, _, address = url.partition("://")
     host, colon, port = address.partition(":")
     return f"{scheme}://{host if '.' in host else host + '.svc'}{colon}{port}"

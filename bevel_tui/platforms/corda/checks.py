@@ -30,7 +30,7 @@ def _has_several_clusters(network: Network) -> bool:
 
 
 def _choose_node_checks(network: Network, together: bool, ours: bool) -> NodeQueries:
-    """Return the check that the network map lists every node.
+    """Return the check that verifies that every node is listed in the network map.
 
     In a multi-cluster network, the check only runs once the nodes of all clusters should be up.
     """

@@ -38,8 +38,9 @@ _READY_WHEN_REGISTERED = ContainerChange(
 def correct_node(step: ReleaseStep, *, is_notary: bool, is_registered_by_founder: bool) -> ReleaseStep:
     """Return the release of a node or notary with the corrections applied.
 
-    The founder registers a member's notary once its pod is ready, and a validating notary does not start until it is
-    registered. That pod must therefore become ready without waiting for the node.
+    The founder only registers another organization's notary once the notary's pod is ready, but a validating notary
+    does not start until it is registered. To avoid a deadlock, such a pod must become ready without waiting for Corda
+    to start.
     """
     probes = _READY_IMMEDIATELY if is_registered_by_founder else _WAITS_FOR_START
     step = mark_correction(SLOW_START_PROBES, step, correct_containers(step, {NODE_CONTAINER: probes}))

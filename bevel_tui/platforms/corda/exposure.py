@@ -1,7 +1,7 @@
 """Find security exposures in the objects of a Corda or Corda Enterprise organization (no I/O).
 
-Corda Enterprise's network manager (CENM) always uses the passwords from Bevel's charts. This is only reported if a
-route points to a port that accepts them.
+Corda Enterprise's network manager (CENM) always uses the passwords from Bevel's charts. They are only reported if a
+route exposes a port where they can be used to log in.
 """
 
 from __future__ import annotations

@@ -26,7 +26,7 @@ _POLL_SECONDS = 10.0
 async def follow(
     network: Network, access: LedgerAccess, query: LedgerQuery
 ) -> AsyncGenerator[NodeHeight | LedgerBlock]:
-    """Yield each node with its role, and again whenever its entry in the network map changes.
+    """Yield each node with its role, once at the start and again whenever its network map entry changes.
 
     Corda has no blocks to yield. See `LedgerReader.follow`.
     """

@@ -12,7 +12,7 @@ _ADVICE = "states assigned to this notary become unusable; move them to another 
 
 
 def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
-    """Yield a separate membership for each notary, because every state is tied to one specific notary."""
+    """Yield a separate membership for each notary, because each Corda state is tied to one specific notary."""
     notaries = (*list_nodes(recorded_state.founding, "notary"), *list_nodes_with_keys(recorded_state, "notary"))
     for member in list_permanent_members(recorded_state, notaries):
         yield Membership(

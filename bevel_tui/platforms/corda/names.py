@@ -190,7 +190,7 @@ def notary_service_name(organization: Organization, release: NamedRelease) -> Su
 def list_notary_names(organization: Organization, release: NamedRelease) -> tuple[Subject, Subject]:
     """Return both names under which the network parameters may list a notary.
 
-    They use the notary's service name if it has one, and its legal name otherwise.
+    The parameters use the notary's service name if it has one, and its legal name otherwise.
     """
     return notary_service_name(organization, release), legal_name(organization, release)
 

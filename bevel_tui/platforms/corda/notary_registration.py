@@ -25,7 +25,8 @@ BEHAVIOUR = describe_pods("1.0.0", job_container(r"{release}", CONTAINER, 0.4, "
 def make_job(chart: Chart) -> list[MutableObject]:
     """Build the registration Job, the chart's only object.
 
-    The pod policy replaces the sample password, unless the network map still uses it.
+    The Job's environment contains the sample admin password. The pod policy replaces it with the real one, unless the
+    network map still uses the sample.
     """
     environment = {
         "NMS_URL": chart.text("networkMap.url"),

@@ -211,7 +211,10 @@ class _OpenSourcePlanner(CordaPlanner):
         return f"{names.service_name(self.network)}-nms.{namespace}:{names.SERVICE_PORT}"
 
     def is_own_notary(self, organization: Organization, release: NamedRelease) -> bool:
-        """Return whether a release is one of the founder's notaries, which may have the network map's admin password."""
+        """Return whether a release is one of the founder's notaries.
+
+        Such a notary is allowed to know the network map's admin password.
+        """
         return release.role == "notary" and not is_joining(self.network, organization)
 
     def list_delegated_notaries(self, organization: Organization) -> list[NamedRelease]:
@@ -229,8 +232,8 @@ class _OpenSourcePlanner(CordaPlanner):
     def has_password_secret(self, organization: Organization) -> bool:
         """Return whether an organization's passwords are stored in a Secret.
 
-        Besides closed organizations, an open founder needs the preset's password in a Secret in order to register the
-        notaries of closed organizations.
+        This is true for closed organizations. An open founder also needs the preset's password in a Secret in order to
+        register the notaries of closed organizations.
         """
         registers = (
             self.password is not None and not is_joining(self.network, organization) and bool(self.registration_ids)

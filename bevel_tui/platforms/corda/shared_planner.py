@@ -83,7 +83,10 @@ class CordaPlanner(NetworkPlanner):
         """Return the API tokens and passwords that a node's pod needs in a closed organization."""
 
     def node_lane(self, organization: Organization, release: NamedRelease) -> str | None:
-        """Return the lane that serializes nodes writing to a shared object, or None if they can run in parallel."""
+        """Return the node's lane, or None if it can be installed in parallel with other nodes.
+
+        Nodes that write to a shared object are put in the same lane, so that they are installed one at a time.
+        """
         return None
 
     # ------------------------------------------------------------ steps

@@ -137,7 +137,7 @@ class _EnterprisePlanner(CordaPlanner):
     def node_needs(self, organization: Organization, release: NamedRelease) -> tuple[str, ...]:
         """Return the IDs of the steps that a node or notary depends on.
 
-        Notaries register before the network map is installed, and nodes after it.
+        Notaries register before the network map is installed, and other nodes register afterwards.
         """
         role = "network-service" if release.role == "notary" else "network-map"
         return (*self.founders(role), *self.reachable, *(handoff.id for handoff in self.handoffs(organization)))
@@ -155,7 +155,10 @@ class _EnterprisePlanner(CordaPlanner):
         }
 
     def node_lane(self, organization: Organization, release: NamedRelease) -> str | None:
-        """Put all notaries in one lane, because they add themselves to the same Secret without locking."""
+        """Put all notaries in one lane, so that they are installed one at a time.
+
+        They add themselves to the same Secret without locking it.
+        """
         if release.role != "notary":
             return None
         return f"{organization.cluster}/{namespace_of(self.network, organization)}/{NOTARY_INFO}"

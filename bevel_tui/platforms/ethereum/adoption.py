@@ -54,7 +54,7 @@ class EthereumPlatform:
         return JsonView(document if isinstance(document, dict) else None)
 
     def shared(self, place: AdoptedNamespace) -> frozenset[str]:
-        """Return the digest of the genesis, ignoring whitespace, which identifies the network."""
+        """Return the digest of the genesis, which identifies the network. Whitespace is ignored."""
         genesis = self.read_genesis(place)
         if not genesis:
             return frozenset()
@@ -90,7 +90,7 @@ class EthereumPlatform:
         return Description(platform=settings | self.read_switches(nodes), members=members, unknown=unknown)
 
     def read_switches(self, nodes: Sequence[InstalledRelease]) -> dict[str, object]:
-        """Return the network-wide settings that are enabled if any node has them: Tessera and bootnodes."""
+        """Return the network-wide settings for Tessera and bootnodes. Each is enabled if any node uses it."""
         settings: dict[str, object] = {}
         if any(node.on("tessera.enabled") for node in nodes):
             settings["transaction_manager"] = "tessera"

@@ -79,7 +79,10 @@ class Besu(PlatformSettings):
     service_names: ServiceNames = "full"
 
     def choose_probe_image(self, network: Network) -> str | None:
-        """Return the Jobs' image if probes can use it. It does not include openssl, which the Tessera checks need."""
+        """Return the image of the network's Jobs if probe pods can use it too, otherwise None.
+
+        A network with Tessera cannot, because its checks need openssl, which the image does not include.
+        """
         from bevel_tui.platforms.common.container_changes import TOOLS_IMAGE
 
         return TOOLS_IMAGE if network.has_current_defaults and self.transaction_manager == "none" else None

@@ -154,9 +154,9 @@ def _read_organization(reading: YamlImport, part: ImportedPlatform, organization
 
 
 def _add_validators_for_raft(reading: YamlImport, part: ImportedPlatform, config: YamlValue) -> None:
-    """Add validators to the first organization of an imported raft network.
+    """Add validators to the first organization of an imported Raft network.
 
-    Raft has no validators, but every other consensus protocol needs them.
+    The import switches the network to QBFT, which needs validators, whereas Raft has none.
     """
     if any(roles["validators"] for roles in part.roles.values()) or not reading.organizations:
         return

@@ -1,4 +1,4 @@
-"""Check whether the clusters would admit the changing releases.
+"""Check whether the clusters would admit the releases that the run installs or upgrades.
 
 Admission policies can only be evaluated by the clusters, so the result is part of the observed state.
 """
@@ -18,14 +18,17 @@ from bevel_tui.records.problem import Problem
 
 @dataclass(frozen=True, slots=True)
 class AdmissionTrial(Question[Sequence[Problem]]):
-    """Query for what the clusters would reject, using dry runs of the decided steps' rendered charts."""
+    """Query for the objects that the clusters would reject in a dry run of the rendered charts."""
 
     is_large = True
     proposal: Proposal = field(compare=False, repr=False)
 
 
 def check_admission(proposal: Proposal) -> Proposal:
-    """Add the obstacles to the proposal. Definite obstacles reject it, and the others become warnings."""
+    """Add the problems that admission would cause to the proposal.
+
+    The proposal is rejected if any problem is certain. Uncertain problems become warnings.
+    """
     try:
         obstacles = proposal.running.answer(AdmissionTrial(proposal))
     except BevelError as error:

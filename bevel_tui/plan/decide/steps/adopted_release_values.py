@@ -124,7 +124,7 @@ def _list_changed_paths(step: ReleaseStep, installed: RevisionValues) -> list[st
     other.
     """
     values = installed.values
-    differing = [path for path in determined_paths(step) if value(step.values, path) != value(values, path)]
+    differing = [path for path in list_preset_controlled_paths(step) if value(step.values, path) != value(values, path)]
     return [path for path in differing if text(step.values, path) != text(values, path)]
 
 
@@ -134,7 +134,7 @@ def _refer_to_git(manager: str, changes: str) -> str:
 
 def _decide_without_records(observed: ObservedClusterView, step: ReleaseStep, manager: str) -> AdoptedReleaseDecision:
     """Decide on a release that another tool applies without Helm, by comparing the image tags of its objects."""
-    tags = running_tags(step, determined_paths(step), observed.get)
+    tags = running_tags(step, list_preset_controlled_paths(step), observed.get)
     changed_tags = {path: tag for path, tag in tags.items() if tag != text(step.values, path)}
     if not changed_tags:
         return AdoptedReleaseDecision(step, TABLE["same", "none"], f"{manager} manages it")
@@ -144,8 +144,8 @@ def _decide_without_records(observed: ObservedClusterView, step: ReleaseStep, ma
     return AdoptedReleaseDecision(step, None, _refer_to_git(manager, changes_text))
 
 
-def determined_paths(step: ReleaseStep) -> tuple[str, ...]:
-    """Return the paths of the values that the preset controls and sets."""
+def list_preset_controlled_paths(step: ReleaseStep) -> tuple[str, ...]:
+    """Return the paths of the preset-controlled values, skipping those that the step does not set."""
     return tuple(path for path in (*(step.decided or ()), _PLACEMENT) if value(step.values, path) is not None)
 
 
@@ -214,7 +214,7 @@ def _read_running_values(observed: ObservedClusterView, step: ReleaseStep, recor
 
 
 def _has_parent_value(values: Mapping[str, object], path: str) -> bool:
-    """Return whether the parent of `path` exists in the values, which means that the chart reads that path."""
+    """Return whether the parent of `path` exists in the values. If it does, the chart supports `path`."""
     parent = path.rpartition(".")[0]
     return not parent or value(values, parent) is not None
 

@@ -35,7 +35,10 @@ _READ_INDIVIDUALLY = frozenset({"CustomResourceDefinition", "Namespace"})
 
 
 def full_name(step: ReleaseStep) -> str:
-    """Return ``CLUSTER/NAMESPACE/RELEASE``, the only ``--allow-destructive`` value that replaces a foreign release."""
+    """Return ``CLUSTER/NAMESPACE/RELEASE``, the name to pass to ``--allow-destructive``.
+
+    No other value of that option allows a foreign release to be replaced.
+    """
     return "/".join(locate_release(step))
 
 
@@ -85,7 +88,7 @@ def _choose_for_unrecorded(proposal: Proposal, step: ReleaseStep) -> Repair | No
         (s.namespace, s.release) for s in (step, *select_releases(proposal.removed)) if s.cluster == step.cluster
     }
     foreign = [obj for obj in existing if release_of(obj) not in own_releases]
-    if _are_all_definitions(foreign, step):
+    if _is_complete_crd_release(foreign, step):
         return Repair("none", "another tool installed its CRDs; they are left unchanged")
     if foreign:
         reason = _describe_creation(foreign)
@@ -96,8 +99,8 @@ def _choose_for_unrecorded(proposal: Proposal, step: ReleaseStep) -> Repair | No
     return Repair("refuse", f"{reason}. {_advise_reuse(proposal, step)}") if reason else None
 
 
-def _are_all_definitions(objects: Sequence[KubeObject], step: ReleaseStep) -> bool:
-    """Return whether the release installs CRDs and `objects` covers everything that it renders."""
+def _is_complete_crd_release(objects: Sequence[KubeObject], step: ReleaseStep) -> bool:
+    """Return whether `objects` includes everything that the release renders, and at least one CRD."""
     is_complete = len(objects) == len(list_rendered(step, with_hooks=False))
     return is_complete and any(obj.kind == "CustomResourceDefinition" for obj in objects)
 
@@ -201,7 +204,7 @@ def _find_running_gateways(proposal: Proposal, cluster: str) -> Sequence[Running
 
 
 def _advise_reuse(proposal: Proposal, step: ReleaseStep) -> str:
-    """Explain how to use the existing release from the preset. The text has no final full stop."""
+    """Return advice on changing the preset to use the existing release, without a final full stop."""
     if step.id == external_dns_id(step.cluster):
         return "To use that external-dns instance, remove dns.external_dns from the preset"
     if step.origin == "ledger" or step.organization is not None:
@@ -226,7 +229,11 @@ def _advise_reuse(proposal: Proposal, step: ReleaseStep) -> str:
 
 
 def _inventory_contains(inventory: Network | None, step: ReleaseStep) -> bool:
-    """Return whether the inventory contains the release's organization, or the gateway in its cluster."""
+    """Return whether the inventory covers the release.
+
+    For a ledger release, the inventory must list its organization. For any other release, it must include a gateway in
+    the release's cluster.
+    """
     if inventory is None:
         return False
     if step.origin != "ledger":

@@ -1,4 +1,7 @@
-"""Detect releases that another tool manages: Flux through Helm, or Argo CD or an unknown tool without Helm records."""
+"""Detect releases that another tool manages.
+
+Flux installs its releases with Helm. Argo CD and unknown tools apply the objects without leaving Helm records.
+"""
 
 from __future__ import annotations
 
@@ -70,10 +73,10 @@ def applied_by(step: ReleaseStep, get: Get, *, recorded: bool) -> ManagingTool |
 
 
 def describe_gitops_releases(found: Iterable[tuple[ReleaseStep, ManagingTool]], *, purge: bool) -> tuple[str, ...]:
-    """Return a message for each tool whose releases bevel-tui does not remove, with instructions to remove them.
+    """Return a message for each tool that manages releases, explaining how to remove them with that tool.
 
-    The hooks in Bevel's charts delete the keys and genesis along with a release. Unless `purge` is set, the
-    instructions therefore start with the settings that prevent this.
+    bevel-tui does not remove these releases itself. The hooks in Bevel's charts delete the keys and genesis along with
+    a release, so unless `purge` is set, the instructions start with the settings that prevent this.
     """
     by_program: dict[str, list[tuple[ReleaseStep, ManagingTool]]] = {}
     for step, applied in found:

@@ -6,10 +6,12 @@ bevel-tui changes nothing for an unchanged preset.
 Even if a release's digest differs from the planned one, the values in its Helm record may show that it must be left
 alone:
 
-- bevel-tui's own charts are generated from their values. If the values are equal, a newer version simply generates the
-  chart differently. That counts as a correction, which is not applied until the operator opts in.
-- A finished Job must not run again because of a new label or mirror, since it has already cast a vote or committed a
-  chaincode. An unfinished Job may need exactly that change, because it cannot pull its image or cannot be scheduled.
+- bevel-tui's own charts are generated from their values. If the values are equal, the digest only differs because a
+  newer version generates the chart differently. That counts as a correction, which is not applied until the operator
+  opts in.
+- A finished Job has already done its work, such as casting a vote or committing a chaincode, so a new label or mirror
+  must not make it run again. An unfinished Job does get such a change, because it may be stuck without it: unable to
+  pull its image, or to be scheduled.
 """
 
 from __future__ import annotations
@@ -122,7 +124,7 @@ class _DeployedRelease:
         return digest, defect
 
     def is_revised(self) -> bool:
-        """Return whether the release's chart has changed in this version, even though the preset has not."""
+        """Return whether this version of bevel-tui produces a different chart for the unchanged preset."""
         step = self.step
         patched = self.record.patched_digest
         if not takes_corrections(step):

@@ -1,4 +1,7 @@
-"""Find lost Job results and recoverable deleted objects in releases that Helm still reports as deployed."""
+"""Find data that is missing from releases that Helm still reports as deployed.
+
+This covers Job results that were lost with a volume, and deleted objects that can be recovered.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +30,7 @@ class DerivedObject:
 
 
 def find_derived_objects(running: ObservedState, platform_name: str, step: ReleaseStep) -> list[DerivedObject]:
-    """Return a release's missing objects that the platform can derive from existing Secrets."""
+    """Return those of a release's missing objects that can be rebuilt from existing Secrets."""
     record = platform(platform_name)
     derive_secret = record.derived_secrets
     config_maps = record.derived_config_maps
@@ -51,7 +54,7 @@ def find_derived_objects(running: ObservedState, platform_name: str, step: Relea
 
 
 def find_deleted(running: ObservedState, step: ReleaseStep) -> tuple[MountedObject, ...]:
-    """Return the deleted objects that a release's Jobs created and that are still mounted in running pods."""
+    """Return the objects created by a release's Jobs that have been deleted, but that running pods still mount."""
     produced = [product for product in step.produces if list_necessary_keys(product)]
     deleted = select_each(lambda product: running.get(step.cluster, product.ref) is None, produced)
     namespace = running.namespace(step.cluster, step.namespace)
@@ -60,7 +63,10 @@ def find_deleted(running: ObservedState, step: ReleaseStep) -> tuple[MountedObje
 
 
 def find_lost_results(proposal: Proposal, decisions: Mapping[str, Decision]) -> LostResults:
-    """Find completed Jobs that are older than the volumes that should hold their results (`ReleaseStep.stores_in`)."""
+    """Find completed Jobs whose results were lost because a volume was replaced.
+
+    A result is lost if a volume that should hold it (`ReleaseStep.stores_in`) was created after the Job finished.
+    """
     steps = [step for step in _list_unchanged(proposal, decisions) if step.managed and step.stores_in]
     jobs_to_repeat: dict[str, tuple[str, ...]] = {}
     emptied: set[tuple[str, ObjectRef]] = set()

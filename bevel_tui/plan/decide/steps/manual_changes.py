@@ -110,7 +110,7 @@ def _read_compared_objects(stored: Object) -> tuple[Object, ...]:
 
 
 def is_compared(deployed: Object) -> bool:
-    """Return whether an object in a manifest is expected to remain as it was deployed."""
+    """Return whether to check an object for manual changes, because it should stay as it was deployed."""
     deployed = KubeObject(deployed)
     if deployed.kind == "ConfigMap":
         return not any(deployed.name in record.rewritten_config_maps for record in PLATFORMS.values())

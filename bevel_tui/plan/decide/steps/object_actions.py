@@ -134,7 +134,10 @@ def read_followed_files(proposal: Proposal, step: ReleaseStep) -> dict[str, byte
 def defer_for_sources(
     proposal: Proposal, step: ReleaseStep, decision: Decision, decisions: Mapping[str, Decision]
 ) -> Decision:
-    """Return the release's decision, marked as not ready if the source of a ``follow`` handoff file will change."""
+    """Return the release's decision, marked as not ready if one of its input files may change in this run.
+
+    This applies to handoff files with policy ``follow``, if the release that produces their source is about to change.
+    """
     if decision.action != "none" or step.once or decision.form is not None:
         return decision
     for handoff in _list_handoffs_into(proposal, step):

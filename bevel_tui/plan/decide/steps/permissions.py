@@ -1,6 +1,7 @@
-"""Determine the permissions that a run needs for its own writes, Helm's writes and its watches.
+"""Determine the permissions that a run needs for bevel-tui's writes and watches, and for Helm's writes.
 
-This module performs no I/O. The denied permissions come from the observed state, through the `MissingPermissions` query.
+This module performs no I/O. The denied permissions come from the observed state, through the `MissingPermissions`
+query.
 """
 
 from __future__ import annotations
@@ -112,10 +113,10 @@ def _permissions_on(ref: ObjectRef, verbs: Iterable[str]) -> Iterator[Permission
 
 
 def check_deploy_permissions(proposal: Proposal) -> Proposal:
-    """Reject the proposal if the user is missing permissions for its changes, and list all of them.
+    """Reject the proposal if the user is missing permissions for its changes, listing every missing one.
 
-    Otherwise, add a notice for each cluster where the final checks cannot start a pod. The network works without those
-    checks.
+    If the proposal is accepted, add a notice for each cluster where the final checks cannot start a pod. That is not a
+    reason to reject it, because the network works without those checks.
     """
     missing_permissions: list[str] = []
     commands: list[str] = []

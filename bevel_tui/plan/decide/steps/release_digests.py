@@ -1,9 +1,9 @@
 """Compute the digest that shows whether an installed release is unchanged.
 
 The digest covers the chart, the values and the handoff files with policy ``follow``. If it is unchanged, a repeated run
-does not upgrade the release. It uses secret references instead of their values, because the digest is readable in the
-cluster and a hashed password could be brute-forced. Files with policy ``frozen`` are excluded, because hooks modify the
-objects that are created from them.
+does not upgrade the release. Secrets are represented by their references instead of their values, because the digest is
+readable in the cluster and a hashed password could be brute-forced. Files with policy ``frozen`` are excluded, because
+hooks modify the objects that are created from them.
 """
 
 from __future__ import annotations

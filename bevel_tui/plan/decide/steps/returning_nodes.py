@@ -1,12 +1,12 @@
-"""Make validators that come back without the ledger sync it from the other nodes first.
+"""Make validators that have lost their data sync the ledger from other nodes before they produce blocks.
 
 A cluster that hosts all validators may be lost and then restored without its volumes. As soon as enough validators are
 running, they produce new blocks starting from block 0. If they reach the other nodes too late, the new ledger can
 replace the old one.
 
 Validators are therefore started in groups that are too small to produce blocks, and each group waits until the previous
-one has synced. If a single validator can produce blocks, the loss gate has already refused the run (see
-`lost_volumes`).
+one has synced. This cannot work if a single validator can produce blocks, but in that case the loss gate has already
+refused the run (see `lost_volumes`).
 """
 
 from __future__ import annotations
@@ -44,7 +44,10 @@ _UNREACHABLE_WARNING = (
 
 
 def plan_returns(proposal: Proposal) -> Proposal:
-    """Add the nodes that come back without their data, and refuse the run if they would start a new ledger."""
+    """Record in the proposal which nodes will start without their previous data.
+
+    Refuse the run if these nodes would start a new ledger.
+    """
     decisions = _accept_lost_keys(proposal)
     lost = find_lost_results(proposal, decisions)
     for step_id in lost.jobs:  # these steps must run
@@ -57,7 +60,7 @@ def plan_returns(proposal: Proposal) -> Proposal:
 
 
 def _accept_lost_keys(proposal: Proposal) -> dict[str, Decision]:
-    """Return the decisions, changed to not wait for missing Secrets whose loss the user has accepted."""
+    """Return the decisions, adjusted so that the run does not wait for Secrets that the user accepts as lost."""
     decisions = dict(proposal.decisions)
     allowed = proposal.command.allowed
     for step, decision in pair_releases(proposal.plan.steps, proposal.decisions):
@@ -73,7 +76,7 @@ def _order_validators(proposal: Proposal) -> Proposal:
     if majority is None or proposal.former_state is None or GENESIS in proposal.command.allowed:
         return proposal
     enough = majority(proposal.former_state.applied)
-    validators, absent, other_nodes = _divide_nodes(proposal, proposal.former_state.applied)
+    validators, absent, other_nodes = _split_nodes(proposal, proposal.former_state.applied)
     newest = lost_volumes.read_newest_blocks(proposal, absent[0], other_nodes) if absent else None
     if newest is None:
         return proposal
@@ -87,10 +90,14 @@ def _order_validators(proposal: Proposal) -> Proposal:
     return replace(proposal, returning=ReturningNodes(_chain_groups(order, absent, enough - 1), holders, height))
 
 
-def _divide_nodes(
+def _split_nodes(
     proposal: Proposal, applied: Network
 ) -> tuple[list[ReleaseStep], list[ReleaseStep], list[ReleaseStep]]:
-    """Return three lists: this operator's founding validators, those to be installed, and the other existing nodes."""
+    """Split the nodes into three lists.
+
+    The first holds this operator's validators in the founding organization. The second holds those of them that this
+    run installs. The third holds all other existing nodes.
+    """
     nodes = lost_volumes.list_reachable_nodes(proposal.network, proposal.plan.steps)
     decisions = proposal.decisions
     validator_ids = list_founder_ids(applied, "validator")
@@ -103,7 +110,7 @@ def _divide_nodes(
 def _chain_groups(
     order: Sequence[ReleaseStep], absent: Container[ReleaseStep], size: int
 ) -> dict[str, tuple[ReleaseStep, ...]]:
-    """Split `order` into groups of `size`, and map each absent validator to the group before its own."""
+    """Split `order` into groups of `size`, and map each `absent` validator's step ID to the preceding group."""
     groups = [tuple(order[start : start + size]) for start in range(0, len(order), size)]
     return {step.id: earlier for earlier, group in pairwise(groups) for step in group if step in absent}
 

@@ -21,15 +21,16 @@ from bevel_tui.records.errors import BevelError, Code
 
 
 def plan_revocations(proposal: Proposal) -> Proposal:
-    """Add the revocation effects that only the Secrets reveal, and the organizations that have revocation work to do.
+    """Add the revocations that the certificates in the Secrets call for to the proposal's effects.
 
-    Raise BevelError if an ``--allow-destructive`` value requests an invalid revocation.
+    Also record which organizations have certificates to revoke or revocation lists to publish. Raise BevelError if an
+    ``--allow-destructive`` value requests an invalid revocation.
     """
     running = proposal.running
     organizations = [] if proposal.former_state is None else list_own_organizations(proposal.network, running)
     organizations = [org for org in organizations if org.organization.state == "new"]
     records = pair_each(lambda org: user_states.find_record(org, running), organizations)
-    _refuse_unusable_consents(proposal, [org.organization.name for org in organizations])
+    _refuse_malformed_revocations(proposal, [org.organization.name for org in organizations])
     guarded_names = {effect.name for effect in proposal.effects if effect.is_guarded}
     all_effects = list(proposal.effects)
     revoking = {}
@@ -42,10 +43,11 @@ def plan_revocations(proposal: Proposal) -> Proposal:
     return replace(proposal, effects=tuple(all_effects), revoking=revoking)
 
 
-def _refuse_unusable_consents(proposal: Proposal, names: list[str]) -> None:
+def _refuse_malformed_revocations(proposal: Proposal, names: list[str]) -> None:
     """Raise BevelError(USAGE) for a malformed certificate or identity in ``--allow-destructive``.
 
-    These values also request the revocation, so a typo must not look like a success.
+    These values don't just allow a revocation, they request it. If a typo were ignored, the run would succeed without
+    revoking anything.
     """
     owner = f"(?:{'|'.join(names)})"
     for consent in proposal.command.allowed:
@@ -84,9 +86,10 @@ def _list_effects(proposal: Proposal, org: OrganizationCertificates, record: Rev
 
 
 def _may_be_missing_lists(proposal: Proposal, org: OrganizationCertificates, record: RevocationRecord) -> bool:
-    """Return whether a channel may be missing revocation lists.
+    """Return whether a channel may be missing some of the organization's revocation lists.
 
-    If the CA is being reinstalled, the record or the ledger may have been restored from a backup.
+    The record is not trusted if the CA is being reinstalled, because the record or the ledger may then have been
+    restored from a backup.
     """
     if not is_published(org, record):
         return True
@@ -98,7 +101,10 @@ def _may_be_missing_lists(proposal: Proposal, org: OrganizationCertificates, rec
 
 
 def select_subjects(consents: Iterable[str], kind: str, org: OrganizationCertificates) -> set[str]:
-    """Return the organization's users, identities or serial numbers from the `consents` with the prefix `kind`."""
+    """Return the organization's users, identities or serial numbers that are named in `consents`.
+
+    Only entries of the form ``<kind><organization>/<name>`` are considered, where `kind` is a prefix such as `USER`.
+    """
     prefix = f"{kind}{org.organization.name}/"
     return {consent.removeprefix(prefix) for consent in consents if consent.startswith(prefix)}
 

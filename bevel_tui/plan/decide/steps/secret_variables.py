@@ -1,9 +1,9 @@
 """Restart a release's pods when the Secret with their environment variables changes.
 
 Containers only read these variables at startup, so the release's record and its pods are stamped with a hash of the
-Secret. The change then becomes an ordinary upgrade that takes turns with other nodes, and if a run stops after writing
-the Secret, the next run completes it. The hash includes the Secret's UID, so someone who can only read pods cannot use
-it to test guesses.
+Secret. A new hash causes an ordinary upgrade, in which nodes restart in turn. If a run is interrupted after writing the
+Secret, the next run sees the outdated hash and does the upgrade. The hash includes the Secret's UID, so someone who can
+only read pods cannot use it to guess the values.
 """
 
 from __future__ import annotations

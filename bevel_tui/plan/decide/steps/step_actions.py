@@ -136,9 +136,9 @@ def _decide_own_release(
 def _examine_unchanged(
     proposal: Proposal, cluster: ObservedClusterView, step: ReleaseStep, records: Sequence[Record], compared: Comparison
 ) -> tuple[Situation, str, bool]:
-    """Check a release that has the planned digest.
+    """Check a release whose digest matches the plan for damage, changed secrets and requested corrections.
 
-    Return its situation, the cause, and whether all objects are ready.
+    Return the release's state, the reason for that state, and whether all of its objects are ready.
     """
     damage, ready = inspect_objects(cluster, step, records)
     damage = damage or changed_workload(cluster, step, records)
@@ -186,10 +186,10 @@ def _decide_adopted_release(
 def inspect_objects(
     observed: ObservedClusterView, step: ReleaseStep, records: Sequence[Record] = ()
 ) -> tuple[str, bool]:
-    """Check a release that Helm reports as deployed. Return a description of any damage, and whether it is ready.
+    """Check the objects of a release that Helm reports as deployed.
 
-    If `records` is given, a missing object does not count as damage unless the installed chart contains it, because an
-    upgrade would not create it.
+    Return a description of any damage, and whether the release is ready. If `records` is given, a missing object only
+    counts as damage if the installed chart contains it, because otherwise an upgrade would not create it.
     """
     rendered = list_rendered(step, with_hooks=False)
     live = observed.find_all((*(product.ref for product in step.produces), *rendered, *step.awaits))

@@ -92,8 +92,9 @@ def keys_once(tree: Tree) -> Tree:
 def shorten_peer_retry(tree: Tree) -> Tree:
     """Make a Besu node redial its disconnected static peers every 5 seconds instead of every 60.
 
-    Validators do not know the member nodes of other organizations. So if a member starts before the validators, or its
-    gateway restarts, it has no peers until it redials. [besu-node/templates/node-statefulset.yaml]
+    Validators never dial the member nodes of other organizations, because they don't know about them. So if a member
+    starts before the validators, or its gateway restarts, it has no peers until it redials.
+    [besu-node/templates/node-statefulset.yaml]
     """
     path = "templates/node-statefulset.yaml"
     variable = r'\1- name: BESU_XP2P_CHECK_MAINTAINED_CONNECTIONS_FREQUENCY\n\1  value: "5"\n\g<0>'
@@ -104,10 +105,10 @@ def shorten_peer_retry(tree: Tree) -> Tree:
 
 @define_patch(CURRENT_OPTIONS, "besu-node", after=(STOP_SIGNAL,))
 def drop_removed_options(tree: Tree) -> Tree:
-    """Remove the options that newer Besu versions reject, and let a node open existing data in the Forest format.
+    """Remove the options that newer Besu versions reject, and let a node open existing data in Forest format.
 
-    An export cannot know a running node's storage format, so the node detects it from its volume.
-    [besu-node/templates/node-statefulset.yaml, besu-config-configmap.yaml]
+    The node detects the format from its volume at startup, because an exported chart cannot know which format a running
+    node uses. [besu-node/templates/node-statefulset.yaml, besu-config-configmap.yaml]
     """
     tree = _replace_if_found(tree, _NODE, r" --miner-enabled=false| --Xnat-kube-service-name=\{\{[^}]*\}\}", "")
     tree = _replace_if_found(tree, _NODE, _START, rf"\1{_KEEP_FOREST}\n\g<0>")
@@ -167,10 +168,10 @@ def publish_unready_addresses(tree: Tree) -> Tree:
 
 @define_patch(SHORT_ENODE, "besu-node")
 def shorten_enode(tree: Tree) -> Tree:
-    """Omit the cluster domain from the enode URL when there is no gateway, so that the name resolves in any cluster.
+    """Omit the cluster domain from the enode URL if there is no gateway, so that it resolves in any cluster.
 
-    The name keeps ``.svc``, because Java rejects a hostname whose last label starts with a digit, which a namespace
-    can. [besu-node/templates/_helpers.tpl]
+    The name keeps ``.svc``. Otherwise it would end with the namespace, which can start with a digit, and Java rejects a
+    hostname whose last label starts with a digit. [besu-node/templates/_helpers.tpl]
     """
     return _replace_if_found(tree, "templates/_helpers.tpl", r"\.svc\.cluster\.local\b", ".svc")
 
@@ -199,11 +200,10 @@ def add_settings_checksum(tree: Tree) -> Tree:
 
 @define_patch(DIRECT_PEERS, "besu-node", after=(STOP_SIGNAL, CURRENT_OPTIONS))
 def dial_own_nodes_directly(tree: Tree) -> Tree:
-    """Connect nodes in the same namespace directly, because losing a gateway pod would stall consensus for a minute or
-    two.
+    """Make nodes in the same namespace connect to each other directly instead of through the gateway.
 
-    The ConfigMap keeps the public hostnames, because other organizations copy it.
-    [besu-node/templates/node-statefulset.yaml]
+    Otherwise, losing a gateway pod would stall consensus for a minute or two. The ConfigMap with the peer list keeps
+    the public hostnames, because other organizations copy it. [besu-node/templates/node-statefulset.yaml]
     """
     script = read_script(besu.__file__, "direct_peers.sh") + (
         'list_direct_peers /config/static/static-nodes.json "{{ .Values.global.proxy.externalUrlSuffix }}" '

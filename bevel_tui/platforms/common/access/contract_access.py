@@ -1,4 +1,7 @@
-"""The interface for a platform's `contracts` module, which adds access to cluster objects to that of a ledger reader."""
+"""The interface that a platform's `contracts` module uses to reach the clusters.
+
+It extends `LedgerAccess` with access to Kubernetes objects.
+"""
 
 from __future__ import annotations
 

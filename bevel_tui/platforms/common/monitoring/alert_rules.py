@@ -95,8 +95,9 @@ def build_partition_rule(peers: str, ledger_labels: str, condition: str = "") ->
 
 
 def build_quorum_rule(values: Mapping[str, object], needed: int, validators: int) -> MutableObject:
-    """Build the quorum alert for a ledger that has all of its `validators` in this cluster and requires `needed` of
-    them.
+    """Build the quorum alert for a ledger whose validators all run in this cluster.
+
+    `validators` is their number, and `needed` is how many of them the ledger requires.
     """
     running = select(bevel_network=values["network"], bevel_role="validator")
     # a validator can have two series if Prometheus discovers it in two ways
@@ -148,7 +149,11 @@ def build_groups(
 
 
 def _build_node_rules(namespace: str, values: JsonView) -> Iterator[MutableObject]:
-    """Yield one alert per node, because a node that was removed or scaled to zero has no metric that could drop to 0."""
+    """Yield a separate alert for each node.
+
+    A single alert for all nodes would miss a node that was removed or scaled to zero, because its metrics disappear
+    instead of dropping to 0.
+    """
     common = {f"bevel_{name}": values[name] for name in ("network", "cluster", "organization")}
     for target in values["targets"]:
         labels = {**common, "bevel_node": target["node"], "bevel_role": target["role"]}

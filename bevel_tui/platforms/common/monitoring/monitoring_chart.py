@@ -59,8 +59,8 @@ def find_gateway(network: Network, cluster: str) -> GatewayMetrics | None:
 class MetricsPort:
     """Where the pods of a chart expose their metrics.
 
-    `workload` is the name prefix of their StatefulSet, or empty to match any other. `role` overrides the release's
-    role.
+    `workload` is the name prefix of their StatefulSet. If it is empty, it matches any StatefulSet that no earlier entry
+    for the chart matches. `role` overrides the release's role.
     """
 
     chart: str
@@ -149,8 +149,9 @@ def add_verdict_facts(step: ReleaseStep, **facts: object) -> ReleaseStep:
 
 
 def finish_step(step: ReleaseStep, manifests: Sequence[Object]) -> ReleaseStep:
-    """Complete the release. It does not expect the Prometheus operator's objects, because the operator may not be
-    installed.
+    """Complete the release step.
+
+    The Prometheus operator's objects are left out of its expected objects, because the operator may not be installed.
     """
     plain = [manifest for manifest in manifests if manifest["apiVersion"] != OPERATOR]
     return release_steps.finish_step(step, plain, BEHAVIOUR)

@@ -153,8 +153,9 @@ class YamlValue:
         return self.get(key).whole_number
 
     def on(self, key: str) -> bool:
-        """Return whether an option is enabled, accepting ``enabled`` and the words for true in YAML 1.1, which Ansible
-        uses.
+        """Return whether an option is enabled.
+
+        This accepts ``enabled`` and every YAML 1.1 spelling of true, because Ansible uses YAML 1.1.
         """
         value = self.get(key).data
         return value is True or (isinstance(value, str) and value.lower() in ("true", "enabled", "yes", "on", "strict"))
@@ -308,7 +309,7 @@ class YamlWriting:
     def port(self, organization: Organization, release: NamedRelease) -> int:
         """Return a node's first p2p port on its gateway.
 
-        Without a gateway, return the default of the founder's chart.
+        Without a gateway, return the charts' default port, 15010.
         """
         if self._ports is None:
             self._ports = p2p_ports(self.network)
@@ -326,7 +327,7 @@ class YamlWriting:
         return read_subject(organization)
 
     def place(self, organization: Organization) -> dict[str, str]:
-        """Extract the country, state and location from the subject, because Bevel's schema requires them."""
+        """Extract the country, state and location from the organization's subject, for Bevel's required fields."""
         parts = {
             key.strip().upper(): value
             for key, _, value in (p.partition("=") for p in self.subject(organization).split(","))

@@ -58,8 +58,9 @@ def _format_lines(lines: tuple[int, ...]) -> str:
 
 
 def merge_notes(notes: Iterable[Note]) -> tuple[Note, ...]:
-    """Sort notes by `HEADINGS` and line number, merging identical notes about several list items into one with [*] in
-    its path.
+    """Sort notes by `HEADINGS` and line number, and merge duplicates.
+
+    Identical notes about several items of a list become one note, with ``[*]`` in place of the index in its path.
     """
     grouped: dict[tuple[NoteKind, str, str], list[Note]] = {}
     for note in notes:

@@ -74,8 +74,10 @@ class AuthorityCopy:
 
 @dataclass(frozen=True, slots=True)
 class EnrolledIdentity:
-    """A node or user that is enrolled with the CA. `name` is the prefix of its Secrets (``orderer1``), and `enrolment`
-    is its CA name.
+    """A node or user that is enrolled with the CA.
+
+    `name` is the prefix of its Secrets (``orderer1``), and `enrolment` is the name under which it is registered with
+    the CA.
     """
 
     name: str
@@ -182,7 +184,7 @@ def read_public_key(pem: bytes) -> bytes:
 
 
 def replaced_by(copy: bytes, ca: bytes) -> bool:
-    """Return whether `ca` is a different certificate for the same key as `copy` (both PEM)."""
+    """Return whether `ca` is a renewal of `copy`: a different certificate for the same key. Both are PEM."""
     try:
         old, new = parse_certificate(copy), parse_certificate(ca)
     except ValueError:
@@ -290,10 +292,11 @@ class RenewalResults:
 
 @dataclass(frozen=True, slots=True)
 class RevocationRequest:
-    """What a CA must revoke.
+    """The users, identities and certificate serial numbers that a CA must revoke.
 
-    `users` are reset to their stored password and given these attributes, where an empty value removes an attribute.
-    `identities` are names at the CA that will never be able to log in again.
+    `users` maps each user to its attributes. The CA resets the user's password to the stored one and sets the
+    attributes, removing those with an empty value. `identities` are names registered with the CA that will never be
+    able to log in again.
     """
 
     users: Mapping[str, Mapping[str, str]]
@@ -378,8 +381,9 @@ class RenewalModule(Protocol):
     def vault_entries(
         self, known: Identities, changes: Mapping[str, Mapping[str, bytes]]
     ) -> dict[str, dict[str, bytes]]:
-        """Return the Vault entries to update when certificates (PEM) in Secrets change, keyed by path under the
-        organization's prefix.
+        """Return the Vault entries to update when certificates (PEM) in Secrets change.
+
+        The entries are keyed by their path, relative to the organization's prefix.
         """
         ...
 

@@ -29,5 +29,8 @@ def build_job(server: str, fingerprint: str) -> ScriptJob:
 
 
 def read_refusal(lines: Iterable[str]) -> str | None:
-    """Return the reason from the Job's log why the server did not present the certificate, or None if it did."""
+    """Parse the Job's log for the reason why the server did not present the certificate.
+
+    Return None if it did present it.
+    """
     return next((reason.strip() for kind, reason in read_reports(lines) if kind == "refused"), None)

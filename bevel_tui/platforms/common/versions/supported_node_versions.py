@@ -44,7 +44,7 @@ class Limit:
 class VersionLimit:
     """Why a version cannot start, and which versions can.
 
-    `side` indicates which end of the supported range it is beyond.
+    `side` is ``first`` if the version is too old, and ``last`` if it is too new.
     """
 
     side: Literal["first", "last"]

@@ -39,7 +39,7 @@ def has_releases(platform: str) -> bool:
 
 
 def read_current(platform: str) -> str:
-    """Return the version that a new network gets for a platform or another component in the ``defaults`` table."""
+    """Return the version of a platform or other component that a new network gets, from the ``defaults`` table."""
     return str(_load_facts()["defaults"][platform]["version"])
 
 
