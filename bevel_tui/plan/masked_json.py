@@ -79,7 +79,8 @@ def _mask_mapping(mapping: Mapping[str, object], cache: MaskedTrees) -> dict[str
         else:
             result[name] = masked(item, name, cache)
     # for an environment variable, the name indicates whether the value is secret
-    if "value" in mapping and isinstance(variable := mapping.get("name"), str) and is_secret_key(variable):
+    variable = mapping.get("name") if "value" in mapping else None
+    if isinstance(variable, str) and is_secret_key(variable):
         result["value"] = masked(mapping["value"], variable, cache)
     cache[id(mapping)] = result
     return result

@@ -78,10 +78,11 @@ def describe_network(
         for step in plan.steps
         if isinstance(step, PasswordsStep) and step.protects_keys
     }
+    summaries = (_summarize_step(step, passwords) for step in plan.steps)
     return replace(
         _describe_preset(network, document),
         namespaces=_list_namespaces(plan, gateways),
-        steps=tuple(summary for step in plan.steps if (summary := _summarize_step(step, passwords)) is not None),
+        steps=tuple(summary for summary in summaries if summary is not None),
         endpoints=_list_endpoints(plan, gateways),
         voters=list_voters(network, recorded_state) if recorded_state else (),
     )

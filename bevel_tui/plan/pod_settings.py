@@ -93,7 +93,8 @@ def apply_pod_settings(network: Network, steps: Iterable[Step]) -> list[Step]:
             step = _add_rules(step, rules)
         if role != "gateway" or step.id == gateway_ready_id(step.cluster):
             step = _add_preset_values(step, role, find_settings(step.cluster, role).values)
-        if role in GATEWAY_ROLES and (secret := _plan_pull_secret(network, step, rules)):
+        secret = _plan_pull_secret(network, step, rules) if role in GATEWAY_ROLES else None
+        if secret:
             pull_secrets[secret.id] = secret
             step = replace(step, needs=(*step.needs, secret.id))
         return step
@@ -352,7 +353,8 @@ def _find_conflicts(planned: Mapping[str, object], stated: Mapping[str, object])
     for key, value in stated.items():
         if key not in planned or key in _OVERRIDABLE_VALUES:
             continue
-        if isinstance(value, Mapping) and isinstance(inner := planned[key], Mapping):
+        inner = planned[key]
+        if isinstance(value, Mapping) and isinstance(inner, Mapping):
             yield from (f"{key}.{path}" for path in _find_conflicts(inner, value))
         else:
             yield key

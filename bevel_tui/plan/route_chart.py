@@ -140,7 +140,8 @@ def name_listeners(step: ReleaseStep, find_name: Callable[[RouteNeed], str | Non
     """Add listener names to a release's Gateway API routes. Any other release is returned unchanged."""
     if not list_needs(step) or step.values["type"] != "gateway-api":
         return step
-    names = {need.name: name for need in list_needs(step) if (name := find_name(need))}
+    listeners = ((need.name, find_name(need)) for need in list_needs(step))
+    names = {route: listener for route, listener in listeners if listener}
     return mark_correction(
         _LISTENER_NAMES, step, replace(step, values={**step.values, "listeners": names}) if names else step
     )

@@ -67,7 +67,9 @@ def list_unapplied_changes(
     wanted = resolve_defaults(wanted, recorded_state.deployed, recorded_state.founding)
     changes = list_changed_fields(recorded_state.deployed, wanted)
     for change in changes:
-        if change.key in _OVERRIDDEN and (reason := _OVERRIDDEN[change.key](recorded_state, wanted, change)):
+        if change.key not in _OVERRIDDEN:
+            continue
+        if reason := _OVERRIDDEN[change.key](recorded_state, wanted, change):
             yield _make_effect(change, reason, "risk")
     moved = {effect.name for effect in effects if effect.kind == "move"}
     guarded_paths = {effect.path for effect in effects if effect.is_guarded}

@@ -190,7 +190,8 @@ def _list_lost_quorums(
                 recorded_state, listed=find_ledger_lists(proposal.running, recorded_state, former_plan)
             )
     lasting = [membership for membership in list_memberships(recorded_state) if not membership.is_interim]
-    return [effect for membership in lasting if (effect := _evaluate_purge(membership, gone, purged))]
+    effects = (_evaluate_purge(membership, gone, purged) for membership in lasting)
+    return [effect for effect in effects if effect]
 
 
 def _evaluate_purge(membership: Membership, gone: Collection[str], purged: Collection[str]) -> Effect | None:

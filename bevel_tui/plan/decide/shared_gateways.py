@@ -151,7 +151,10 @@ def _with_existing_class(step: Step, shared: OtherNetworks) -> Step:
 
 
 def _join_release(step: Step, shared: OtherNetworks, network: str) -> Step:
-    if not _is_shared(step) or not (other_releases := _find_other_releases(step, shared)):
+    if not _is_shared(step):
+        return step
+    other_releases = _find_other_releases(step, shared)
+    if not other_releases:
         return step
     # Start from the owner's chart and values, so that every network plans the same release. Then add the ports and DNS
     # names of all networks.
@@ -159,8 +162,15 @@ def _join_release(step: Step, shared: OtherNetworks, network: str) -> Step:
     values = base.values
     for release_step in (step, *other_releases.values()):
         values = merge_ports_and_names(values, release_step.values)
-    form = {name: getattr(base, name) for name in ("chart_version", "patches", "expects", "earlier", "corrections")}
-    return replace(step, values=values, **form)
+    return replace(
+        step,
+        values=values,
+        chart_version=base.chart_version,
+        patches=base.patches,
+        expects=base.expects,
+        earlier=base.earlier,
+        corrections=base.corrections,
+    )
 
 
 def _find_other_releases(step: ReleaseStep, shared: OtherNetworks) -> dict[str, ReleaseStep]:

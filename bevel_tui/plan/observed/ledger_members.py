@@ -56,7 +56,9 @@ def find_node_keys(running: ObservedState, network: Network, organization: Organ
         return {}
     keys = {}
     for release in names_and_ports.releases(network, organization):
+        if release.role not in module.ROLES:
+            continue
         with contextlib.suppress(LookupError, TypeError, ValueError):
-            if release.role in module.ROLES and (key := module.find_key(organization, release, namespace, secrets)):
+            if key := module.find_key(organization, release, namespace, secrets):
                 keys[organization.name, release.name] = key
     return keys

@@ -89,7 +89,9 @@ def list_deviations(org: OrganizationCertificates) -> dict[str, str]:
             continue
         if name not in wanted:
             deviations[name] = "was removed from the preset, but keeps access until it is revoked"
-        elif (attributes := org.own.read_attributes(user)) != wanted[name]:
+            continue
+        attributes = org.own.read_attributes(user)
+        if attributes != wanted[name]:
             listed = ", ".join(f"{key}={value}" for key, value in attributes.items())
             deviations[name] = f"has certificate attributes that differ from the preset ({listed or 'none'})"
     return deviations

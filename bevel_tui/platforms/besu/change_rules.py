@@ -41,11 +41,9 @@ def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Ef
     old_tag = read_settings(recorded_state.deployed).version
     new_tag = read_settings(wanted).version
     # The shared Ethereum rules already refuse a version that no node can start with.
-    if (
-        old_tag != new_tag
-        and find_refusal(wanted) is None
-        and (reason := _find_version_obstacle(recorded_state, wanted))
-    ):
+    if old_tag == new_tag or find_refusal(wanted) is not None:
+        return
+    if reason := _find_version_obstacle(recorded_state, wanted):
         yield Effect("platform.version", old_tag, new_tag, "never", "", reason)
 
 

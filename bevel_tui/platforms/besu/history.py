@@ -177,7 +177,8 @@ def _correct_founding(recorded_state: PermanentFacts, objects: Sequence[Object])
 
 
 def _correct_changes(recorded_state: PermanentFacts, objects: Sequence[Object]) -> PermanentFacts:
-    if not read_history(recorded_state).has_gas_target and (target := observed_rules.find_gas_target(objects)):
+    target = None if read_history(recorded_state).has_gas_target else observed_rules.find_gas_target(objects)
+    if target:
         limit = observed_rules.with_gas_limit(read_settings(recorded_state.applied), target).gas_limit
         applied = _with_settings(recorded_state.applied, gas_limit=limit)
         recorded_state = replace(

@@ -133,11 +133,12 @@ def check_fork(network: Network) -> Iterator[PresetProblem]:
         if besu.consensus != "clique" and besu.transaction_manager != "tessera":
             message += f". Use platform.version {read_current('besu')}; a running network must be upgraded first"
         yield error("fork-unsupported", ("platform", "evm_version"), message)
-    elif is_known and (corrected := versions.find_fork_fix_version(version, besu.evm_version)):
-        message = f"Besu {besu.version} cannot run {besu.evm_version}; use {format_version(corrected)} or later"
-        yield error(
-            CANNOT_START, ("platform", "evm_version"), message
-        )  # a chain that already uses this fork may keep it
+    elif is_known:
+        corrected = versions.find_fork_fix_version(version, besu.evm_version)
+        if corrected:
+            message = f"Besu {besu.version} cannot run {besu.evm_version}; use {format_version(corrected)} or later"
+            # a chain that already uses this fork may keep it
+            yield error(CANNOT_START, ("platform", "evm_version"), message)
 
 
 def check_accounts(network: Network) -> Iterator[PresetProblem]:

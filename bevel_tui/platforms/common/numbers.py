@@ -50,13 +50,12 @@ def stringify_large_numbers(tree: Any) -> Any:
     if type(tree) is dict or isinstance(tree, Mapping):
         # skip strings, because they are most of the values and recursing into each would double the planning time of a
         # large network
-        changed_items = {
-            key: digits
-            for key, item in tree.items()
-            if type(item) is not str
-            and key not in KUBERNETES_FIELDS
-            and (digits := stringify_large_numbers(item)) is not item
-        }
+        changed_items = {}
+        for key, item in tree.items():
+            if type(item) is not str and key not in KUBERNETES_FIELDS:
+                converted = stringify_large_numbers(item)
+                if converted is not item:
+                    changed_items[key] = converted
         return {**tree, **changed_items} if changed_items else tree
     if isinstance(tree, list | tuple):
         items = [item if type(item) is str else stringify_large_numbers(item) for item in tree]

@@ -78,9 +78,11 @@ def secret_steps(network: Network, organization: Organization) -> tuple[SecretSt
             # use two keys, because the Fabric CA chart reads a different key than the other charts
             ca = secret_reference(network.vault.ca)
             steps.append(secret_step(network, organization, VAULT_CA, (("ca.crt.pem", ca), ("ca-crt.pem", ca))))
-    if network.registry is not None and (login := build_registry_login(network)):
-        name = network.registry.pull_secret
-        steps.append(secret_step(network, organization, name, login, "kubernetes.io/dockerconfigjson"))
+    if network.registry is not None:
+        login = build_registry_login(network)
+        if login:
+            name = network.registry.pull_secret
+            steps.append(secret_step(network, organization, name, login, "kubernetes.io/dockerconfigjson"))
     return tuple(steps)
 
 

@@ -82,7 +82,9 @@ class CordaCharts:
         name = place.organization
         nodes = [node for node in place.of(self.node) if not _is_notary(node)]
         notaries = [node for node in place.of(self.node) if _is_notary(node)]
-        subject = next((text for node in (*nodes, *notaries) if (text := node.text("nodeConf.legalName"))), "")
+        legal_names = (node.text("nodeConf.legalName") for node in (*nodes, *notaries))
+        subject = next(filter(None, legal_names), "")
+        ports = ((node.name, self._read_port(node)) for node in (*notaries, *nodes))
         names: dict[str, str] = {}
         for chart, planned in self.planned.items():
             names |= name_single(planned.format(name), place.of(chart))
@@ -91,7 +93,7 @@ class CordaCharts:
             name=name,
             nodes={"notaries": len(notaries), "nodes": len(nodes)},
             names=names | name_numbered(f"notary-{name}", notaries) | name_numbered(f"node-{name}", nodes),
-            ports={node.name: port for node in (*notaries, *nodes) if (port := self._read_port(node))},
+            ports={release: port for release, port in ports if port},
             more={"subject": subject} if _SUBJECT.fullmatch(subject) else {},
         )
 

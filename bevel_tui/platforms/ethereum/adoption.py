@@ -150,7 +150,8 @@ class EthereumPlatform:
         installed = int(founder.nodes["validators"])
         if installed < first:
             sentence = f"{installed} of the {first} validators in the genesis are installed"
-            if installed < (needed := quorum(first, consensus)):
+            needed = quorum(first, consensus)
+            if installed < needed:
                 sentence += f"; unless the others were voted out, the chain needs {needed} to create blocks"
             yield f"organizations[0].{self.name}.validators", sentence
 

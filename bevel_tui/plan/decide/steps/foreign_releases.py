@@ -169,7 +169,8 @@ def _find_existing_objects(running: ObservedState, step: ReleaseStep) -> list[Ku
 
 def _get_if_allowed(observed: ObservedClusterView, ref: ObjectRef) -> Object | None:
     is_listed = ref.namespace is None and ref.kind not in _READ_INDIVIDUALLY  # one list request covers all releases
-    if is_listed and (all_objects := observed.everywhere(ref.api_version, ref.kind)):
+    all_objects = observed.everywhere(ref.api_version, ref.kind) if is_listed else ()
+    if all_objects:
         return find_named(all_objects, ref.name)
     try:
         return observed.get(ref)
@@ -181,7 +182,7 @@ def _get_if_allowed(observed: ObservedClusterView, ref: ObjectRef) -> Object | N
 
 def _find_gitops_tool(objects: Iterable[Object]) -> str:
     """Return the name of the GitOps tool that manages any of the objects, or "" if there is none."""
-    return next((applied.program for obj in objects if (applied := program_of(obj))), "")
+    return next((tool.program for tool in map(program_of, objects) if tool), "")
 
 
 def _describe_creation(objects: Sequence[KubeObject]) -> str:

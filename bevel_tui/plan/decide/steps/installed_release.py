@@ -119,7 +119,8 @@ class _DeployedRelease:
             return digest, ""
         if difference != "other" or is_permanent:
             return installed, ""
-        if not defect and (form := self._find_repository_form()):
+        form = None if defect else self._find_repository_form()
+        if form:
             return (digest, form.correction) if form.correction else (installed, "")
         return digest, defect
 

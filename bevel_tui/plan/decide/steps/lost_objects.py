@@ -50,7 +50,8 @@ def find_derived_objects(running: ObservedState, platform_name: str, step: Relea
                 return DerivedObject(ref, config_maps.data(secrets[source]), f"Secret {source}")
         return None
 
-    return [derived for product in step.produces if (derived := derive(product.ref))]
+    candidates = (derive(product.ref) for product in step.produces)
+    return [derived for derived in candidates if derived]
 
 
 def find_deleted(running: ObservedState, step: ReleaseStep) -> tuple[MountedObject, ...]:
@@ -89,7 +90,8 @@ def _read_completion_times(running: ObservedState, step: ReleaseStep) -> dict[st
     """Return the completion time of each of a release's Jobs, by name."""
     names = {ref.name for ref in (*list_rendered(step, "Job"), *step.earlier_hooks)}
     jobs = map(Workload, running.list(step.cluster, "batch/v1", "Job", step.namespace))
-    return {job.name: time for job in jobs if job.name in names and (time := job.status.text("completionTime"))}
+    times = ((job.name, job.status.text("completionTime")) for job in jobs if job.name in names)
+    return {name: time for name, time in times if time}
 
 
 def _find_newest_claim(claims: Iterable[Object], stateful_set: ObjectRef) -> str:
