@@ -1,6 +1,7 @@
 """The list of platform folders. To add a platform, create a folder next to this module and add its name to `FOLDERS`.
 
-This module exposes only the part of each platform's record that naming needs. See `registry` for the full records.
+This module exposes only the part of each platform's definition that is needed to compute names. See `registry` for the
+full definitions.
 """
 
 from __future__ import annotations

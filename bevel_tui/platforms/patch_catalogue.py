@@ -33,7 +33,7 @@ def load_patches() -> dict[str, Patch]:
 
 
 def _list_folders() -> list[str]:
-    """Return the folders in the order in which they are likely to be needed."""
+    """Return the platform folders to search for a patch, with the most likely ones first."""
     first, *others = (record.name.replace("-", "_") for record in list_used_first())
     shared = sorted(path.parent.name for path in _ROOT.glob("*/patches") if path.parent.name not in FOLDERS)
     return [first, *shared, *others]

@@ -17,7 +17,7 @@ PLATFORMS = cast("dict[str, Platform]", folders.RECORDS)
 
 
 def platform(name: str) -> Platform:
-    """Return a platform's record. Raises KeyError if the platform is unknown."""
+    """Return a platform's definition. Raises KeyError if the platform is unknown."""
     return PLATFORMS[name]
 
 

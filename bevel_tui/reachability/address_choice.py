@@ -1,7 +1,7 @@
 """The `tcp-choice` check, which shows which address a client uses when a hostname has several.
 
-It races connections as Happy Eyeballs does (RFC 8305). Each address has its own check that shows whether it fails; this
-check shows how much time those failures cost a client. The caller supplies the function that connects.
+It races connections as Happy Eyeballs does (RFC 8305). Separate checks report which addresses fail, and this check
+shows how much time those failures cost a client. The caller supplies the function that connects.
 """
 
 from __future__ import annotations

@@ -1,10 +1,11 @@
-"""Evaluate what the nodes report about their ledger: which are behind, which have forked, and whether the voters are
-working.
+"""Evaluate what the nodes report about their ledger, to find lag, forks and problems with leader election.
 
 This is the only place where that is decided. `Health` stores the result, and the ``ledger-channels`` and
-``ledger-blocks`` checks only format it. The module sits below both, because the checks also run when there is no
-snapshot. Nodes are read at different moments, so a gap alone proves nothing: the node must also have had time to
-receive the blocks.
+``ledger-blocks`` checks only format it. The logic is separate from `Health`, because the checks also run when there is
+no snapshot.
+
+Nodes are read at different moments, so a difference in height alone proves nothing. A node only counts as behind if it
+has also had time to receive the blocks.
 """
 
 from __future__ import annotations
@@ -66,8 +67,9 @@ class ChannelHealth:
         return BlockLag(_count_gap(node, front), front, node.since > 0 if node.block_age is None else node.peers == 0)
 
     def find_fork(self, peer: LedgerMetrics) -> tuple[int, str] | None:
-        """Return the number of the latest block on which a peer differs from the majority, and the majority's hash, or
-        None.
+        """Return the number and the majority's hash of the latest block on which a peer differs from the majority.
+
+        Return None if there is no such block.
         """
         for number, own_hash in sorted(peer.hashes.items(), reverse=True):
             hash_counts = Counter(other.hashes[number] for other in self.peers if number in other.hashes)
@@ -77,7 +79,7 @@ class ChannelHealth:
         return None
 
     def list_split_organization(self, peer: LedgerMetrics) -> list[LedgerMetrics]:
-        """Return all peers in a peer's organization if it is not connected to all of them, and otherwise an empty list.
+        """Return the peers of `peer`'s organization if `peer` is not connected to all of them, or else an empty list.
 
         Other organizations' peers are ignored, because they are discovered later, through anchor peers.
         """
@@ -117,8 +119,8 @@ class ChannelHealth:
     def list_leaderless_voters(self, voter: LedgerMetrics) -> list[LedgerMetrics]:
         """Return the voters that have no leader, if `voter` counts some of them as active.
 
-        This happens because a voter that has left a channel keeps its last figures, and because a new leader takes a
-        moment to reach its followers.
+        Such a contradiction can arise in two ways: a voter that has left a channel keeps reporting its last metrics,
+        and a new leader takes a moment to reach its followers.
         """
         leaderless = [other for other in self.voters if not other.has_leader]
         # If there are more voters than the channel lists, the leaderless ones may simply have been removed from it.
@@ -150,7 +152,7 @@ def select_majority_ledger(readings: Sequence[LedgerMetrics]) -> list[LedgerMetr
 def _count_gap(node: LedgerMetrics, other: LedgerMetrics) -> int:
     """Return how many blocks `node` is behind `other`.
 
-    Voters always return 0, because clients do not read from them.
+    The result is always 0 if `node` is a voter, because clients do not read from voters.
     """
     if node.height is None or other.height is None or node.has_leader is not None:
         return 0

@@ -43,8 +43,8 @@ class CheckOutcome:
     one of the failure codes of the check's kind, or None if there is no problem. `facts` are compared across clusters,
     and `command` is the command that applies the remedy.
 
-    This is the public `CheckResult` without its ID and target, so it has the same fields and does not hold a `Problem`.
-    A successful attempt also has a summary, evidence and sometimes a code.
+    The fields match those of the public `CheckResult`, minus its ID and target. They are not grouped into a `Problem`,
+    because a successful attempt also has a summary, evidence and sometimes a code.
     """
 
     status: CheckStatus

@@ -181,10 +181,10 @@ class _ClusterChecks:
             await self._check_component(endpoint, target, cause)
 
     async def _check_path(self, endpoint: Endpoint) -> tuple[CheckOutcome, CheckOutcome | None]:
-        """Check the path up to the endpoint's addresses.
+        """Check the path up to the endpoint's addresses, and return two outcomes.
 
-        Return the outcome with the addresses, or that of the first broken edge, along with the outcome for any route
-        object that differs from the plan.
+        The first holds the addresses, or describes the first edge that failed. The second describes a route object that
+        differs from the plan, or is None.
         """
         host = endpoint.host
         port = endpoint.port

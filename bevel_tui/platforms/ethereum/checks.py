@@ -184,7 +184,10 @@ def _find_quorum(network: Network) -> int:
 
 
 def _describe_round_timers(network: Network) -> RoundTimers:
-    """Return the quorum and timeout for consensus, allowing a new validator to miss one round before it logs a block."""
+    """Return the quorum and the timeout that apply while waiting for the validators to produce a block.
+
+    The timeout includes one extra round, because a new validator may miss a round before it logs a block.
+    """
     needed = quorum(count_validators(network), read_settings(network).consensus)
     return RoundTimers(needed, longest_pause(network) + REQUEST_TIMEOUT, "admit-validators")
 

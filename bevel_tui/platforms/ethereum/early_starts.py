@@ -1,9 +1,11 @@
 """Rules that let Besu and GoQuorum steps start before the steps they depend on have finished.
 
 A node adds itself to the list of static peers before its pod starts. Nodes can do this concurrently, because a later
-node finds the others in the list and dials them. Members that copy the list need all of its entries, but no running
-node. Nodes need the genesis and the keys, but need not wait for the Job that creates them, which Kubernetes only
-reports as complete several seconds later.
+node finds the others in the list and dials them. Member organizations can copy the list as soon as it is complete, even
+if no node is running yet.
+
+Nodes need the genesis and the keys, but they don't have to wait for the Job that creates them to finish. Kubernetes
+only reports that Job as complete several seconds after the objects exist.
 """
 
 from __future__ import annotations
@@ -15,7 +17,7 @@ from bevel_tui.records.steps import HandoffStep, ReleaseStep, Step, StepNeed
 
 
 def find_rule(step: Step) -> EarlyRule | None:
-    """Return the rule for how long `step` waits for earlier releases, or None if it waits until they finish.
+    """Return the rule for what `step` needs from earlier releases, or None if it waits until they finish.
 
     See `EarlyStarts`.
     """
@@ -48,9 +50,11 @@ def _find_node_condition(step: ReleaseStep | HandoffStep, node: ReleaseStep) -> 
 def _find_genesis_condition(release: ReleaseStep) -> StepNeed | None:
     """Return what nodes need from the genesis release in their namespace.
 
-    In other organizations, that release simply contains the founder's files. The founder's Job creates its objects in a
-    fixed order, so waiting for the last one is enough. With Vault, nodes wait for the whole Job, because it still has
-    work to do after that and generates a new genesis if it fails. [besu-genesis/templates/genesis-job-init.yaml,
+    The founder's release runs a Job that creates its objects in a fixed order, so it is enough to wait for the last
+    object. In the other organizations, the release only contains copies of the founder's files.
+
+    With Vault, nodes wait for the whole Job. It has more work to do after creating the last object, and if that work
+    fails, the retry generates a new genesis. [besu-genesis/templates/genesis-job-init.yaml,
     quorum-genesis/templates/genesis-job-init.yaml]
     """
     if not release.produces:

@@ -50,10 +50,10 @@ def count_peak_validators(recorded_state: PermanentFacts | None) -> int:
 
 
 def list_voters(recorded_state: PermanentFacts | None, network: Network) -> dict[str, int]:
-    """Return the organizations that vote through `besu.membership`, each with the most validators it has ever had.
+    """Return the organizations that vote through `besu.membership`, mapped to their peak validator counts.
 
     The result is empty as long as all validators are in the genesis. It is also empty for GoQuorum, and for a Besu
-    network that still uses the voting in Bevel's chart, which only reaches the founder's validators.
+    network that still uses Bevel's voting chart, whose Job can only reach the founder's validators.
     """
     recorded = _read_history(recorded_state).voters
     first = founder(network)
@@ -81,7 +81,10 @@ def _count_wanted(network: Network) -> dict[str, int]:
 
 
 def after(recorded_state: PermanentFacts, network: Network) -> ValidatorHistory:
-    """Return the history to record when `network` is deployed. Planning alone does not change who votes."""
+    """Return the history to record when `network` is deployed.
+
+    The counts of active validators stay the same, because no votes have been cast at the time of planning.
+    """
     is_new = recorded_state.ledger is None and recorded_state.applied is recorded_state.founding
     voting = {founder(network).name: validators_of(network)} if is_new else count_voting(recorded_state)
     return ValidatorHistory(
@@ -110,7 +113,7 @@ def settle(recorded_state: PermanentFacts, releases: Mapping[str, Installed]) ->
 
 
 def grew(recorded_state: PermanentFacts) -> bool:
-    """Return False, because members do not need the recorded state."""
+    """Return False, because member organizations can plan from the preset alone, without this history."""
     return False
 
 

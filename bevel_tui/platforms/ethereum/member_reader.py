@@ -1,7 +1,8 @@
 """Read the current validators from a Besu or GoQuorum ledger.
 
-The RPC method that lists them is part of the voting API, which closed nodes do not expose. With QBFT and IBFT, they are
-read from the block header instead, so only Clique needs that method.
+The RPC method that lists the validators is part of the voting API, which the nodes of closed (hardened) organizations
+do not expose. With QBFT and IBFT, the validators are read from the block header instead, so only Clique needs that
+method.
 """
 
 from __future__ import annotations

@@ -26,7 +26,7 @@ _ADVICE = "first vote out the validators that were voted in manually, or keep mo
 
 
 def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
-    """Yield two memberships: the validators that vote on a removal, and those that create blocks afterwards."""
+    """Yield two sets of validators: those that vote on a removal, and those that create blocks afterwards."""
     staying = {organization.name for organization in wanted.organizations}
     first = founder(recorded_state.applied).name
     voters = tuple(list_voters(recorded_state, staying))
@@ -63,7 +63,8 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
 def list_voters(recorded_state: PermanentFacts, staying: set[str]) -> Iterator[Member]:
     """Yield the validators that may currently be active on the ledger.
 
-    Those in `staying` organizations keep running until they are voted out.
+    `staying` names the organizations that remain in the network. Their validators keep running until they are voted
+    out.
     """
     network = recorded_state.applied
     known = {

@@ -31,10 +31,10 @@ def ethereum_roles(network: Network, organization: Organization) -> BesuRoles | 
 def releases(network: Network, organization: Organization) -> tuple[NamedRelease, ...]:
     """Return an organization's genesis, validator and member releases in installation order.
 
-    Besu numbers its nodes from 1, and GoQuorum from 0. A node only picks up its genesis key if it is named
-    ``validator-<i>``. Other nodes are named ``validator-<org>-<i>`` (Besu only) and ``member-<org>-<i>``. These names
-    must be unique across the network, because hostnames do not include the namespace. They must also not be substrings
-    of ``<org>-bes``, or Besu's charts would confuse the two.
+    Besu numbers its nodes from 1, and GoQuorum from 0. A node only uses the key that the genesis Job created for it if
+    the node is named ``validator-<i>``. Other nodes are named ``validator-<org>-<i>`` (Besu only) and
+    ``member-<org>-<i>``. These names must be unique across the network, because hostnames do not include the namespace.
+    They must also not be substrings of the namespace, ``<org>-bes``, or Besu's charts would confuse the two.
     """
     kind = network.platform.type
     roles = ethereum_roles(network, organization)

@@ -54,7 +54,8 @@ def describe_metrics(network: Network) -> NodeMetrics | None:
 def _read_numbers(page: str, *names: str) -> dict[str, int]:
     """Return the values of the named metrics.
 
-    For the transaction pool, only the first layer counts, because only its transactions are ready for a block.
+    Besu's transaction pool has several layers. Only the ``prioritized`` layer is counted, because only its transactions
+    are ready to be included in a block.
     """
     samples = read_samples(page, *names)
     return {

@@ -1,8 +1,8 @@
-"""Pass the passwords for accounts and Tessera's key to the Jobs of a closed organization.
+"""Pass the account password and Tessera's key password to the Jobs of a closed (hardened) organization.
 
-The charts insert the password value into a shell script unquoted, and store the password in the same Secret as the key
-it protects. The value can therefore be a shell expression, which either generates a password in the pod or refers to a
-variable that is set from a Secret.
+The charts insert the password value into a shell script unquoted, so the value can be a shell expression. That
+expression either generates a password in the pod or refers to a variable that is set from a Secret. A generated
+password is not lost, because the charts store it in the same Secret as the key that it protects.
 """
 
 from __future__ import annotations

@@ -150,9 +150,10 @@ class EthereumPlanner(NetworkPlanner):
         return domain if self.exposed and domain is not None else choose_service_suffix(self.network)
 
     def tls_release(self, organization: Organization) -> str | None:
-        """Return the one release in the namespace that sets ``tls.enabled``, since that subchart uses fixed names.
+        """Return the only release in the namespace that sets ``tls.enabled``, or None if Vault is not used.
 
-        Return None without Vault, because the transaction manager can only get certificates from Vault.
+        Only one release can enable the TLS subchart, because its objects have fixed names. Vault is required because
+        the transaction manager cannot get its certificates from anywhere else.
         """
         if self.network.vault is None:
             return None
@@ -243,10 +244,10 @@ class EthereumPlanner(NetworkPlanner):
         return {**values, "rawGenesisConfig": {"genesis": self.raw_genesis(), "blockchain": blockchain}}
 
     def handoffs(self, target: Organization) -> tuple[HandoffStep, ...]:
-        """Return the handoffs that copy the founder's files to `target` once they list all the founder's nodes.
+        """Return the handoffs that copy the founder's files to `target`, after the founder's last node is installed.
 
-        The copies are frozen, because hooks later modify the ConfigMaps that hold these files, and an upgrade would
-        undo those changes.
+        By then, the files list all of the founder's nodes. The copies are frozen (never refreshed), because hooks later
+        modify the ConfigMaps that hold these files, and an upgrade would undo those changes.
         """
         network = self.network
         source = founder(self.network)
@@ -318,7 +319,10 @@ class EthereumPlanner(NetworkPlanner):
         return products
 
     def earlier_forms(self, values: Mapping[str, Any], step: ReleaseStep) -> tuple[EarlierForm, ...]:
-        """Return the forms in which earlier versions of bevel-tui installed a node with `values`, before later patches."""
+        """Return the values and patches with which earlier versions of bevel-tui installed a node.
+
+        `values` are the node's chart values. Patches that were added since then are left out.
+        """
         reasons = []
         if values != step.values:
             reasons.append(f"a large number is passed in scientific notation, which {self.title} rejects")
@@ -448,7 +452,7 @@ class EthereumPlanner(NetworkPlanner):
     def tessera_endpoint(self, organization: Organization, release: str) -> Endpoint:
         """Return the endpoint of a node's Tessera.
 
-        All of them in a namespace share the certificate from its TLS Job.
+        All Tessera nodes in a namespace share the certificate that the namespace's TLS Job creates.
         """
         service = full_name("tessera", release)
         suffix = self.suffix(organization)

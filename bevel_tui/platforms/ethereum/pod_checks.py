@@ -1,7 +1,8 @@
 """Checks that the probe pod runs on Ethereum nodes: the peers of closed nodes and the keys of transaction managers.
 
-A closed node only reports its peers on its admin port. The response is evaluated like that of an open node, which this
-machine queries through the gateway. This module does no I/O.
+A closed node is one that belongs to a closed (hardened) organization. It only reports its peers on its admin port,
+which is not reachable from outside the cluster. Its response is evaluated like that of an open node, which this machine
+queries through the gateway. This module does no I/O.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Probes for Besu and GoQuorum nodes: JSON-RPC, WebSocket, peers and new blocks.
 
 `mesh` finds each node's missing peers by comparing the responses from all clusters. Nodes report their IDs and peers
-through `admin_nodeInfo` and `admin_peers`. Open nodes serve these through the gateway, while closed nodes are queried
-by `pod_checks`.
+through `admin_nodeInfo` and `admin_peers`. The nodes of open organizations serve these methods through the gateway,
+while those of closed (hardened) organizations are queried by `pod_checks`.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ PEERS_REQUEST = '{"jsonrpc":"2.0","id":1,"method":"admin_peers","params":[]}'
 
 
 def mesh(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
-    """Return a warning for each node in `cluster` that is missing peers, or a single OK result if there is none.
+    """Return a warning for each node in `cluster` that is missing peers, or one OK result if no node is.
 
     Return an empty list if fewer than two nodes report their ID, or if no node in this cluster reports its peers.
     """
@@ -314,7 +314,10 @@ def _is_recent_enough(block: int, age: float, period: float, pause: float) -> bo
 
 
 def _find_remaining_pause(block: int, age: float | None, pause: float) -> float:
-    """Return the number of seconds until the next block is due. The genesis block's timestamp is meaningless here."""
+    """Return the number of seconds until the next block is due.
+
+    The `age` of block 0 is not used, because the genesis timestamp does not show when the chain started.
+    """
     if age is None:
         return pause
     return pause - age if block > 0 and age >= -MAX_CLOCK_SKEW else 0.0

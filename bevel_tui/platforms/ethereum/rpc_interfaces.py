@@ -1,14 +1,14 @@
-"""The JSON-RPC interfaces of a closed node, and the container, volumes and routes that provide them.
+"""The JSON-RPC interfaces of a node in a closed (hardened) organization, and the objects that provide them.
 
 The node itself rejects admin methods on the ports that have routes, so no filter needs to parse requests. Besu and
-GoQuorum have one list of enabled APIs for HTTP and one for WebSocket, and both ports are exposed. Only the Unix socket
-can have a different list, so the proxy container (`rpc_proxy.js`) serves that socket on a port that has no route.
+GoQuorum have one list of enabled APIs for HTTP and one for WebSocket, and both ports are exposed. This leaves only the
+Unix socket for the admin APIs, so a proxy container (`rpc_proxy.js`) serves that socket on a port that has no route.
 
 The same container checks tokens, because Emissary could only compare against a token written into a Mapping, and
-GoQuorum would need a plugin. It runs in the same image as the charts' hooks, so clusters do not need an additional
-image.
+GoQuorum would need a plugin. The container runs the same image as the charts' hooks, so clusters do not need an
+additional image.
 
-Both the patches and the placeholder charts build their objects from this module.
+Both the patches and the placeholder charts build the container, volumes and routes from this module.
 """
 
 from __future__ import annotations

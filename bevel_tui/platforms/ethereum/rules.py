@@ -50,9 +50,9 @@ def check_validators(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_later_validators(network: Network) -> Iterator[PresetProblem]:
-    """Check that other organizations only have validators in a Besu network.
+    """Check that only the founder has validators, unless the network runs Besu.
 
-    Neither such an organization nor the founder may be adopted.
+    Even with Besu, another organization can only have validators if neither it nor the founder was adopted.
     """
     platform = read_settings(network)
     for i, organization in enumerate(network.organizations[1:], start=1):

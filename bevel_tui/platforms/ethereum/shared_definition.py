@@ -32,7 +32,10 @@ ONLY_IN_NODE_VOLUMES = {"tessera": "private payloads that no other participant h
 
 
 def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[Service]:
-    """Yield the consensus service, which needs a quorum of validators, and each organization's access via its members."""
+    """Yield the network's services, each with the nodes that it requires.
+
+    Consensus requires a quorum of validators, and an organization's access to the ledger requires its member nodes.
+    """
     from bevel_tui.platforms.ethereum.consensus_limits import quorum  # avoids an import cycle via the registry
 
     consensus = read_settings(network).consensus

@@ -85,7 +85,10 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 @dataclass(frozen=True, slots=True)
 class Candidate:
-    """A node to vote in, if `join` is true, or out. `address` is the object and data key that hold its address."""
+    """A node to vote on: it is added as a validator if `join` is true, and removed otherwise.
+
+    `address` is the object and data key that hold the node's address.
+    """
 
     node: str
     join: bool

@@ -36,9 +36,10 @@ def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterable[Se
 
 
 def _locate_service_names(network: Network, organization: Organization) -> str:
-    """Return "the chaincode packages" if the organization's packages contain Service names, otherwise "".
+    """Return a phrase for what permanently stores the organization's Service DNS names, or "" if nothing does.
 
-    The nodes themselves don't count, because they always address each other without the cluster domain.
+    In Fabric, this can only be "the chaincode packages". The nodes themselves don't count, because they always address
+    each other without the cluster domain.
     """
     from bevel_tui.platforms.fabric.names import chaincodes, is_served_in_cluster
 

@@ -45,7 +45,7 @@ _SUBJECT = re.compile(r"(C|ST|L|O|OU)=[^,=]+(,(C|ST|L|O|OU)=[^,=]+)*")
 
 
 def shared(place: AdoptedNamespace) -> frozenset[str]:
-    """Return the orderers' CA certificates in a namespace. All organizations of a network have a copy of them."""
+    """Return the orderers' CA certificates, which identify the network because every organization has a copy."""
     texts = (data.get("cacert", "") for name, data in place.config_maps.items() if name.endswith(ORDERER_TLS))
     return frozenset("".join(text.split()) for text in texts if text.strip())
 
@@ -147,12 +147,12 @@ def _describe_member(place: AdoptedNamespace, channels: Iterable[str], *, is_fou
     if users:
         nodes["users"] = users
     subject = next((node.text("certs.orgData.componentSubject") for node in place.of(*_NODES)), "")
-    names = _find_given_names(place, channels, is_founder=is_founder)
+    names = _find_existing_names(place, channels, is_founder=is_founder)
     more = {"subject": subject} if _SUBJECT.fullmatch(subject) else {}
     return AdoptedMember(place=place, name=_read_organization_name(place), nodes=nodes, names=names, more=more)
 
 
-def _find_given_names(place: AdoptedNamespace, channels: Iterable[str], *, is_founder: bool) -> dict[str, str]:
+def _find_existing_names(place: AdoptedNamespace, channels: Iterable[str], *, is_founder: bool) -> dict[str, str]:
     """Map bevel-tui's default release names to the existing names, wherever the two differ."""
     name = _read_organization_name(place)
     prefix = "orderer" if is_founder else f"orderer-{name}-"

@@ -102,7 +102,7 @@ def check_policies(network: Network) -> Iterator[PresetProblem]:
 
 
 def find_policy_problems(network: Network, chaincode: Chaincode, path: YamlPath) -> Iterator[PresetProblem]:
-    """Yield the problems in the endorsement policies of a chaincode from `names.chaincodes`.
+    """Yield the problems in a chaincode's endorsement policies. The chaincode must come from `names.chaincodes`.
 
     The errors are tolerated in a running network that has already committed the policy.
     """

@@ -177,7 +177,7 @@ def _check_orderer_counts(recorded_state: PermanentFacts, facts: ChannelHistory,
 def _list_consenter_owners(facts: ChannelHistory, wanted: Network) -> dict[str, list[str]]:
     """Return the organization of each consenter, by channel.
 
-    Only the preset's channels are included, unless none of them exists yet, in which case all recorded channels are.
+    Only the preset's channels are included. If none of them exists yet, all recorded channels are included instead.
     """
     names = [channel.name for channel in channels(wanted) if channel.name in facts.consenters] or [*facts.consenters]
     owners = {name: [owner_of(orderer) for orderer in facts.list_consenters(name)] for name in names}
@@ -213,9 +213,10 @@ def _check_consortium(recorded_state: PermanentFacts, channel: str, participants
 
 
 def _describe_unsigned(recorded_state: PermanentFacts, unsigned: UnsignedUpdate) -> Iterator[Effect]:
-    """Yield the effect of an update that cannot be signed by a majority.
+    """Yield the effect of a channel update that cannot be signed by a majority.
 
-    A join is refused. A removal is skipped, with a warning in the run that requests it.
+    An update that adds a member or orderer is refused. One that removes a member or orderer is skipped, and only the
+    deployment that first requests the removal shows a warning.
     """
     update = unsigned.update
     voters = ", ".join(unsigned.voters)

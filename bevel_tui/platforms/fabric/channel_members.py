@@ -71,7 +71,7 @@ class UnsignedUpdate:
 
 
 def name_list(channel: str, part: ListedPart) -> str:
-    """Return the key of a channel's consenters or group in `LedgerLists.members`."""
+    """Return the key in `LedgerLists.members` for a channel's consenters, Application group or Orderer group."""
     return f"{channel}/{part}"
 
 
@@ -123,7 +123,7 @@ def owner_of(orderer: str) -> str:
 def list_ordering_organizations(channel: str, made: NamesByChannel, updates: Sequence[Update]) -> tuple[str, ...]:
     """Return the organizations in a channel's Orderer group.
 
-    An organization leaves the group with its last consenter.
+    An organization leaves the group when its last consenter is removed.
     """
     owners = {owner_of(name) for name in consenters_of_channel(channel, made, updates)}
     return tuple(name for name in dict.fromkeys(map(owner_of, made.get(channel, ()))) if name in owners)
@@ -139,8 +139,9 @@ class UpdatePlanner:
 
     - `leaving`: organizations that are no longer in the network but can still sign.
     - `returning`: organizations with new keys, which must be added again even if a channel already lists them.
-    - `used_numbers`: the highest number of a withdrawn update per channel, because its releases may still exist.
-    - `manual_changes`: corrections to the lists of voters, keyed by `name_list`.
+    - `used_numbers`: the highest number of any withdrawn update, by channel. These numbers are not reused, because the
+      withdrawn updates' releases may still exist.
+    - `manual_changes`: changes made without bevel-tui to the organizations that can sign, keyed by `name_list`.
     """
 
     def __init__(
@@ -230,7 +231,8 @@ class UpdatePlanner:
     def _add(self, update: Update, voters: Sequence[str]) -> None:
         """Choose the signers of an update and add it to the plan.
 
-        A join is attempted even without a majority, because the recorded membership may be out of date.
+        An update that adds a member or orderer is attempted even without a majority, because the recorded membership
+        may be out of date.
         """
         group = name_list(update.channel, "Orderer" if update.orderer else "Application")
         changes = self._manual_changes.get(group, ManualChanges())
@@ -247,7 +249,10 @@ class UpdatePlanner:
         self.updates.append(update)
 
     def _choose_number(self, update: Update) -> int:
-        """Return an update's number, reusing that of an identical prepared update whose signatures are still valid."""
+        """Return the number for an update.
+
+        If an identical update was already prepared and its signatures are still valid, its number is reused.
+        """
         last = max((other.number for other in self.updates if other.channel == update.channel), default=0)
         for prepared in self.withdrawn:
             if prepared.number > last and prepared == replace(update, number=prepared.number):

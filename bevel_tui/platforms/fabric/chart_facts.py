@@ -128,8 +128,8 @@ def ca_host(chart: Chart) -> str:
 def orderer_ca_map(chart: Chart, peer: str, orderer_address: str) -> str:
     """Return the name of the ConfigMap that holds the orderers' CA certificate.
 
-    A namespace with orderers has its own ConfigMap, which the charts use if it exists. Other namespaces use one that is
-    filled by a handoff.
+    A namespace with orderers has its own ConfigMap, which the charts use if it exists. In other namespaces, a handoff
+    copies the certificate into a separate ConfigMap.
     """
     is_own_orderer = orderer_address.partition(":")[0].split(".")[1:2] == [chart.namespace]
     return ORDERER_TLS if is_own_orderer else f"{peer}-{ORDERER_TLS}"

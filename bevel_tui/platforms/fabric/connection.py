@@ -50,11 +50,11 @@ def _make_profile(
         is_own = endpoint.organization == name
         if endpoint.probe == "fabric-ca":
             if is_own:
-                authorities[endpoint.host] = _authority_settings(endpoint, texts, namespace_of(network, organization))
+                authorities[endpoint.host] = _build_ca_settings(endpoint, texts, namespace_of(network, organization))
         elif not endpoint.release.startswith("peer"):
-            orderers[endpoint.host] = _node_settings(endpoint, texts)
+            orderers[endpoint.host] = _build_node_settings(endpoint, texts)
         elif is_own:
-            peers[endpoint.host] = _node_settings(endpoint, texts)
+            peers[endpoint.host] = _build_node_settings(endpoint, texts)
     joined = [channel.name for channel in channels(network) if name in channel.participants]
     msp = find_msp_id(list_custom_msp_ids(network), name)
     return {
@@ -62,25 +62,25 @@ def _make_profile(
         "version": "1.0.0",
         "client": {"organization": name, "connection": {"timeout": {"peer": {"endorser": "300"}}}},
         "organizations": {name: {"mspid": msp, "peers": list(peers), "certificateAuthorities": list(authorities)}},
-        "channels": {channel: _channel_settings(orderers, peers) for channel in joined},
+        "channels": {channel: _build_channel_settings(orderers, peers) for channel in joined},
         "orderers": orderers,
         "peers": peers,
         "certificateAuthorities": authorities,
     }
 
 
-def _channel_settings(orderers: Iterable[str], peers: Iterable[str]) -> dict[str, object]:
+def _build_channel_settings(orderers: Iterable[str], peers: Iterable[str]) -> dict[str, object]:
     roles = ("endorsingPeer", "chaincodeQuery", "ledgerQuery", "eventSource")
     return {"orderers": list(orderers), "peers": {peer: dict.fromkeys(roles, True) for peer in peers}}
 
 
-def _authority_settings(endpoint: Endpoint, texts: Mapping[PublicText, str], namespace: str) -> dict[str, object]:
+def _build_ca_settings(endpoint: Endpoint, texts: Mapping[PublicText, str], namespace: str) -> dict[str, object]:
     return {
         "url": f"https://{_get_certificate_host(endpoint)}:{endpoint.port}",
         # FABRIC_CA_SERVER_CA_NAME [fabric-ca-server/templates/statefulset.yaml]
         "caName": f"{endpoint.release}.{namespace}",
         "httpOptions": {"verify": True},
-        **_certificate_settings(endpoint, texts, many=True),
+        **_build_certificate_settings(endpoint, texts, many=True),
     }
 
 
@@ -89,16 +89,16 @@ def _get_certificate_host(endpoint: Endpoint) -> str:
     return endpoint.certificate_names[0] if endpoint.certificate_names else endpoint.host
 
 
-def _node_settings(endpoint: Endpoint, texts: Mapping[PublicText, str]) -> dict[str, object]:
+def _build_node_settings(endpoint: Endpoint, texts: Mapping[PublicText, str]) -> dict[str, object]:
     host = _get_certificate_host(endpoint)
     return {
         "url": f"grpcs://{endpoint.host}:{endpoint.port}",
         "grpcOptions": {"ssl-target-name-override": host, "hostnameOverride": host},
-        **_certificate_settings(endpoint, texts),
+        **_build_certificate_settings(endpoint, texts),
     }
 
 
-def _certificate_settings(
+def _build_certificate_settings(
     endpoint: Endpoint, texts: Mapping[PublicText, str], *, many: bool = False
 ) -> dict[str, object]:
     place = _locate_certificate(endpoint)

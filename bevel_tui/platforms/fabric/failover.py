@@ -1,7 +1,8 @@
 """Timer settings that make orderers and peers fail over quickly when a node goes down, and reconnect when it returns.
 
-With Fabric's default timers, a client can wait much longer than ten seconds. The settings are per node, so they require
-no channel update and are compatible with nodes that don't have them. The preset's `env` overrides them.
+With Fabric's default timers, a failover can keep a client waiting for much longer than ten seconds. The settings are
+per node, so they require no channel update and are compatible with nodes that don't have them. The preset's `env`
+overrides them.
 """
 
 from __future__ import annotations

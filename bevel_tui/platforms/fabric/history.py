@@ -1,8 +1,8 @@
 """Record the history of a Fabric network: how its channels were created and updated, and its chaincode definitions.
 
-`after` marks the changes that a run adds as planned, and `settle` later works out which of those really happened. Older
-entries don't depend on releases, because `destroy` removes those. A channel that is removed from the preset stays in
-the record, since it still exists on the orderers.
+`after` marks a run's new changes as planned, and `settle` later checks the run's releases to see which of them really
+happened. Entries from earlier runs are not checked against releases, because `destroy` removes the releases. A channel
+that is removed from the preset stays in the record, since it still exists on the orderers.
 """
 
 from __future__ import annotations
@@ -107,7 +107,10 @@ def after(recorded_state: PermanentFacts, network: Network) -> ChannelHistory:
 
 
 def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[ChannelHistory, UpdatePlanner]:
-    """Return the history after deploying `network`, and the planner, which lists any updates short of signatures."""
+    """Return the history after deploying `network`, and the `UpdatePlanner` that planned its channel updates.
+
+    The planner lists any updates that cannot get enough signatures.
+    """
     wanted = {channel.name: channel.participants for channel in channels(network)}
     facts = read_facts(recorded_state)
     facts = _forget_channels(facts, facts.new_channels.keys() - wanted.keys())
@@ -162,7 +165,11 @@ def find_manual_changes(recorded_state: PermanentFacts, network: Network) -> dic
 
 
 def _list_groups(facts: ChannelHistory) -> Iterator[tuple[str, tuple[str, ...], set[str]]]:
-    """Yield each channel group's `name_list` key, its organizations, and those with unfinished updates in the channel."""
+    """Yield a tuple for the Application group and the Orderer group of each channel.
+
+    It contains the group's `name_list` key, the group's organizations, and the organizations that have an unfinished
+    update in the channel.
+    """
     for channel in facts.participants:
         open_updates = (update for update in facts.updates if update.channel == channel and update.state != "done")
         unsettled = {update.organization for update in open_updates}
@@ -341,7 +348,7 @@ def _read_creation_progress(recorded_state: PermanentFacts, releases: Releases, 
 
 
 def grew(recorded_state: PermanentFacts) -> bool:
-    """Return whether the network has changed so much that a member needs this history in addition to the preset."""
+    """Return whether member organizations need this history, because the preset no longer describes the network fully."""
     ledger = get_channel_history(recorded_state)
     return bool(ledger.updates) or any(definition.first > 1 for definition in ledger.definitions.values())
 
@@ -349,7 +356,7 @@ def grew(recorded_state: PermanentFacts) -> bool:
 def to_data(ledger: ChannelHistory) -> dict[str, str]:
     """Serialize the history to ConfigMap entries.
 
-    Older versions read all of them from bundles, except ``facts.json``.
+    Older versions of bevel-tui also read these entries from bundles, except for ``facts.json``.
     """
     sequences = {place: (one.first, one.sequence) for place, one in ledger.definitions.items() if one.sequence > 1}
     facts = {
@@ -420,7 +427,7 @@ def _load_names(text: str | None) -> NamesByChannel:
 
 
 def _restore_replaced_join(update: Update) -> Update:
-    """Reconstruct the join that preceded a removal, which older versions did not record.
+    """Reconstruct the update that added a member or orderer before its removal. Older versions did not record it.
 
     This way, the member or orderer still counts as present if the removal turns out not to have happened.
     """

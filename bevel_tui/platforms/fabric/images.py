@@ -1,8 +1,8 @@
 """Choose the container images for a Fabric network.
 
-Bevel provides images for two Fabric versions, and all other versions use the upstream images. A network with such a
-version, or with the current defaults, also uses the upstream CA and tools images. Fabric 3 has no tools image, but the
-2.5 tools work with every channel that the charts create.
+Bevel provides images for two Fabric versions, and all other versions use the upstream images. The upstream CA and tools
+images are used with those other versions, and in any network that has the current defaults. Fabric 3 has no tools
+image, but the 2.5 tools work with every channel that the charts create.
 """
 
 from __future__ import annotations

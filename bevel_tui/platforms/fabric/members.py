@@ -22,7 +22,7 @@ _ADVICE = "first reduce the number of orderers in the organization that is leavi
 
 
 def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
-    """Yield two memberships per channel: the consenters that must accept the updates, and the consenters afterwards."""
+    """Yield two sets of consenters per channel: those that must accept the updates, and those that remain afterwards."""
     facts = read_facts(recorded_state)
     planned, planner = plan_changes(recorded_state, wanted)
     signers = {organization.name for organization in recorded_state.add_leaving(wanted).organizations}

@@ -104,7 +104,7 @@ def _list_creations(network: Network, organization: Organization) -> Iterator[Na
     for index, channel in enumerate(channels(network)):
         creates = channel.creator == organization.name if by_peer else orders
         if creates:
-            path = _channel_path(network, index)
+            path = _find_channel_path(network, index)
             yield NamedRelease(channel.name, "channel", chart, index, channel=channel.name, declared_at=path)
 
 
@@ -113,7 +113,7 @@ def _list_joins(network: Network, organization: Organization) -> Iterator[NamedR
     joined = [(i, one.name) for i, one in enumerate(channels(network)) if organization.name in one.participants]
     for index, ((position, channel), peer) in enumerate(product(joined, peers)):
         name = join_name(peer, channel)
-        path = _channel_path(network, position)
+        path = _find_channel_path(network, position)
         yield NamedRelease(name, "join", "fabric-channel-join", index, peer=peer, channel=channel, declared_at=path)
 
 
@@ -126,7 +126,7 @@ def releases_by_role(network: Network, organization: Organization) -> Mapping[st
     return {role: tuple(group) for role, group in groups.items()}
 
 
-def _channel_path(network: Network, channel: int) -> tuple[str | int, ...] | None:
+def _find_channel_path(network: Network, channel: int) -> tuple[str | int, ...] | None:
     """Return the path of a channel's name in the preset, or None for the default channel."""
     has_channels = isinstance(network.platform, Fabric) and network.platform.channels
     return ("platform", "channels", channel, "name") if has_channels else None
@@ -204,7 +204,10 @@ def chaincodes(network: Network) -> tuple[Chaincode, ...]:
 
 
 def is_served_in_cluster(chaincode: Chaincode) -> bool:
-    """Return whether the package of a chaincode from `chaincodes` points to a Service that bevel-tui creates."""
+    """Return whether a chaincode's package points to a Service that bevel-tui creates.
+
+    The chaincode must come from `chaincodes`.
+    """
     return chaincode.external is not None and not chaincode.external.address
 
 

@@ -1,4 +1,4 @@
-"""Default resource requests and limits for Fabric's containers, and the role that forms its quorum."""
+"""Default resource requests and limits for Fabric's containers, and which nodes (the orderers) form a quorum."""
 
 from __future__ import annotations
 

@@ -47,8 +47,8 @@ def check_msp_ids(network: Network) -> Iterator[PresetProblem]:
 def check_orderers(network: Network) -> Iterator[PresetProblem]:
     """Check that the first organization has orderers, and that the total number of orderers is odd.
 
-    The genesis block is created in the first organization's namespace, and organizations without orderers use that
-    organization's. All orderers in the network form one Raft cluster.
+    The first organization needs orderers because the genesis block is created in its namespace, and because
+    organizations without their own orderers connect to them. All orderers in the network form one Raft cluster.
     """
     founder = names.fabric_roles(organizations.founder(network)).orderers
     count = sum(names.fabric_roles(organization).orderers for organization in network.organizations)

@@ -48,7 +48,7 @@ def describe(places: Sequence[AdoptedNamespace]) -> Description:
     unknown = [
         (f"organizations[{index}].{key}", sentence)
         for index, place in enumerate(places)
-        for key, sentence in _list_unknown_settings(place)
+        for key, sentence in _list_unsupported_settings(place)
     ]
     running = next(
         (tag for node in list_installed(places, "indy-node") if (tag := node.text("image.indyNode.tag"))), ""
@@ -103,7 +103,7 @@ def _describe_member(place: AdoptedNamespace) -> AdoptedMember:
     )
 
 
-def _list_unknown_settings(place: AdoptedNamespace) -> Iterator[tuple[str, str]]:
+def _list_unsupported_settings(place: AdoptedNamespace) -> Iterator[tuple[str, str]]:
     """Yield (field, explanation) for an organization's settings that a preset cannot express."""
     identities = _read_identities(place)
     nodes = place.of("indy-node")

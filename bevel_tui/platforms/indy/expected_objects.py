@@ -49,7 +49,7 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     return shared_charts.with_placement(render(chart), chart)
 
 
-def _pod_labels(chart: Chart, name: str, component: str) -> MutableObject:
+def _build_pod_labels(chart: Chart, name: str, component: str) -> MutableObject:
     part_of = full_name(chart.step.chart, chart.release)
     return manifest_builders.labels(
         chart.release, chart.namespace, name=name, component=component, part_of=part_of, app=chart.release
@@ -74,7 +74,7 @@ def _make_cleanup_hook(
     return build_job(
         chart,
         name,
-        _pod_labels(chart, name, component),
+        _build_pod_labels(chart, name, component),
         container,
         backoff=backoff,
         hook="pre-delete",
@@ -102,7 +102,7 @@ def _make_keys(chart: Chart) -> list[MutableObject]:
         f"{kind}_json=$(generate_identity {name} {kind}) && {write_command} {name}"
         for name, kind in _list_identities(chart)
     ]
-    labels = _pod_labels(chart, "indy-key-mgmt-job", "key-mgmt-job")
+    labels = _build_pod_labels(chart, "indy-key-mgmt-job", "key-mgmt-job")
     removed = [f"deleteAllSecret $(generate_identity {name} {kind})" for name, kind in _list_identities(chart)]
     script = removed if chart.on("settings.removeKeysOnDelete", True) else ["true"]
     cleanup = manifest_builders.container("cleanup-keys", image, script=script, mounts=PACKAGES_MOUNT)
@@ -135,7 +135,7 @@ def _make_genesis(chart: Chart) -> list[MutableObject]:
     if chart.on("settings.removeGenesisOnDelete", True):
         commands = [f"kubectl delete configmap --namespace {namespace} {name}" for name in GENESIS]
     cleanup = manifest_builders.container("genesis-cleanup", image, script=commands)
-    labels = _pod_labels(chart, "indy-genesis-job", "genesis-job")
+    labels = _build_pod_labels(chart, "indy-genesis-job", "genesis-job")
     script = _make_genesis_script(chart, trustees, secondary)
     return [
         *objects,
@@ -185,7 +185,7 @@ def _make_node(chart: Chart) -> list[MutableObject]:
         )
         for side, inner, outer in (("node", 9711, 15011), ("client", 9712, 15012))
     }
-    labels = _pod_labels(chart, "indy-node-statefulset", "indy")
+    labels = _build_pod_labels(chart, "indy-node-statefulset", "indy")
     selector = {"app": release, **build_selector(chart, full_name("indy-node", release))}
     network = chart.text("settings.network", "bevel")
     home = f"/var/lib/indy/genesis/{network}"
@@ -303,7 +303,7 @@ def _make_registration(chart: Chart) -> list[MutableObject]:
     }
     image = chart.text("image.cli", LEDGER_TXN)
     template = manifest_builders.pod(
-        _pod_labels(chart, "indy-register-identity-job", "register-identity-job"),
+        _build_pod_labels(chart, "indy-register-identity-job", "register-identity-job"),
         "",
         [manifest_builders.container("register-endorser", image, script=script, env=environment, mounts=mounts)],
         volumes=[

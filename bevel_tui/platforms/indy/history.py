@@ -71,7 +71,7 @@ def settle(recorded_state: PermanentFacts, releases: Mapping[str, Installed]) ->
 
 
 def grew(recorded_state: PermanentFacts) -> bool:
-    """Return whether members need the recorded state, because the ports differ from what the preset alone implies."""
+    """Return whether member organizations need this history, because the ports differ from what the preset implies."""
     ports = after(recorded_state, recorded_state.applied)
     return any(ports[node] != port for node, port in p2p_ports(recorded_state.applied).items())
 

@@ -24,7 +24,7 @@ _ADVICE = "first add stewards, or have a trustee demote these nodes (a NODE tran
 def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
     """Yield the pool's membership: every steward that has ever joined, plus those that are joining now.
 
-    A steward's keys are retained for as long as its organization exists.
+    A steward counts as having its keys for as long as its organization exists, because the keys are retained.
     """
     owners = {
         (owner.cluster, namespace_of(network, owner), release.name): owner.name

@@ -232,7 +232,7 @@ class _IndyPlanner(NetworkPlanner):
     def genesis_handoffs(self, target: Organization, release: NamedRelease) -> tuple[HandoffStep, ...]:
         """Return the handoffs that copy the founder's genesis to `target`.
 
-        They are frozen, as a genesis never changes.
+        The copies are frozen (never refreshed), because a genesis never changes.
         """
         source = founder(self.network)
         return tuple(
@@ -339,8 +339,9 @@ class _IndyPlanner(NetworkPlanner):
     # ------------------------------------------------------------ addresses (IP only, two ports per steward)
 
     def public_ip(self, organization: Organization) -> str | ClusterFact:
-        """Return the IP address of an organization's stewards, or a fact to look up in the cluster if the preset has
-        none.
+        """Return the IP address of an organization's stewards.
+
+        If the preset has no address, return a `ClusterFact`, so that the address is looked up in the cluster.
         """
         fact = ClusterFact("gateway-address" if self.exposed else "node-address", cluster=organization.cluster)
         cluster = self.network.cluster(organization.cluster)

@@ -23,7 +23,10 @@ FORBIDDEN = re.compile(r"\b(?:SELECT|INSERT|UPDATE|DELETE|DROP|UNION|CREATE|ALTE
 
 
 def check_trustees(network: Network) -> Iterator[PresetProblem]:
-    """Check that the first organization has a trustee for the genesis. The model already enforces at most one each."""
+    """Check that the first organization has a trustee for the genesis.
+
+    The preset model already ensures that no organization has more than one trustee.
+    """
     if not indy.indy_roles(organizations.founder(network)).trustee:
         yield error(
             "trustee-missing",

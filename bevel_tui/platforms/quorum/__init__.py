@@ -17,7 +17,7 @@ from bevel_tui.platforms.ethereum.shared_definition import (
 _CODE_SIZE = range(24, 129)
 
 
-def _refuse_genesis(data: Mapping[str, str]) -> str | None:
+def _find_genesis_problem(data: Mapping[str, str]) -> str | None:
     """Return the reason why nodes cannot start with the genesis in this ConfigMap data, or None if they can."""
     try:
         config = json.loads(data["genesis.json"])["config"]
@@ -43,7 +43,7 @@ PLATFORM = describe_platform(
     proposed_nodes=lambda index, count: {"validators": 0 if index else 4, "members": 1},
     requests={"quorum-node": {"tessera": (50, 10**9), "": (100, 10**9)}},
     only_in_volumes={"quorum-node": ONLY_IN_NODE_VOLUMES},
-    genesis_refusal=_refuse_genesis,
+    genesis_refusal=_find_genesis_problem,
     volumes={"quorum-node": NODE_VOLUMES},
     modules={
         **MODULES,

@@ -52,7 +52,7 @@ def _make_genesis(chart: Chart) -> list[MutableObject]:
     return ethereum.genesis(
         chart,
         QUORUM,
-        script=_genesis_script(chart),
+        script=_build_genesis_script(chart),
         handed={
             "quorum-genesis": {"genesis.json": ChartFile("files/genesis.json")},
             "quorum-peers": {"static-nodes.json": ChartFile("files/static-nodes.json")},
@@ -61,7 +61,7 @@ def _make_genesis(chart: Chart) -> list[MutableObject]:
     )
 
 
-def _genesis_script(chart: Chart) -> list[str]:
+def _build_genesis_script(chart: Chart) -> list[str]:
     if chart.on("settings.secondaryGenesis"):
         return ["# Secondary Genesis, configmaps are created from local files."]
     raw = "rawGenesisConfig.genesis"
@@ -88,10 +88,10 @@ def _make_node(chart: Chart) -> list[MutableObject]:
     name = whole_name("quorum-node", chart.release)
     objects = [
         shared_charts.storage_class(chart),
-        ethereum.cleanup_hook(chart, name, _cleanup_script(chart, name), chart.pull_secret),
-        ethereum.key_hook(chart, name, _key_script(chart)),
+        ethereum.cleanup_hook(chart, name, _build_cleanup_script(chart, name), chart.pull_secret),
+        ethereum.key_hook(chart, name, _build_key_script(chart)),
         ethereum.service(chart, name),
-        _node_set(chart, name),
+        _make_node_stateful_set(chart, name),
         *ethereum.routes(chart, name),
     ]
     if DROP_WS_MAPPING not in chart.step.patches:  # the chart renders it for every provider
@@ -105,7 +105,7 @@ def _make_node(chart: Chart) -> list[MutableObject]:
     return [*objects, *render_subcharts(chart, QUORUM)]
 
 
-def _key_script(chart: Chart) -> list[str]:
+def _build_key_script(chart: Chart) -> list[str]:
     password = chart.text("node.quorum.account.password", "password")
     return [
         f'secret_name="{keys_name(chart.release, chart.namespace)}"',
@@ -117,7 +117,7 @@ def _key_script(chart: Chart) -> list[str]:
     ]
 
 
-def _cleanup_script(chart: Chart, name: str) -> list[str]:
+def _build_cleanup_script(chart: Chart, name: str) -> list[str]:
     return [
         # the Secret's name before 1.3.0, without the namespace
         f'kubectl get secret "{name}-keys" --namespace {chart.namespace}',
@@ -130,7 +130,7 @@ def _cleanup_script(chart: Chart, name: str) -> list[str]:
 _APIS = "admin,db,eth,debug,miner,net,shh,txpool,personal,web3,quorum,istanbul"
 
 
-def _node_set(chart: Chart, name: str) -> MutableObject:
+def _make_node_stateful_set(chart: Chart, name: str) -> MutableObject:
     release = chart.release
     image = chart.text("image.quorum.repository", "quorumengineering/quorum")
     command = [

@@ -1,7 +1,7 @@
-"""Generate the keys of a GoQuorum node.
+"""Generate the keys of a GoQuorum node, because the chart fails to do so.
 
-If the Secret does not exist, the pre-install hook of quorum-node creates one with seven empty values, and adds a node
-with no public key to the peer list. If the Secret exists, the hook only reads the public key from it.
+If the node's key Secret does not exist, the pre-install hook of quorum-node creates one with seven empty values, and
+adds a node with no public key to the peer list. If the Secret exists, the hook only reads the public key from it.
 """
 
 from __future__ import annotations

@@ -63,10 +63,10 @@ class _QuorumPlanner(EthereumPlanner):
         )
 
     def before(self, organization: Organization, release: NamedRelease) -> tuple[Step, ...]:
-        """Plan the key step for a member node. Without it, the hook would write an empty Secret and a peer entry with
-        no key.
+        """Return the step that creates a member node's keys.
 
-        Validators use the keys that the genesis Job created in their namespace.
+        Without it, the hook would write an empty Secret and a peer entry with no key. Validators use the keys that the
+        genesis Job created in their namespace.
         """
         if release.role != "member":
             return ()

@@ -31,10 +31,11 @@ def check_consensus(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_tessera_members(network: Network) -> Iterator[PresetProblem]:
-    """Limit the number of members with Tessera, because uninstalling one deletes every Tessera URL that contains its
-    release name.
+    """Check that an organization has at most `MAX_TESSERA_MEMBERS` members if the network uses Tessera.
 
-    The nodes' peer list is not affected, because GoQuorum's hooks add and delete exact entries.
+    Uninstalling a member deletes every Tessera URL that contains its release name, so removing ``member-<org>-1``
+    would also remove ``member-<org>-10``. The nodes' peer list is not affected, because GoQuorum's hooks add and delete
+    exact entries.
     """
     if read_settings(network).transaction_manager == "none":
         return
@@ -61,9 +62,9 @@ def check_version(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_vault_leftovers(network: Network) -> Iterator[PresetProblem]:
-    """Warn about leftover keys in Vault.
+    """Warn that Vault may still have keys from an earlier network with the same name.
 
-    A new network with the same name would restore them with empty fields, and its genesis would not contain them.
+    The charts would restore those keys with empty fields, and the new genesis would not contain them.
     """
     if network.vault is not None:
         place = f"{network.vault.secret_engine}/{network.name}-{organizations.founder(network).name}"

@@ -79,7 +79,10 @@ def _describe_member(place: AdoptedNamespace) -> AdoptedMember:
 
 
 def _name_nodes(prefix: str, nodes: Sequence[InstalledRelease]) -> dict[str, str]:
-    """Return the `release_names` entries for nodes and their key releases, numbered together to keep each pair."""
+    """Return the `release_names` entries for nodes and their key releases.
+
+    A node and its key release get the same number, so that they remain a pair.
+    """
     names: dict[str, str] = {}
     for number, node in enumerate(nodes, 1):
         names |= {f"{prefix}-{number}": _find_key_release(node), f"{prefix}-{number}-node": node.name}

@@ -1,7 +1,7 @@
 """Read the ledger of a Substrate network by running a pod in each cluster (see `ledger_script`).
 
-Decoding a call requires the chain's runtime, so only a transaction's envelope is parsed. It shows who signed the
-transaction, or that the block's proposer inserted it.
+Decoding a call requires the chain's runtime, so only a transaction's envelope is parsed. The envelope identifies the
+signer, or shows that the block's proposer inserted the transaction.
 """
 
 from __future__ import annotations

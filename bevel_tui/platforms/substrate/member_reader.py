@@ -54,9 +54,9 @@ async def _query_node(network: Network, access: ContractAccess, endpoint: Endpoi
 
 
 def decode_keys(text: str) -> list[str]:
-    """Decode a SCALE-encoded list of keys. Raise ValueError if it is not valid hex.
+    """Decode a SCALE-encoded list of keys. Raise ValueError if the text is not valid hex.
 
-    The list starts with a length prefix, which is shorter than a key.
+    The list starts with a length prefix. It is shorter than a key, so it can be skipped without being decoded.
     """
     data = bytes.fromhex(text.removeprefix("0x"))
     starts = range(len(data) % _KEY_BYTES, len(data), _KEY_BYTES)

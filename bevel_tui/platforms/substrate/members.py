@@ -23,7 +23,7 @@ _ADVICE = "the genesis lists the validators, so keep enough of them in the prese
 
 
 def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
-    """Yield one membership for the validators and one for the permitted member nodes, which need no quorum."""
+    """Yield two sets of nodes: the validators, and the permitted member nodes. Only the validators need a quorum."""
     for role in ("validator", "member"):
         members = list_permanent_members(recorded_state, list_nodes(recorded_state.founding, role))
         is_voting = role == "validator"

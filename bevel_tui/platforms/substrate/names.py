@@ -47,7 +47,9 @@ def releases(network: Network, organization: Organization) -> tuple[NamedRelease
     unique across the network, because hostnames do not include the namespace and StorageClasses are named after
     releases.
     """
-    keys = [NamedRelease(name, "keys", KEYS_CHART, i) for i, name in enumerate(_planned_keys(organization))]
+    keys = [
+        NamedRelease(name, "keys", KEYS_CHART, i) for i, name in enumerate(_list_default_key_releases(organization))
+    ]
     genesis = [NamedRelease(f"{organization.name}-genesis", "genesis", GENESIS_CHART)]
     first = organization.name == founder(network).name
     validators = roles(organization).validators
@@ -72,7 +74,7 @@ def releases(network: Network, organization: Organization) -> tuple[NamedRelease
     return with_preserved_names(organization, named_releases)
 
 
-def _planned_keys(organization: Organization) -> tuple[str, ...]:
+def _list_default_key_releases(organization: Organization) -> tuple[str, ...]:
     """Return the default names of the key releases, validators first. The preset can override them."""
     node_counts = roles(organization)
     return (
@@ -83,7 +85,7 @@ def _planned_keys(organization: Organization) -> tuple[str, ...]:
 
 def key_releases(organization: Organization) -> tuple[str, ...]:
     """Return the names of an organization's key releases. The first one also sets up the namespace."""
-    return tuple(organization.release_names.get(name, name) for name in _planned_keys(organization))
+    return tuple(organization.release_names.get(name, name) for name in _list_default_key_releases(organization))
 
 
 def validator_keys(organization: Organization) -> tuple[str, ...]:
@@ -119,7 +121,7 @@ def boot_ipfs(network: Network) -> tuple[Organization, NamedRelease] | None:
 
 
 def node_name(release: str) -> str:
-    """Return the release name, followed by the chart name unless it already contains it.
+    """Return ``<release>-<chart name>``, or just the release name if it already contains the chart name.
 
     This mirrors ``node.fullname``. [substrate-node/_helpers.tpl]
     """

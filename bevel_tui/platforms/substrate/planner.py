@@ -282,7 +282,7 @@ class _SubstratePlanner(NetworkPlanner):
     # ------------------------------------------------------------ IPFS nodes, which store files outside the chain
 
     def ipfs_steps(self, organization: Organization) -> Iterator[Step]:
-        """Yield an organization's IPFS steps, with the bootstrap node's peer ID copied before any node that needs it."""
+        """Yield an organization's IPFS steps, including the handoff of the bootstrap node's peer ID that they need."""
         releases = self.named(organization, "ipfs")
         boot_node = names.boot_ipfs(self.network)
         if not releases or boot_node is None:
@@ -377,7 +377,7 @@ class _SubstratePlanner(NetworkPlanner):
         return host, self.find_port(owner, release.name)
 
     def p2p_endpoint(self, organization: Organization, release: NamedRelease, rpc: str | None = None) -> Endpoint:
-        """Return a node's p2p endpoint, the only exposed one because its RPC methods are unsafe.
+        """Return a node's p2p endpoint. No other endpoint is exposed, because the node's RPC methods are unsafe.
 
         `rpc` is the in-cluster address of the node's RPC port.
         """

@@ -46,7 +46,7 @@ def check_validators(network: Network) -> Iterator[PresetProblem]:
 def check_members(network: Network) -> Iterator[PresetProblem]:
     """Check that every organization has a member node.
 
-    The genesis admits nodes through members, and each member only admits the nodes of its own organization.
+    The genesis lists the permitted nodes under each member, and only includes those of the member's own organization.
     [substrate-genesis/templates/genesis.yaml, nodeAuthorization.nodes]
     """
     for i, organization in enumerate(network.organizations):
@@ -91,7 +91,7 @@ def check_chart_word(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_ipfs_clusters(network: Network) -> Iterator[PresetProblem]:
-    """Warn if IPFS nodes span several clusters, because they announce a name that only resolves in their own.
+    """Warn if IPFS nodes span several clusters, because each announces a name that only resolves in its own cluster.
 
     No chart value changes this. [dscp-ipfs-node/templates/statefulset.yaml, Addresses.Announce]
     """

@@ -50,8 +50,8 @@ class NameChecks:
     async def zone_of(self, host: str) -> Zone | None:
         """Return the host's zone, or None if there is no delegation to check.
 
-        That is the case if the authoritative servers were configured, if the host is in the hosts file or in a private
-        zone, or if the name embeds its own address, because the user does not control that zone.
+        There is none if the authoritative servers were configured, or if the host is in the hosts file or in a private
+        zone. A name that embeds its own IP address is not checked either, because the user does not control its zone.
         """
         is_fixed = (
             self.resolver.authorities
@@ -186,7 +186,7 @@ class NameChecks:
     async def _find_target_fault(self, mismatch: TargetMismatch, *, is_from_hosts_file: bool) -> Problem | None:
         fault = explain_wrong_answers.target_fault(mismatch, self.remedies)
         if fault is not None and fault.code in ("dns-wrong-address", "dns-internal-address", "dns-alias-elsewhere"):
-            above = await self._parent_wildcard_addresses()
+            above = await self._resolve_parent_wildcard()
             fault = explain_wrong_answers.target_fault(replace(mismatch, above=above), self.remedies)
         address = address_names.read_address(self.domain)
         if fault is None or address is None:
@@ -222,7 +222,7 @@ class NameChecks:
     async def _query_authorities(self, name: str) -> Lookup:
         return await self.resolver.lookup(name, accept=lambda _: True)
 
-    async def _parent_wildcard_addresses(self) -> tuple[str, ...]:
+    async def _resolve_parent_wildcard(self) -> tuple[str, ...]:
         """Resolve a random sibling of the domain, to find the addresses that a wildcard in a parent domain returns."""
         parent = (self.domain or "").partition(".")[2]
         if "." not in parent:

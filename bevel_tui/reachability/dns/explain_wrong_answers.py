@@ -195,9 +195,9 @@ def _explain_other_target(
 
 
 def address_name_fault(host: str, lookup: Lookup, domain: str) -> Problem:
-    """Return the problem for a name with an embedded address that does not resolve.
+    """Return the problem for a name that embeds its own IP address but does not resolve.
 
-    A missing record cannot be the cause.
+    Such names need no DNS record, so a missing record cannot be the cause.
     """
     summary = f"{host} does not resolve: {lookup.words}"
     return Problem(summary, address_names.advise_resolution(domain), code="dns-address-name")
@@ -264,7 +264,7 @@ def resolver_fault(answer: Answer, lookup: Lookup, *, unchecked: bool = False) -
             return Problem(summary, _SPLIT_HORIZON_REMEDY, code="dns-split-horizon", severity="warning")
         expiry = f" (expires in {answer.ttl} s)" if answer.ttl is not None else ""
         summary = f"{lookup.name} resolves to {lookup.words}, but {resolver} still returns {answer.words}{expiry}"
-        return Problem(summary, _waiting_remedy(answer.ttl), code="dns-resolver-stale", severity="warning")
+        return Problem(summary, _advise_waiting(answer.ttl), code="dns-resolver-stale", severity="warning")
     return _explain_missing_name(answer, lookup, resolver)
 
 
@@ -278,7 +278,7 @@ def _explain_missing_name(answer: Answer, lookup: Lookup, resolver: str) -> Prob
     summary = (
         f"{lookup.name} resolves to {lookup.words}, but {resolver} has cached that the name does not exist{expiry}"
     )
-    return Problem(summary, _waiting_remedy(answer.negative_ttl), code="dns-negative-cache", severity="warning")
+    return Problem(summary, _advise_waiting(answer.negative_ttl), code="dns-negative-cache", severity="warning")
 
 
 def _explain_failing_resolver(answer: Answer, lookup: Lookup, who: str, unchecked: bool) -> Problem:
@@ -299,7 +299,7 @@ _SPLIT_HORIZON_REMEDY = (
 )
 
 
-def _waiting_remedy(seconds: int | None) -> str:
+def _advise_waiting(seconds: int | None) -> str:
     when = f" ({seconds} s)" if seconds is not None else ""
     return f"Wait until the resolver's cached answer expires{when}, or flush its cache."
 

@@ -90,9 +90,7 @@ class ExternalDnsController:
         return next(iter(self.option(name)), default)
 
     def flag(self, name: str) -> bool:
-        """Return whether a boolean flag is on, that is, ``--name`` is given and not overridden by a later
-        ``--no-name``.
-        """
+        """Return whether a boolean flag is on: ``--name`` is given, and no later ``--no-name`` overrides it."""
         switches = [arg for arg in self.args if arg in {f"--{name}", f"--no-{name}"}]
         return switches[-1] == f"--{name}" if switches else self.option(name) == ("true",)
 
@@ -110,9 +108,7 @@ class ExternalDnsController:
 
     @property
     def writes_private_zones(self) -> bool | None:
-        """True if the controller only writes private zones, False if it only writes public zones, and None if it writes
-        both.
-        """
+        """True if the controller only writes private zones, False if only public zones, and None if both."""
         kinds = (*self.option("aws-zone-type"), *self.option("google-zone-visibility"), *self.option("provider"))
         by_kind = {"private": True, "azure-private-dns": True, "public": False, "azure": False, "azure-dns": False}
         return next((by_kind[kind] for kind in kinds if kind in by_kind), None)
@@ -129,9 +125,7 @@ class ExternalDnsController:
         return inside and not any(is_in_domain(domain, excluded_domain) for excluded_domain in without)
 
     def excludes_zone(self, zone: str) -> bool:
-        """Return whether the domain filters exclude a hosted zone, in which case external-dns silently skips its
-        records.
-        """
+        """Return whether the domain filters exclude a hosted zone. external-dns silently skips such a zone."""
         selects_otherwise = self.flag("aws-zone-match-parent") or any(
             map(self.option, ("zone-id-filter", "zone-name-filter", "regex-domain-filter"))
         )
@@ -278,10 +272,10 @@ def choose_controller(
     *,
     is_private: bool | None = None,
 ) -> ExternalDnsController | None:
-    """Return the controller responsible for a Service's domain, or else the closest match, so that the reason can be
-    explained.
+    """Return the controller that is responsible for a Service's domain.
 
-    See `ExternalDnsController.overlooks` for `service` and `metadata`. `is_private` is whether the domain's zone is
+    If there is none, return the closest match, so that the caller can explain why it does not create the records. See
+    `ExternalDnsController.overlooks` for `service` and `metadata`. `is_private` is whether the domain's zone is
     private, if known.
     """
 
@@ -297,9 +291,7 @@ def choose_controller(
 
 
 def explain_retained_record(controller: ExternalDnsController, domain: str) -> str | None:
-    """Return the reason why the controller would not delete a record that no Service lists any more, or None if it
-    would.
-    """
+    """Return why the controller would keep a record that no Service lists any more, or None if it would delete it."""
     name = f"external-dns {controller.full_name}"
     policy = controller.first_option("policy", "sync")
     if not controller.manages_domain(domain):

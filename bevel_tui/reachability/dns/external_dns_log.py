@@ -43,8 +43,9 @@ _REMEDIES = {
 
 
 def find_error(lines: Sequence[str]) -> str:
-    """Return the log's last error as a single line with secrets masked, or "" if there is none or a later sync
-    succeeded.
+    """Return the log's last error as a single line, with secrets masked.
+
+    Return "" if there is no error, or if a later sync succeeded.
     """
     error = ""
     for line in reversed(lines):

@@ -1,11 +1,10 @@
-"""Look up names that are not in public DNS: private cloud zones, the internal view of split-horizon DNS, and cluster
-DNS.
+"""Look up names outside public DNS: in private cloud zones, internal split-horizon views, and cluster DNS.
 
-Such a zone has no delegation, so it can only be found by querying a resolver. But resolvers cache negative answers,
-which would delay the nodes. So the first query is for a random sibling of the name, which nobody else uses and no cache
-holds. If the resolver's answer differs from that of the public servers, the resolver has its own zone. The query
-disables DNSSEC validation, so that BIND does not infer from the answer that neighbouring names are missing too (RFC
-8198).
+Such a zone has no delegation, so it can only be found by querying a resolver. However, if the name does not exist yet,
+the resolver caches the negative answer, which would delay the nodes. The first query is therefore for a random sibling
+of the name, which nobody else uses and no cache holds. If the resolver's answer differs from that of the public
+servers, the resolver has its own zone. The query disables DNSSEC validation, so that BIND does not infer from the
+answer that neighbouring names are missing too (RFC 8198).
 """
 
 from __future__ import annotations
@@ -67,8 +66,9 @@ async def look_up_privately(
 async def _find_own_views(
     wire: DnsClient, resolvers: Sequence[Server], zone: Zone, name: str
 ) -> tuple[list[Answer], bool]:
-    """Return the resolvers' answers for a random name that differ from the public answer, and whether any public server
-    responded.
+    """Query the resolvers and the public servers for a random `name`, to find resolvers that have their own zone.
+
+    Return the resolvers' answers that differ from the public answer, and whether any public server responded.
     """
     probes = await gather_or_stop(*(wire.ask(server, name, recursion=True, unchecked=True) for server in resolvers))
     # Query these after the resolvers, so that a record created in between is not mistaken for a private one.
@@ -124,9 +124,10 @@ async def _find_zone_name(wire: DnsClient, resolver: Server, name: str) -> str |
 
 
 async def look_up_in_system(name: str) -> Lookup | None:
-    """Resolve a name through the operating system, provided that its wildcard resolves there.
+    """Resolve a name through the operating system, provided that a random sibling of the name resolves there.
 
-    This is needed because a VPN on macOS does not list its resolvers in resolv.conf.
+    The sibling shows that a wildcard record covers the name. The operating system has to be queried because a VPN on
+    macOS does not list its resolvers in resolv.conf.
     """
 
     async def resolve(host: str) -> tuple[str, ...]:

@@ -92,15 +92,16 @@ class DnsClient:
         if message is None or message.rcode() not in (dns.rcode.NOERROR, dns.rcode.NXDOMAIN):
             return None
         return [
-            (kind, _name_text(item), rrset.ttl)
+            (kind, _format_name(item), rrset.ttl)
             for rrset in message.answer
-            if _name_text(rrset.name) == name and rrset.rdtype == dns.rdatatype.from_text(kind)
+            if _format_name(rrset.name) == name and rrset.rdtype == dns.rdatatype.from_text(kind)
             for item in sorted(rrset)
         ]
 
     async def find_zone(self, resolver: Server, name: str) -> str | None:
-        """Return the zone that a recursive resolver reports for a name, or None if it reports none, as happens for an
-        alias.
+        """Return the zone that a recursive resolver reports for a name.
+
+        Return None if it reports no zone, which happens if the name is an alias.
         """
         import dns.rdatatype
 
@@ -111,8 +112,9 @@ class DnsClient:
         return soa[0] if soa else None
 
     async def has_signed_denial(self, server: Server, name: str) -> bool:
-        """Return whether the zone denies a name with a signed range (NSEC or NSEC3), which resolvers may cache as a
-        whole (RFC 8198).
+        """Return whether the zone proves that a name does not exist with a signed range of names (NSEC or NSEC3).
+
+        Resolvers may cache such a proof for the whole range (RFC 8198).
         """
         import dns.rcode
         import dns.rdatatype
@@ -138,7 +140,7 @@ class DnsClient:
         if not message.flags & dns.flags.AA:
             return _read_referral(message)
         for rrset in (*message.answer, *message.authority):
-            owner = _name_text(rrset.name)
+            owner = _format_name(rrset.name)
             # not the SOA of an alias's target
             if rrset.rdtype == dns.rdatatype.SOA and is_in_domain(name, owner):
                 return Authority(owner=owner)
@@ -155,7 +157,7 @@ class DnsClient:
         if reply.message is None:
             return ()
         record_sets = [rrset for rrset in reply.message.answer if rrset.rdtype == dns.rdatatype.NS]
-        return tuple(sorted(_name_text(item.target) for rrset in record_sets for item in rrset))
+        return tuple(sorted(_format_name(item.target) for rrset in record_sets for item in rrset))
 
     async def query(
         self,
@@ -234,7 +236,7 @@ class DnsClient:
             )
 
 
-def _name_text(name: object) -> str:
+def _format_name(name: object) -> str:
     return str(name).rstrip(".").lower()
 
 
@@ -242,14 +244,14 @@ def _find_soa(record_sets: Iterable[dns.rrset.RRset]) -> tuple[str, str] | None:
     import dns.rdatatype
 
     soa = next((rrset for rrset in record_sets if rrset.rdtype == dns.rdatatype.SOA), None)
-    return None if soa is None else (_name_text(soa.name), _name_text(soa[0].mname))
+    return None if soa is None else (_format_name(soa.name), _format_name(soa[0].mname))
 
 
 def _describe_tcp_failure(transport: str, error: str) -> str:
     return f"the answer was truncated, and TCP failed: {error}" if transport == "tcp" else ""
 
 
-def _extended_errors(message: dns.message.Message) -> tuple[str, ...]:
+def _read_extended_errors(message: dns.message.Message) -> tuple[str, ...]:
     """Return a message's extended errors (RFC 8914) as text, each with the code's name and any detail from the server."""
     errors = []
     for error in message.extended_errors():
@@ -268,10 +270,10 @@ def _read_referral(message: dns.message.Message) -> Authority:
     for kind in (dns.rdatatype.A, dns.rdatatype.AAAA):
         for rrset in message.additional:
             if rrset.rdtype == kind:
-                name = _name_text(rrset.name)
+                name = _format_name(rrset.name)
                 glue[name] = (*glue.get(name, ()), *map(str, rrset))
-    names = tuple(sorted(_name_text(item.target) for item in delegation))
-    return Authority(delegation=_name_text(delegation.name), nameservers=names, glue=glue)
+    names = tuple(sorted(_format_name(item.target) for item in delegation))
+    return Authority(delegation=_format_name(delegation.name), nameservers=names, glue=glue)
 
 
 def _read_answer(server: Server, name: str, reply: DnsReply) -> Answer:
@@ -285,7 +287,7 @@ def _read_answer(server: Server, name: str, reply: DnsReply) -> Answer:
     if message is None:
         return Answer(server, name, reply.outcome, detail=reply.detail, transport=reply.transport)
     is_authoritative = bool(message.flags & dns.flags.AA)
-    errors = _extended_errors(message)
+    errors = _read_extended_errors(message)
     base = Answer(server, name, "answer", authoritative=is_authoritative, transport=reply.transport, extended=errors)
     rcode = message.rcode()
     if rcode == dns.rcode.REFUSED:
@@ -307,7 +309,7 @@ def _read_chain(base: Answer, message: dns.message.Message, chained: dns.message
     import dns.rcode
     import dns.rdatatype
 
-    chain = tuple(_name_text(item.target) for rrset in chained.cnames for item in rrset)
+    chain = tuple(_format_name(item.target) for rrset in chained.cnames for item in rrset)
     if chained.answer is not None:
         addresses = tuple(sorted(str(item) for item in chained.answer))
         return replace(base, addresses=addresses, chain=chain, ttl=chained.minimum_ttl)
@@ -328,7 +330,9 @@ def _find_alias_loop(message: dns.message.Message) -> tuple[str, ...]:
     """
     import dns.rdatatype
 
-    aliases = {_name_text(r.name): _name_text(r[0].target) for r in message.answer if r.rdtype == dns.rdatatype.CNAME}
+    aliases = {
+        _format_name(r.name): _format_name(r[0].target) for r in message.answer if r.rdtype == dns.rdatatype.CNAME
+    }
     name = next(iter(aliases), "")
     visited = []
     while name in aliases and aliases[name] not in visited:

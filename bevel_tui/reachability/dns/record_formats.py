@@ -40,8 +40,9 @@ def render_domain(domain: DomainState | DnsWaiting, form: Form) -> str:
 
 
 def get_changes(domain: DomainState | DnsWaiting) -> Sequence[DnsChange]:
-    """Return a domain's changes, deriving them from its records for events from older versions, which have at most one
-    zone.
+    """Return a domain's DNS changes.
+
+    Events from older versions only have records, and at most one zone, so the changes are derived from those.
     """
     inside = (record.name for record in domain.records if is_in_domain(record.name, domain.zone))
     return domain.changes or list_changes(domain.records, dict.fromkeys(inside, NameContent(domain.zone)))
@@ -53,12 +54,12 @@ def render_changes(changes: Sequence[DnsChange], form: Form, provider: str | Non
     `provider` only applies to Terraform.
     """
     if form not in ("table", "zone"):
-        changes = _without_unknown_domains(changes)
+        changes = _drop_unknown_domains(changes)
     lines = terraform.render(changes, provider) if form == "terraform" else _RENDERERS[form](changes)
     return "\n".join(lines) if changes else ""
 
 
-def _without_unknown_domains(changes: Sequence[DnsChange]) -> list[DnsChange]:
+def _drop_unknown_domains(changes: Sequence[DnsChange]) -> list[DnsChange]:
     """Drop changes to a bare domain whose current records are unknown.
 
     The bare domain is optional and may be used by a website, so no command should overwrite it blindly.
@@ -223,7 +224,7 @@ def render_annotation(
     """
     namespace, _, name = (service or '"$NAMESPACE"/"$GATEWAY_SERVICE"').rpartition("/")
     start = f"{kubectl(context)} -n {namespace}"
-    names = [change.name for change in _without_unknown_domains(changes)]
+    names = [change.name for change in _drop_unknown_domains(changes)]
     additions = []
     patch = []
     for annotation in ANNOTATIONS:

@@ -1,5 +1,6 @@
-"""Group DNS changes into record sets (all records with the same name and type), which is the unit that DNS providers
-use.
+"""Group DNS changes into record sets, which are the unit that DNS providers work with.
+
+A record set consists of all records with the same name and type.
 """
 
 from __future__ import annotations

@@ -1,10 +1,12 @@
 """Resolve names without causing negative caching, by querying the authoritative servers first.
 
 A recursive resolver caches a negative answer for up to the zone's SOA minimum (RFC 2308), which delays all of its
-clients. So `Resolver.lookup` queries the authoritative servers, and `Resolver.here` only queries recursive resolvers
-for names that are known to exist. What ultimately matters is the answer that this machine and the nodes get. So if the
-public answer is wrong, `lookup` also looks for a private zone, taking care not to cache any name that they need (see
-`private_zones`).
+clients. `Resolver.lookup` therefore queries the authoritative servers, and `Resolver.here` only queries recursive
+resolvers for names that are known to exist.
+
+What ultimately matters is the answer that this machine and the nodes get. If the public answer is wrong, `lookup` also
+looks for a private zone, without making resolvers cache a negative answer for any name that the nodes or this machine
+need (see `private_zones`).
 """
 
 from __future__ import annotations
@@ -41,10 +43,10 @@ class Resolver:
     - `recursive` holds the resolvers of this machine and those in the preset.
     - `timeout` is the number of seconds for one query to one server. UDP is tried twice.
     - Names in `hosts_file` are resolved without querying any server. None disables the hosts file.
-    - `domains` maps each domain of local clusters to the address of all its names. Only pods have a DNS server for
-      these.
+    - `domains` maps the domain of each local cluster to the address that all names under it resolve to. Only pods can
+      look these names up in DNS.
     - `uses_system_resolver` is whether the operating system may know resolvers that are not in `recursive`.
-    - `pods` is the last resort. If it is None, no pod is started.
+    - `pods` resolves names from inside a cluster, as a last resort. If it is None, no pod is started.
     """
 
     dialer: Dialer
@@ -119,8 +121,9 @@ class Resolver:
         return None
 
     async def _look_up_elsewhere(self, public: Lookup, accept: Callable[[Lookup], bool], *, is_in_use: bool) -> Lookup:
-        """Choose the first accepted answer from a private zone, the operating system, the public servers or pods, in
-        that order.
+        """Return the first answer that `accept` approves.
+
+        The sources are tried in order: a private zone, the operating system, the public servers, and pods.
         """
         private = await look_up_privately(self.wire, self.recursive, public, is_in_use=is_in_use)
         if private is not None and accept(private):
@@ -158,8 +161,8 @@ class Resolver:
     async def _look_up_in_pods(self, public: Lookup) -> Lookup | None:
         """Resolve a name from a pod, if that is safe.
 
-        A pod cannot disable DNSSEC validation, so in a signed zone its query could get a negative answer cached that
-        hides records created later.
+        A pod cannot disable DNSSEC validation. In a signed zone, its query could therefore make the resolver cache a
+        negative answer, which would hide records that are created later.
         """
         if self.pods is None:
             return None
@@ -202,7 +205,8 @@ class Resolver:
     async def texts(self, name: str, view: Lookup | None = None) -> tuple[str, ...]:
         """Return a name's TXT records from the first server that responds.
 
-        If `view` came from resolvers, query the resolvers.
+        The authoritative servers are queried, unless `view` is an earlier lookup that was answered by recursive
+        resolvers. In that case, the resolvers are queried.
         """
         import dns.rdatatype
 
@@ -238,7 +242,7 @@ class Resolver:
         known_zone = self._zones.get(name)
         if known_zone is not None:
             return known_zone
-        if self._nearest_known_zone(name) is None:
+        if self._find_nearest_cached_zone(name) is None:
             async with self._first:
                 zone = await self._find_zone(name)
         else:
@@ -255,14 +259,14 @@ class Resolver:
             del self._walked[zone_name]
         self._zones.pop(name, None)
 
-    def _nearest_known_zone(self, name: str) -> Zone | None:
+    def _find_nearest_cached_zone(self, name: str) -> Zone | None:
         """Return the most specific cached zone that contains `name`."""
         zones_above = [zone for zone_name, zone in self._walked.items() if is_in_domain(name, zone_name)]
         return max(zones_above, key=lambda zone: len(zone.name or ""), default=None)
 
     async def _find_zone(self, name: str) -> Zone:
         zone = await self._follow_delegations(name)
-        return zone if zone.servers else await self._authorities_among_resolvers(name) or zone
+        return zone if zone.servers else await self._find_zone_on_resolvers(name) or zone
 
     async def _ask_all(self, servers: Sequence[Server], name: str, *, recursion: bool = False) -> tuple[Answer, ...]:
         return await gather_or_stop(*(self.wire.ask(server, name, recursion=recursion) for server in servers))
@@ -273,7 +277,7 @@ class Resolver:
         Recursive resolvers are only queried for the top-level domain and for the addresses of name servers.
         """
         labels = name.rstrip(".").split(".")
-        deepest_zone = self._nearest_known_zone(name) or Zone(labels[-1], await self._servers_of(labels[-1]))
+        deepest_zone = self._find_nearest_cached_zone(name) or Zone(labels[-1], await self._servers_of(labels[-1]))
         if not deepest_zone.servers:
             return Zone(None, (), f"no resolver returned the name servers for .{labels[-1]}", "dns-no-resolver")
         zone = deepest_zone.name or labels[-1]
@@ -314,7 +318,7 @@ class Resolver:
     async def _build_zone(
         self, name: str, parent: tuple[Server, ...], nameservers: tuple[str, ...], glue: dict[str, tuple[str, ...]]
     ) -> Zone:
-        servers = await self._addresses_of(nameservers, glue)
+        servers = await self._resolve_name_servers(nameservers, glue)
         resolved = {server.name for server in servers}
         unresolved = tuple(nameserver for nameserver in nameservers if nameserver not in resolved)
         return Zone(name, servers, parent=parent, nameservers=nameservers, unresolved=unresolved)
@@ -323,10 +327,10 @@ class Resolver:
         for resolver in self.recursive:
             names = await self.wire.nameservers(resolver, zone, recursion=True)
             if names:
-                return await self._addresses_of(names[:_TRIES], {})
+                return await self._resolve_name_servers(names[:_TRIES], {})
         return ()
 
-    async def _addresses_of(self, names: Sequence[str], glue: dict[str, tuple[str, ...]]) -> tuple[Server, ...]:
+    async def _resolve_name_servers(self, names: Sequence[str], glue: dict[str, tuple[str, ...]]) -> tuple[Server, ...]:
         """Return a `Server` for each address of each name server, using glue records or else a recursive resolver.
 
         IPv6 addresses are only used if there is no IPv4 address, because many machines cannot reach them.
@@ -344,7 +348,7 @@ class Resolver:
         servers_by_name = await gather_or_stop(*(find_servers(name) for name in names))
         return tuple(dict.fromkeys(server for servers in servers_by_name for server in servers))
 
-    async def _authorities_among_resolvers(self, name: str) -> Zone | None:
+    async def _find_zone_on_resolvers(self, name: str) -> Zone | None:
         """Return the zone if any recursive resolver is itself authoritative for it, as is common for corporate domains.
 
         The resolvers are queried without recursion.

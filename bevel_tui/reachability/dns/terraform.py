@@ -119,7 +119,8 @@ def _write_digitalocean(record_set: RecordSet) -> list[str]:
 def _name_zone(record_set: RecordSet) -> str:
     """Return the Terraform name for a zone.
 
-    It is based on the record's domain, because two networks can share a zone and a module.
+    The name is based on the record's domain rather than the zone, so that it stays unique when two networks share a
+    zone and a Terraform module.
     """
     return f"zone_of_{record_set.name.removeprefix('*.').replace('.', '_')}"
 

@@ -197,10 +197,10 @@ class Updater:
     def _compare_records(
         self, domain: str, present: _CurrentRecords, desired: Sets, mine: Collection[str]
     ) -> UpdateResult | None:
-        """Compare the existing records with the desired ones, and return None if bevel-tui needs to write them and may
-        do so.
+        """Compare the existing records with the desired ones.
 
-        Raise UpdateError if the records belong to someone else, or were modified after bevel-tui wrote them.
+        Return None if the records need to be written and bevel-tui is allowed to write them. Raise UpdateError if they
+        belong to someone else, or were modified after bevel-tui wrote them.
         """
         star = f"*.{domain}"
         mark = present.mark
@@ -305,9 +305,9 @@ class Updater:
                 problem = f"{server.label} is not responding"
                 raise UpdateError("update-server-silent", problem, "Run the same command again.", passing=True)
             if kind == "ANY":
-                if _other_record_types(reply.message, name):
+                if _list_other_record_types(reply.message, name):
                     names_with_other_types.add(name)
-            elif values := _values_of_name(reply.message, name, kind):
+            elif values := _read_record_values(reply.message, name, kind):
                 sets[name][kind] = values
         marks = tuple(sorted(sets[mark].get("TXT", ())))
         return _CurrentRecords(zone, sets[star], sets[domain], marks, frozenset(names_with_other_types))
@@ -418,8 +418,10 @@ def _record_sets(records: Sequence[DnsRecord], name: str) -> Sets:
 
 
 def _can_use_domain(domain: str, present: _CurrentRecords, desired: Sets, *, is_ours: bool) -> bool:
-    """Return whether records can be set on the bare domain: nobody else has any there, and a CNAME is allowed if one is
-    needed.
+    """Return whether bevel-tui can set records on the bare domain.
+
+    This requires that nobody else has records there and, if the desired record is a CNAME, that a CNAME is allowed at
+    that name.
     """
     if "CNAME" in desired and domain in present.others:
         return False
@@ -442,10 +444,10 @@ def _describe_records(sets: Mapping[str, frozenset[str]]) -> str:
     return " ".join(f"{kind} {value}" for kind, values in sorted(sets.items()) for value in sorted(values))
 
 
-def _other_record_types(message: dns.message.Message, name: str) -> frozenset[str]:
+def _list_other_record_types(message: dns.message.Message, name: str) -> frozenset[str]:
     """Return the record types at exactly this name, other than addresses and aliases.
 
-    A server may report only one (RFC 8482).
+    The result may be incomplete, because a server can answer an ANY query with just one type (RFC 8482).
     """
     import dns.name
     import dns.rdatatype
@@ -455,7 +457,7 @@ def _other_record_types(message: dns.message.Message, name: str) -> frozenset[st
     return frozenset(record_types - {*_TYPES, "RRSIG", "NSEC", "NSEC3"})
 
 
-def _values_of_name(message: dns.message.Message, name: str, kind: str) -> frozenset[str]:
+def _read_record_values(message: dns.message.Message, name: str, kind: str) -> frozenset[str]:
     """Return the record values at exactly this name, without following aliases."""
     import dns.name
     import dns.rdatatype

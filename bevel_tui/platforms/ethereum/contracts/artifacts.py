@@ -52,9 +52,10 @@ def normalize_name(name: str) -> str:
 
 
 def read_artifact(path: Path, name: str, *, needs_code: bool = True) -> Artifact:
-    """Read a compiled contract from a file or folder. Raise BevelError if there is no usable one.
+    """Read a compiled contract from a file or folder. Raise BevelError if there is no usable contract.
 
-    `name` becomes the name by which the contract is called, and also selects it if there are several.
+    `name` is the name that later commands use for the contract. If the path contains several contracts, `name` also
+    selects one of them.
     """
     folder_name = path.resolve().name.removesuffix(".sol") if path.is_dir() else ""
     default_name = "" if folder_name in _OUTPUT_FOLDERS else folder_name
@@ -91,7 +92,7 @@ def _list_artifacts(path: Path, *, needs_code: bool) -> list[Artifact]:
 
 
 def _choose_artifact(artifacts: list[Artifact], wanted: str, path: Path) -> Artifact:
-    """Select one artifact, preferring the `wanted` name and then one with bytecode. Raise BevelError if ambiguous."""
+    """Select the artifact named `wanted`, or else the one with bytecode. Raise BevelError if that is ambiguous."""
     artifacts = [artifact for artifact in artifacts if normalize_name(artifact.name) == wanted] or artifacts
     artifacts = [artifact for artifact in artifacts if artifact.code] or artifacts
     # a build folder may contain the same contract in its own file and in a combined one

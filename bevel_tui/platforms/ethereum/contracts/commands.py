@@ -243,7 +243,11 @@ def _is_read_only(function: abi.Entry) -> bool:
 async def _prepare_call(
     session: NodeSession, call: ContractCall
 ) -> tuple[KnownContracts, ContractRecord, abi.Entry, dict[str, str]]:
-    """Return all known contracts, the called contract's record, the function, and the message without its sender."""
+    """Look up the contract and function that a call refers to, and encode the call.
+
+    Return all known contracts, the record of the called contract, the function's ABI entry, and the JSON-RPC call
+    object without its ``from`` field.
+    """
     from eth_utils.address import to_checksum_address
 
     records = await _read_current_records(session)

@@ -33,8 +33,8 @@ class WantedContract:
 class ObservedContracts:
     """The observed state of the ledger and its contracts.
 
-    `records` are this ledger's contract records, keyed by name. `with_code` contains the requested address and the
-    recorded address if there is code at them.
+    `records` are this ledger's contract records, keyed by name. Two addresses are checked for code: the requested one
+    and the recorded one. `with_code` contains those that have code.
     """
 
     genesis: str
@@ -59,7 +59,7 @@ class ContractProposal:
 
 
 def decide_contract(wanted: WantedContract, running: ObservedContracts) -> ContractProposal:
-    """Decide whether to keep the recorded contract, name an existing one, or create a new one.
+    """Decide whether to keep the recorded contract, register an already deployed one, or deploy a new one.
 
     A contract is kept if its code and arguments are unchanged. Raise BevelError if there is no code at the given
     address.

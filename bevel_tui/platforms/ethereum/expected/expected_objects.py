@@ -112,9 +112,9 @@ def genesis(
 ) -> list[MutableObject]:
     """Build the objects of the genesis chart, the first release in a namespace.
 
-    `handed` are the ConfigMaps of a secondary genesis. `removed` are the ConfigMaps that the cleanup hook deletes if
-    ``settings.removeGenesisOnDelete`` is set. `volumes` are the Job's volumes, apart from the one with the Vault
-    script.
+    `handed` are the ConfigMaps that hold the copies of the founder's files, if ``settings.secondaryGenesis`` is set.
+    `removed` are the ConfigMaps that the cleanup hook deletes if ``settings.removeGenesisOnDelete`` is set. `volumes`
+    are the Job's volumes, apart from the one with the Vault script.
     """
     namespace = chart.namespace
     objects = shared_charts.build_namespace_objects(chart)

@@ -69,8 +69,8 @@ def charts(name: str, *, container: str, further: tuple[Behaviour, ...] = ()) ->
     """Return the pod behaviours of the genesis and node charts for the platform `name` (besu or quorum).
 
     The Jobs are simulated by the sandbox programs ``<name>-genesis``, ``-node-keys``, ``-node-cleanup`` and
-    ``-genesis-cleanup``. `container` is the name pattern of the node's container, whose startup ``<name>-node``
-    simulates. `further` lists the containers that only this platform's charts have.
+    ``-genesis-cleanup``, and the node's startup by ``<name>-node``. `container` is a pattern that matches the name of
+    the node's container. `further` lists the containers that only this platform's charts have.
     """
     node = rf"{name}-node-(?P<release>.+)"
     return {

@@ -191,9 +191,9 @@ def recover_clique_signer(header: Mapping[str, object]) -> str:
 def recover_istanbul_signer(header: Mapping[str, object]) -> str:
     """Return the address that sealed a GoQuorum IBFT block, or an empty string if the header has no such seal.
 
-    The RPC method for this is part of the voting API, which closed nodes do not expose. The seal is a signature over
-    the hash of the header with all seals removed. [GoQuorum: consensus/istanbul/ibft/engine/engine.go,
-    core/types/istanbul.go]
+    The address is recovered from the seal, which is a signature over the hash of the header with all seals removed. The
+    RPC method that would return it is part of the voting API, which the nodes of closed (hardened) organizations do not
+    expose. [GoQuorum: consensus/istanbul/ibft/engine/engine.go, core/types/istanbul.go]
     """
     from eth_hash.auto import keccak
 

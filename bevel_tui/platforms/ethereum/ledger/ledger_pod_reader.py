@@ -74,7 +74,7 @@ async def _follow_cluster(
 class _PodOutputParser:
     """Parses the reader pod's output into heights and blocks.
 
-    If a node fails to send a block, the error is reported in the `problem` of its height.
+    If a node fails to send a block, the error is reported in that node's `NodeHeight.problem`.
     """
 
     def __init__(self, nodes: Sequence[NodeAccess], proposers: Proposers, known: KnownContracts) -> None:

@@ -117,9 +117,10 @@ class _Cursor:
                     yield changed
 
     async def compare_chain(self, node: NodeAccess, height: NodeHeight) -> None:
-        """Record whether a node's latest block differs from the reference node's, which means a fork rather than lag.
+        """Record whether a node's latest block differs from the same block on the reference node.
 
-        The first node passed to this method becomes the reference.
+        A difference means that the node is on a fork, not just behind. The first node passed to this method becomes the
+        reference.
         """
         self._forks.pop(node.endpoint.id, None)
         self._reference = self._reference or node

@@ -1,4 +1,7 @@
-"""The parts of the patch tables that Besu and GoQuorum share: traits, and the patches for closed nodes and votes.
+"""The parts of the patch tables that Besu and GoQuorum share.
+
+These are the traits that select a release's patches, the patches for the nodes of closed (hardened) organizations, and
+the patches for the voting charts.
 
 Do not change these tables, because the row order is part of a release's digest. Add new patches as corrections.
 """

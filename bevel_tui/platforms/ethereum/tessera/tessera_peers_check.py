@@ -68,7 +68,7 @@ def managers(report: PodReport, endpoints: Sequence[Endpoint]) -> list[Manager]:
 
 
 def evaluate(report: PodReport, endpoints: Sequence[Endpoint], others: int) -> list[CheckResult]:
-    """Return a result for each manager that did not respond. The others are evaluated by `compare`."""
+    """Return a result for each manager that did not respond. Those that did are evaluated by `compare`."""
     responded = {manager.endpoint.id for manager in managers(report, endpoints)}
     return [
         _report_unresponsive_manager(report, endpoint)

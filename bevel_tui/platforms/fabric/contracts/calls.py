@@ -193,7 +193,10 @@ def _make_proposal(network: Network, call: ContractCall, channel: Channel) -> Ch
 
 
 async def _require_chaincode(network: Network, gateway: PeerGateway, proposal: ChaincodeProposal) -> None:
-    """Raise BevelError(USAGE) unless the chaincode is in the preset or, as in an adopted network, on the channel."""
+    """Raise BevelError(USAGE) unless the chaincode is in the preset or is committed on the channel.
+
+    An adopted network can have chaincodes that its preset does not list.
+    """
     if any(chaincode.name == proposal.chaincode for chaincode in chaincodes(network)):
         return
     names = await _read_definitions(gateway, proposal.channel)

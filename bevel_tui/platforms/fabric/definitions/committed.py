@@ -60,7 +60,7 @@ Definitions = Mapping[str, Definition]
 
 
 def list_places(network: Network) -> Iterator[tuple[str, Chaincode]]:
-    """Yield each chaincode once per channel, together with its key in `Definitions`."""
+    """Yield (key in `Definitions`, chaincode) for each chaincode on each of its channels."""
     for chaincode in chaincodes(network):
         for on_channel in split_by_channel(network, chaincode):
             yield f"{chaincode.name}/{on_channel.channel}", on_channel

@@ -39,8 +39,9 @@ PROJECT_FILES = ("Dockerfile", "go.mod", "package.json", "pom.xml", "build.gradl
 def make_dockerfile(files: Mapping[str, bytes], main_directory: str, architecture: str, own_architecture: str) -> bytes:
     """Return the Dockerfile for a chaincode, given the contents of its files by path.
 
-    Compilers run on `own_architecture`, because emulation is slow. Raise ValueError with a user-facing message if the
-    files are not a chaincode that can run as a server.
+    The image is built for `architecture`, but compilers run on the build machine's `own_architecture`, because
+    emulation is slow. Raise ValueError with a user-facing message if the files are not a chaincode that can run as a
+    server.
     """
     compiler = f"FROM --platform=linux/{own_architecture}"
     if "Dockerfile" in files:

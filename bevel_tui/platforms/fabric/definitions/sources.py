@@ -1,8 +1,8 @@
 """Read chaincodes from local folders, compute their versions, and prepare the build context for their images.
 
 The version is a hash of the files and the definition. Operators with identical files therefore approve the same version
-without having to coordinate, and there is no counter to lose. The image is built from a copy of exactly the files that
-were hashed.
+without having to coordinate, and no version counter has to be stored. The image is built from a copy of exactly the
+files that were hashed.
 """
 
 from __future__ import annotations

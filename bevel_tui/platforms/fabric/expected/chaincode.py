@@ -15,7 +15,7 @@ from bevel_tui.platforms.fabric.patched_scripts import SERVER_PROBE, read_approv
 from bevel_tui.records.objects import MutableObject
 
 
-def _pod_labels(chart: FabricChart, name: str) -> MutableObject:
+def _build_pod_labels(chart: FabricChart, name: str) -> MutableObject:
     return {
         "app": name,
         "app.kubernetes.io/name": name,
@@ -28,7 +28,7 @@ def _build_pod(chart: FabricChart, name: str, container: MutableObject, *volumes
     account = chart.text("vault.serviceaccountname", "vault-auth")
     pull_secret = chart.text("vault.imagesecretname")
     return manifest_builders.pod(
-        _pod_labels(chart, name), account, [container], volumes=volumes, pull_secret=pull_secret
+        _build_pod_labels(chart, name), account, [container], volumes=volumes, pull_secret=pull_secret
     )
 
 
@@ -67,7 +67,7 @@ def _make_job(
     return chart.build_job(name, template)
 
 
-def _job_name(chart: FabricChart, prefix: str, *more: str) -> str:
+def _format_job_name(chart: FabricChart, prefix: str, *more: str) -> str:
     if patch_names.CHANNEL_JOB in chart.patches:
         more = (chart.text("channel.abbreviation") or chart.text("channel.name"), "")
     return "-".join((prefix, *more, chart.text("chaincode.name", "example"), chart.text("chaincode.version", "1")))
@@ -86,7 +86,7 @@ def install(chart: FabricChart) -> list[MutableObject]:
         "CC_RUNTIME_LANGUAGE": chart.text("chaincode.lang", "golang"),
         "NETWORK_VERSION": chart.text("metadata.network.version", "2.2.2"),
     }
-    name = _job_name(chart, "installchaincode", peer)
+    name = _format_job_name(chart, "installchaincode", peer)
     return [_make_job(chart, name, "installchaincode", script, env, volumes=[shared_charts.packages_volume()])]
 
 
@@ -102,7 +102,7 @@ def install_external(chart: FabricChart) -> list[MutableObject]:
     }
     job = _make_job(
         chart,
-        _job_name(chart, "instextcc", chart.text("peer.name", "peer0")),
+        _format_job_name(chart, "instextcc", chart.text("peer.name", "peer0")),
         "instextcc",
         ["peer lifecycle chaincode install"],
         {"CHAINCODE_MOUNT_PATH": "/chaincodepackage"},
@@ -112,7 +112,7 @@ def install_external(chart: FabricChart) -> list[MutableObject]:
     return [package, job]
 
 
-def _definition_env(chart: FabricChart) -> dict[str, str]:
+def _build_definition_env(chart: FabricChart) -> dict[str, str]:
     return {
         "CHAINCODE_SEQUENCE": chart.text("chaincode.sequence", "1"),
         "CHANNEL_NAME": chart.text("channel.name", "mychannel"),
@@ -123,7 +123,7 @@ def _definition_env(chart: FabricChart) -> dict[str, str]:
     }
 
 
-def _endorser_env(chart: FabricChart) -> dict[str, str]:
+def _build_endorser_env(chart: FabricChart) -> dict[str, str]:
     return {
         "ENDORSERS_CORE_PEER_ADDR": chart.text("endorsers.corepeeraddress"),
         "ENDORSING_ORG_NAMES": chart.text("endorsers.name"),
@@ -153,15 +153,15 @@ def _make_definition_objects(
 
 
 def approve(chart: FabricChart) -> list[MutableObject]:
-    name = f"{_job_name(chart, 'approvecc', chart.text('peer.name', 'peer0'))}-{chart.text('chaincode.sequence', '1')}"
+    name = f"{_format_job_name(chart, 'approvecc', chart.text('peer.name', 'peer0'))}-{chart.text('chaincode.sequence', '1')}"
     approval_check = read_approval_check().splitlines() if patch_names.SKIP_EXISTING_APPROVAL in chart.patches else []
     script = [*approval_check, "peer lifecycle chaincode approveformyorg"]
-    return _make_definition_objects(chart, name, "approvechaincode", script, _definition_env(chart))
+    return _make_definition_objects(chart, name, "approvechaincode", script, _build_definition_env(chart))
 
 
 def commit(chart: FabricChart) -> list[MutableObject]:
-    name = f"{_job_name(chart, 'commitcc')}-{chart.text('chaincode.sequence', '1')}"
-    env = {**_definition_env(chart), **_endorser_env(chart)}
+    name = f"{_format_job_name(chart, 'commitcc')}-{chart.text('chaincode.sequence', '1')}"
+    env = {**_build_definition_env(chart), **_build_endorser_env(chart)}
     script = ["peer lifecycle chaincode commit"]
     return _make_definition_objects(chart, name, "commitchaincode", script, env, shared_charts.packages_volume())
 
@@ -171,10 +171,10 @@ def invoke(chart: FabricChart) -> list[MutableObject]:
         "CHANNEL_NAME": chart.text("channel.name", "mychannel"),
         "ORDERER_URL": chart.text("orderer.address"),
         "INVOKE_ARGUMENTS": chart.text("chaincode.invokearguments"),
-        **_endorser_env(chart),
+        **_build_endorser_env(chart),
     }
     script = ["peer chaincode invoke --isInit", *([INIT_ONCE_LINE] if patch_names.INIT_ONCE in chart.patches else [])]
-    name = _job_name(chart, "invokecc", chart.text("peer.name", "peer0"))
+    name = _format_job_name(chart, "invokecc", chart.text("peer.name", "peer0"))
     return [_make_job(chart, name, "invokechaincode", script, env)]
 
 
@@ -222,7 +222,7 @@ def console(chart: FabricChart) -> list[MutableObject]:
         ports={"configtxlator": 7059},
     )
     template = manifest_builders.pod(
-        _pod_labels(chart, name),
+        _build_pod_labels(chart, name),
         chart.text("service.serviceaccountname", "default"),
         [couchdb, server, translator],
         volumes=[

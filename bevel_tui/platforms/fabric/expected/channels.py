@@ -85,7 +85,7 @@ def _build_join_job(chart: FabricChart, scripts: dict[str, list[str]]) -> Mutabl
     release = chart.release
     first_name = next(iter(scripts))
     mounts = {"certificates": CRYPTO, "orderer-tls-cacert": ORDERER_TLS_FOLDER}
-    volumes = _client_volumes(chart)
+    volumes = _list_client_volumes(chart)
     if first_name == "joinchannel":
         backoff = 6
         weight = 0
@@ -121,7 +121,7 @@ def _build_client_settings(chart: FabricChart, channel: str, default_msp: str) -
     return chart.build_config_map(f"{chart.release}-config", settings)
 
 
-def _client_volumes(chart: FabricChart) -> list[MutableObject]:
+def _list_client_volumes(chart: FabricChart) -> list[MutableObject]:
     ca_map = orderer_ca_map(chart, chart.text("peer.name", "peer0"), chart.text("peer.ordererAddress"))
     orderer_ca = manifest_builders.from_config_map("orderer-tls-cacert", ca_map, "cacert")
     return [*chart.list_certificate_volumes(), orderer_ca]
@@ -141,7 +141,7 @@ def create(chart: FabricChart) -> list[MutableObject]:
     )
     part_of = full_name("fabric-channel-create", release)
     labels = chart.build_labels(f"createchannel-{release}", "fabric-channel-create-job", part_of)
-    volumes = [manifest_builders.from_config_map(artifacts, artifacts), *_client_volumes(chart)]
+    volumes = [manifest_builders.from_config_map(artifacts, artifacts), *_list_client_volumes(chart)]
     template = chart.build_pod(labels, creation, init=[chart.build_certificates_init(_GET_ADMIN)], volumes=volumes)
     return [
         _build_client_settings(chart, release, "carrierMSP"),
@@ -175,7 +175,7 @@ def genesis(chart: FabricChart) -> list[MutableObject]:
         "COMPONENT_NAME": namespace,
     }
     generator = manifest_builders.container(
-        "generate-artifacts", chart.tools_image, script=_genesis_script(chart), env=variables, mounts=mounts
+        "generate-artifacts", chart.tools_image, script=_build_genesis_script(chart), env=variables, mounts=mounts
     )
     labels = chart.build_labels(f"{release}-job", "fabric-genesis-job", whole_name("fabric-genesis", release))
     remove = ["true"]
@@ -195,11 +195,11 @@ def _find_msp(chart: FabricChart, organization: str) -> str:
     return find_msp_id(chart.value("mspIds", {}), organization)
 
 
-def _genesis_script(chart: FabricChart) -> list[str]:
+def _build_genesis_script(chart: FabricChart) -> list[str]:
     lines = ['OUTPUT_PATH_PEER="/templates/crypto-config/organizations"']
     for organization in chart.value("organizations", ()):
-        lines += _certificates_script(chart, JsonView(organization))
-    lines += _transaction_script(chart) if chart.has_system_channel else _block_script(chart)
+        lines += _build_certificates_script(chart, JsonView(organization))
+    lines += _build_transaction_script(chart) if chart.has_system_channel else _build_block_script(chart)
     if chart.on("add_new_org"):
         for newcomer in chart.value("newOrgs", ()):
             name = newcomer["name"]
@@ -208,7 +208,7 @@ def _genesis_script(chart: FabricChart) -> list[str]:
     return lines
 
 
-def _certificates_script(chart: FabricChart, organization: JsonView) -> Iterator[str]:
+def _build_certificates_script(chart: FabricChart, organization: JsonView) -> Iterator[str]:
     """Yield script lines that get an organization's certificates from handoff files, falling back to the namespace."""
     name = organization["name"]
     folder = f"${{OUTPUT_PATH_PEER}}/{name}"
@@ -230,14 +230,14 @@ def _certificates_script(chart: FabricChart, organization: JsonView) -> Iterator
         yield "fi"
 
 
-def _block_script(chart: FabricChart) -> Iterator[str]:
+def _build_block_script(chart: FabricChart) -> Iterator[str]:
     for channel in chart.value("channels", ()):
         name = channel["name"]
         yield f'configtxgen -configPath "/templates" -profile {name} -channelID {name} -outputBlock {name}.genesis.block'
         yield f"writeSafeSecret {name}-genesis {name}.genesis.block"
 
 
-def _transaction_script(chart: FabricChart) -> Iterator[str]:
+def _build_transaction_script(chart: FabricChart) -> Iterator[str]:
     """Yield the script lines that generate the artifacts for Fabric 2.2.
 
     These are the system channel's genesis block and, for each channel, the transactions that create it and set its

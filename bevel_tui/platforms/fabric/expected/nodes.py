@@ -110,7 +110,7 @@ def _build_orderer_set(chart: FabricChart) -> MutableObject:
 # ---------------------------------------------------------------- fabric-peernode
 
 
-def _core_settings(chart: FabricChart) -> str:
+def _format_core_settings(chart: FabricChart) -> str:
     """Return the section of the peer's core.yaml that lists its external chaincode builders."""
     builders = ["sampleBuilder", *(["ccaas_builder"] if patch_names.CCAAS_BUILDER in chart.patches else [])]
     return "chaincode:\n  externalBuilders:\n" + "".join(f"  - name: {name}\n" for name in builders)
@@ -121,7 +121,7 @@ def peer(chart: FabricChart) -> list[MutableObject]:
     configs: dict[str, Mapping[str, str | ChartFile]] = {
         f"{release}-config": _list_peer_settings(chart),
         f"{release}-msp-config": {"mspConfig": "NodeOUs:\n  Enable: true\n"},
-        f"{release}-builders-config": {"core.yaml": _core_settings(chart)},
+        f"{release}-builders-config": {"core.yaml": _format_core_settings(chart)},
     }
     if "files/orderer.crt" in chart.step.files:
         configs[f"{release}-{ORDERER_TLS}"] = {"cacert": ChartFile("files/orderer.crt")}

@@ -1,6 +1,6 @@
 """Describe how the pods in Bevel's Fabric charts (v1.3.0) behave.
 
-The durations are nominal: long enough to show the order of events, but short enough for a rehearsal.
+The durations are nominal: long enough to show the order of events, but short enough for a sandbox run.
 """
 
 from __future__ import annotations

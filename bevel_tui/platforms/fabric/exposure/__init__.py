@@ -1,1 +1,1 @@
-"""The passwords that protect a closed Fabric organization, and the patches and scripts that use them."""
+"""The passwords that protect a closed (hardened) Fabric organization, and the patches and scripts that use them."""

@@ -1,7 +1,8 @@
-"""Find certificates and identities that outsiders may have obtained from a CA while it was open.
+"""Find certificates and identities that outsiders may have obtained while a CA had Bevel's default passwords.
 
-Changing a password does not invalidate any certificate. A certificate counts as the organization's own if its public
-key matches a certificate in the organization's Secrets, which remains true after a renewal.
+Those certificates are still valid, because changing a password does not invalidate them. A certificate counts as the
+organization's own if its public key matches a certificate in the organization's Secrets, which remains true after a
+renewal.
 """
 
 from __future__ import annotations

@@ -54,7 +54,11 @@ def read_page(page: str, node: LedgerMetrics = UNNAMED) -> list[LedgerMetrics]:
 
 
 def read_requests(contracts: Iterable[tuple[str, str]], page: str) -> list[RequestCounts]:
-    """Return request counts for each transaction step, for each (channel, name) in `contracts`, and for all chaincodes."""
+    """Return the request counts on a peer's metrics page.
+
+    There is one entry for each stage of a transaction, one for each (channel, chaincode name) in `contracts`, and one
+    for all chaincodes together.
+    """
     samples = read_samples(page, _RECEIVED, _COMPLETED, _DURATIONS, _SECONDS, _FAILED, _ENDED)
     counts = [_count_calls(samples, method) for method in _METHODS]
     for channel, name in contracts:

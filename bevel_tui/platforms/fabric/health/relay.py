@@ -42,7 +42,10 @@ def describe_relay(network: Network) -> Relay | None:
 
 
 def _list_partners(network: Network, organization: str) -> list[RelayedRead]:
-    """Return one query for each organization that shares a channel with `organization`, on the first shared channel."""
+    """Return one query for each organization that shares a channel with `organization`.
+
+    Each query uses the first channel that the two organizations share.
+    """
     partners: dict[str, str] = {}
     for channel in channels(network):
         if organization in channel.participants:

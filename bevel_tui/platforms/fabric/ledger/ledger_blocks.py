@@ -263,7 +263,7 @@ class CertificateOwner(NamedTuple):
 
 
 def read_identity(entry: str | Mapping[str, str] | None) -> CertificateOwner:
-    """Parse an identity from configtxlator's output, which has creators decoded and endorsers as raw bytes.
+    """Parse an identity from configtxlator's output, in which creators are decoded but endorsers are raw bytes.
 
     An `entry` of None means that nobody signed.
     """

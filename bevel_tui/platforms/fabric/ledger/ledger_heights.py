@@ -151,7 +151,7 @@ async def follow_node(
 
 
 async def _read_metrics(node: NodeAccess) -> tuple[str, str]:
-    """Fetch a node's metrics. Return them with an empty string, or an empty string with the reason for the failure."""
+    """Fetch a node's metrics. Return ``(metrics, "")`` on success, or ``("", reason)`` on failure."""
     if node.target is None:
         return "", "only pods in its cluster can reach it"
     try:

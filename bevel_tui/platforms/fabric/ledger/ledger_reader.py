@@ -66,7 +66,7 @@ def group_channels(view: FabricView, clusters: Collection[str], channel: str = "
 def _find_largest_group(
     candidates: Sequence[Organization], members: Mapping[str, Sequence[str]]
 ) -> ChannelGroup | None:
-    """Return the channels of the candidate that belongs to the most channels, or None if no candidate belongs to any."""
+    """Return the largest group of channels that one candidate belongs to, or None if no candidate is in a channel."""
     joined = {
         candidate.name: tuple(channel for channel, names in members.items() if candidate.name in names)
         for candidate in candidates

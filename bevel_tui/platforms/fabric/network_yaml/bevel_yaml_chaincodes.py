@@ -1,4 +1,7 @@
-"""Import chaincodes from network.yaml, where channels list them and each peer that installs them defines them."""
+"""Import chaincodes from network.yaml.
+
+In that file, a channel lists its chaincodes, and each peer defines the chaincodes that it installs.
+"""
 
 from __future__ import annotations
 

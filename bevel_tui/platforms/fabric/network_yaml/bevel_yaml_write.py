@@ -33,7 +33,7 @@ def write_network(writing: YamlWriting) -> dict[str, object]:
                 "type": "orderer",
                 "name": name,
                 "org_name": owner.name,
-                "uri": _public_address(writing, owner, name, 7050),
+                "uri": _format_public_address(writing, owner, name, 7050),
             }
             for owner in network.organizations
             for name in _list_orderers(network, owner)
@@ -97,7 +97,7 @@ def write_organization(writing: YamlWriting, index: int) -> dict[str, object]:
                 "type": "orderer",
                 "consensus": "raft",
                 "grpc": {"port": 7050},
-                "ordererAddress": _public_address(writing, organization, name, 7050),
+                "ordererAddress": _format_public_address(writing, organization, name, 7050),
             }
             for name in _list_orderers(writing.network, organization)
         ]
@@ -129,7 +129,7 @@ def _write_peers(writing: YamlWriting, organization: Organization) -> list[dict[
             "name": f"peer{i}",
             "type": "nonanchor" if i else "anchor",
             "gossippeeraddress": f"peer{i}.{namespace_of(writing.network, organization)}:7051",
-            "peerAddress": _public_address(writing, organization, f"peer{i}", 7051),
+            "peerAddress": _format_public_address(writing, organization, f"peer{i}", 7051),
             "cli": "enabled" if roles.cli and i == roles.peers - 1 else "disabled",
             "grpc": {"port": 7051},
             "events": {"port": 7053},
@@ -154,7 +154,7 @@ def _note_long_name(writing: YamlWriting, path: YamlPath, name: str, limit: int)
         writing.add_note(path, f"Bevel's schema allows only {limit} characters, so its playbooks reject {name}")
 
 
-def _public_address(writing: YamlWriting, organization: Organization, release: str, port: int) -> str:
+def _format_public_address(writing: YamlWriting, organization: Organization, release: str, port: int) -> str:
     """Return the public address of an orderer or peer."""
     namespace = namespace_of(writing.network, organization)
     if writing.network.gateway.type == "none":
@@ -176,12 +176,12 @@ def _write_participant(writing: YamlWriting, name: str, channel: Channel) -> dic
                 "peer": None,
                 "name": f"peer{i}",
                 "type": "nonanchor" if i else "anchor",
-                "gossipAddress": _public_address(writing, organization, f"peer{i}", 7051),
-                "peerAddress": _public_address(writing, organization, f"peer{i}", 7051),
+                "gossipAddress": _format_public_address(writing, organization, f"peer{i}", 7051),
+                "peerAddress": _format_public_address(writing, organization, f"peer{i}", 7051),
             }
             for i in range(fabric_roles(organization).peers)
         ],
-        "ordererAddress": _public_address(writing, network_founder, first_orderer, 7050),
+        "ordererAddress": _format_public_address(writing, network_founder, first_orderer, 7050),
     }
 
 

@@ -149,8 +149,8 @@ def check_approved_collections(tree: Tree) -> Tree:
 def take_sequence_from_ledger(tree: Tree) -> Tree:
     """Make the Jobs derive the sequence number from the ledger.
 
-    A locally counted number would be wrong after a run that failed before the commit. The approval check that runs
-    first waits until the peer has all blocks.
+    A locally counted number would be wrong after a run that failed before the commit. The peer's ledger is up to date
+    by then, because the Job first runs the approval check, which waits until the peer has all blocks.
     [fabric-chaincode-approve/templates/approve_chaincode.yaml, fabric-chaincode-commit/templates/commit_chaincode.yaml]
     """
     lines = "".join(r"\1" + line.replace("\\", r"\\") + r"\n" for line in read_sequence_lines())

@@ -17,9 +17,9 @@ from bevel_tui.records.patches import define_patch
 def close_console(tree: Tree) -> Tree:
     """Replace the default passwords of the console and its database, and restrict the database to the console's pod.
 
-    Both default to ``password``. The console copies its initial password into the database, and the null setting
-    deletes that copy.
-    [fabric-operations-console/templates; hyperledger-labs/fabric-operations-console: packages/athena/libs/settings.js]
+    Both passwords default to ``password``. The console copies its initial password into the database, so the patch sets
+    ``default_user_password`` to null to delete that copy. [fabric-operations-console/templates;
+    hyperledger-labs/fabric-operations-console: packages/athena/libs/settings.js]
     """
     start = f"{BIND_COUCHDB_LOCALLY}; exec tini -- /docker-entrypoint.sh /opt/couchdb/bin/couchdb"
     return replace_all(

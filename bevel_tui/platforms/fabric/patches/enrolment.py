@@ -89,9 +89,10 @@ def use_preinstalled_tools(tree: Tree) -> Tree:
 def vault_ca(tree: Tree) -> Tree:
     """Make the enrolment and genesis Jobs trust Vault's private CA, ``global.vault.tls``.
 
-    All other Fabric pods mount that CA over the public ones, but these two Jobs don't, so curl rejects Vault's
-    certificate. With Bevel's images, they first need the public CAs for their downloads.
-    [fabric-catools/templates/job.yaml, fabric-genesis/templates/job.yaml]
+    All other Fabric pods mount that CA in place of the public CAs, but these two Jobs don't, so curl rejects Vault's
+    certificate. The patch only switches to the private CA just before the Vault calls, because with Bevel's images the
+    Jobs first need the public CAs for their downloads. [fabric-catools/templates/job.yaml,
+    fabric-genesis/templates/job.yaml]
     """
     job_templates = {path: content for path, content in tree.items() if path.endswith("templates/job.yaml")}
     volume = (

@@ -123,9 +123,10 @@ def start_couchdb_as_any_user(tree: Tree) -> Tree:
 
 @define_patch(patch_names.IMAGE_SETTINGS, "fabric-peernode")
 def use_image_settings(tree: Tree) -> Tree:
-    """Make the peer use its image's core.yaml, minus the Docker socket and the CouchDB password, which it would log.
+    """Make the peer use the core.yaml from its image instead of the chart's.
 
-    The chart's own file is from Fabric 2.2, and with it Fabric 3 does not check request timestamps.
+    The chart's file is from Fabric 2.2, and with it Fabric 3 does not check request timestamps. Two settings are
+    removed from the image's file: the Docker socket, and the CouchDB password, which the peer would otherwise log.
     [fabric-peernode/templates/node-statefulset.yaml]
     """
     edits = "-e '/^ *password: *$/d' -e 's|endpoint: unix:.*|endpoint:|'"
@@ -154,10 +155,10 @@ def stop_cli_quickly(tree: Tree) -> Tree:
 
 @define_patch(patch_names.CLI_REPLACEMENT, "fabric-peernode")
 def replace_cli_in_place(tree: Tree) -> Tree:
-    """Stop the old CLI pod before starting a new one, which could not attach the same volume on another machine.
+    """Stop the old CLI pod before starting a new one.
 
-    The ``Recreate`` strategy is not used, because it would conflict with the defaults in an existing Deployment.
-    [fabric-cli/templates/deployment.yaml]
+    Otherwise, a new pod on another machine could not attach the volume. The ``Recreate`` strategy is not used, because
+    it would conflict with the defaults in an existing Deployment. [fabric-cli/templates/deployment.yaml]
     """
     return replace_in_templates(
         tree,

@@ -40,7 +40,10 @@ _ORDER: tuple[Role, ...] = ("administrator", "user", "orderer", "peer")
 
 
 def identities(secrets: Iterable[MutableObject]) -> Identities:
-    """Return the identities in a namespace's Secrets, as returned by the API. The secret values are discarded."""
+    """Return the identities in a namespace's Secrets, given the Secrets as the API returns them.
+
+    The Secrets' data is discarded once the certificates have been read.
+    """
     held: dict[str, list[HeldCertificate]] = {}
     administrators: dict[str, bytes] = {}
     copies: dict[str, list[AuthorityCopy]] = {}

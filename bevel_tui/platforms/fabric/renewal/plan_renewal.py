@@ -85,8 +85,8 @@ def workload(one: EnrolledIdentity) -> str:
 def node(network: Network, one: EnrolledIdentity, namespace: str, fingerprint: str) -> RenewedNode:
     """Return the state that a node should be in after its renewal.
 
-    An orderer's channels are only checked in networks without a system channel, because it doesn't report them
-    otherwise.
+    An orderer's channels are not checked if the network has a system channel, because orderers don't report their
+    channels in that case.
     """
     checks_channels = one.role == "orderer" and not has_system_channel(network)
     return RenewedNode(one.name, f"{one.name}.{namespace}", _PORTS[one.role], fingerprint, checks_channels)

@@ -95,7 +95,7 @@ def _pack_files(files: dict[str, bytes]) -> bytes:
 def _describe_channel(chaincode: Chaincode, channel: str) -> dict[str, str]:
     """Return the ``channel`` value for a chaincode Job, with an abbreviation if the Job's name needs one.
 
-    Jobs for the chaincode's first channel never do, because their names don't include the channel.
+    Jobs for the chaincode's first channel never need an abbreviation, because their names don't include the channel.
     """
     abbreviation = abbreviate_channel(channel, chaincode.name)
     if channel in (abbreviation, chaincode.channels[0]):
@@ -261,7 +261,7 @@ class Chaincodes(FabricView):
         """Return the step for a chaincode release.
 
         The charts name their objects after the chaincode and the peer, so every organization gets the same objects in
-        its own namespace.
+        its own namespace. The expected objects are therefore computed once and reused for the other organizations.
         """
         traits = {
             table.FROM_FOLDER: chaincode.source is not None,

@@ -108,7 +108,8 @@ class Signatures(FabricView):
     def _has_newcomer(self, update: Update) -> bool:
         """Return whether the joining organization or orderer is still in the network.
 
-        It may have left again without an update: an orderer does so when there is no majority to sign its removal.
+        It may have been removed again without a channel update. This happens to an orderer when there is no majority to
+        sign its removal.
         """
         owner = self.organization(update.organization)
         if owner is None:
@@ -300,8 +301,9 @@ def _list_creations(planned: Sequence[Step], channel: str) -> list[str]:
 def _wait_for_removals(step: Step, removals: Mapping[str, str]) -> Step:
     """Make an approval or batch update wait until the departing organizations have been removed from its channel.
 
-    Both need a majority of the remaining members, and a collection's new holder must not receive the private data of
-    those who leave. `removals` maps each channel to its last step that removes an organization.
+    Both kinds of step need a majority of the remaining members. In addition, an organization that is being added to a
+    collection must not receive the private data of the departing ones. `removals` maps each channel to its last step
+    that removes an organization.
     """
     if not isinstance(step, ReleaseStep):
         return step
@@ -325,8 +327,8 @@ def _drop_missing_needs(step: Step, planned_ids: Container[str], recorded_state:
 def join_after_update(step: ReleaseStep, admitted: str) -> ReleaseStep:
     """Make a new member's join step wait for the update that adds its organization.
 
-    The update already sets the anchor peer, so the join doesn't set it and doesn't need the genesis Job's transactions
-    (2.2).
+    The update already sets the anchor peer, so the join step doesn't set it. In Fabric 2.2, the step therefore doesn't
+    need the genesis Job's transactions either.
     """
     needs = (*(need for need in step.needs if not need.startswith("handoff/anchor-tx/")), admitted)
     return revise_step(replace(step, needs=needs, files=()), {"peer": {"addnewOrgValue": True}})

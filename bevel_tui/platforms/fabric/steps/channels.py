@@ -173,7 +173,10 @@ class ChannelPlanner(FabricView):
     # ------------------------------------------------------------ 2.2: a peer creates channels
 
     def system_blocks(self, genesis: ReleaseStep) -> tuple[HandoffStep, ...]:
-        """Return the handoffs that copy the system channel's genesis block to the other waiting orderers."""
+        """Return the handoffs that copy the system channel's genesis block to the other orderer organizations.
+
+        Their orderers wait for this block.
+        """
         return tuple(
             self.copied("system-block", SYSCHANNEL, organization, genesis)
             for organization in self.orderers

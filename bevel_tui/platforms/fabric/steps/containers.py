@@ -69,8 +69,9 @@ _WITH_UPSTREAM_TOOLS: dict[str, Changes] = {
 def has_grpc_web(network: Network) -> bool:
     """Return whether the orderers and peers run the gRPC-Web proxy, which only the console needs.
 
-    Like Bevel's own images, the proxy's image is amd64-only, and it has no version tags. Networks that use Bevel's
-    images keep the proxy and its endpoints.
+    The proxy's image is amd64-only and has no version tags, so networks with the upstream images and the current
+    defaults only run it if they have a console. All other networks keep the proxy and its endpoints. Bevel's own images
+    are amd64-only anyway.
     """
     if not (network.has_current_defaults and images.has_upstream_nodes(network)):
         return True

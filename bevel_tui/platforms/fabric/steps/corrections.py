@@ -132,8 +132,8 @@ def _reduce_logging(step: ReleaseStep) -> ReleaseStep:
 def _shorten_failover(network: Network, step: ReleaseStep) -> ReleaseStep:
     """Shorten a node's failover timers and delay its shutdown.
 
-    The small size gets no delay, because it is meant for trials, where fast removal matters more than draining
-    connections.
+    Pods of size ``small`` get no delay, because that size is meant for trials, where fast removal matters more than
+    draining connections.
     """
     if step.chart == _ORDERER:
         step = _add_patch(step, failover.ORDERER_TIMERS)

@@ -52,7 +52,7 @@ def _list_earlier_patches(patches: tuple[str, ...]) -> tuple[tuple[str, ...], tu
 def earlier_forms(
     chart: str, chart_values: Mapping[str, object], chart_patches: tuple[str, ...]
 ) -> tuple[EarlierForm, ...]:
-    """Return the forms in which earlier versions installed a release, newest first."""
+    """Return the values and patches with which earlier versions installed a release, newest first."""
     if CONTAINER_CHANGES in chart_patches:
         return _list_forms_with_bevel_images(chart, chart_values, chart_patches)
     required_patches = tuple(patch for patch in chart_patches if patch not in _OPTIONAL_PATCHES)
@@ -63,9 +63,10 @@ def earlier_forms(
 def _list_forms_with_bevel_images(
     chart: str, chart_values: Mapping[str, Any], chart_patches: tuple[str, ...]
 ) -> tuple[EarlierForm, ...]:
-    """Return a release's forms from before `adapt_containers`, so that a completed Job is not rerun.
+    """Return a release's earlier values and patches without the changes from `adapt_containers`.
 
-    Nodes have no such forms, because they should be upgraded.
+    Recognizing them prevents a completed Job from being rerun. The result is empty for orderers and peers, because they
+    should be upgraded.
     """
     if chart in ("fabric-orderernode", "fabric-peernode"):
         return ()
@@ -79,7 +80,7 @@ def _list_forms_with_bevel_images(
 def _list_older_forms(
     chart: str, chart_values: Mapping[str, object], chart_patches: tuple[str, ...]
 ) -> tuple[EarlierForm, ...]:
-    """Return a release's form from before the newest patches, and its form in version 0.1.0.
+    """Return a release's values and patches as they were before the newest patches, and as they were in 0.1.0.
 
     Version 0.1.0 polled for certificates every 15 s and used the CA's public address without a port. It had no state
     transfer between peers, no SIGTERM forwarding and no metrics, and its Jobs only tried to reach their peer once.

@@ -20,13 +20,13 @@ Rule = Callable[[ReleaseStep, ReleaseStep, StepNeed | None], StepNeed | None]
 def find_rule(step: Step) -> EarlyRule | None:
     """Return the rule for what `step` needs from earlier releases, or None if it has no rule. See `EarlyStarts`."""
     if isinstance(step, HandoffStep):
-        return partial(_handoff_condition, step)
+        return partial(_find_handoff_condition, step)
     if isinstance(step, ReleaseStep) and step.chart in _RULES:
         return partial(_RULES[step.chart], step)
     return None
 
 
-def _handoff_condition(step: HandoffStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
+def _find_handoff_condition(step: HandoffStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
     """Let a handoff start as soon as the object that it copies exists."""
     return _need_created(earlier, [step.source]) if step.source in _list_created_objects(earlier) else passed_on
 
@@ -48,7 +48,7 @@ def _need_ready(release: ReleaseStep) -> StepNeed:
     return StepNeed(release.id, "ready", sets)
 
 
-def _node_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
+def _find_node_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
     """Let a node start once the first node's enrolment has created the administrator's certificates and the scripts.
 
     A peer may also need a StorageClass from a release in another namespace. It doesn't wait for other peers, because
@@ -63,7 +63,7 @@ def _node_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed
     return _need_created(earlier, shared) if shared else StepNeed(earlier.id, "begun")
 
 
-def _genesis_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
+def _find_genesis_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
     """Let the genesis Job start once all node certificates and each organization's MSP configuration exist."""
     if earlier.chart not in NODES or passed_on is not None:
         return passed_on
@@ -71,7 +71,7 @@ def _genesis_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepN
     return _need_created(earlier, dict.fromkeys([*(product.ref for product in earlier.produces), *configured]))
 
 
-def _channel_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
+def _find_channel_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
     """Let the orderers join a channel once its genesis block exists and the organization's orderers are ready."""
     if earlier.chart == "fabric-genesis":
         blocks = [m.ref for m in earlier.produces if m.ref.name == f"{step.release}-genesis"]
@@ -81,7 +81,7 @@ def _channel_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepN
     return passed_on
 
 
-def _join_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
+def _find_join_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
     """Let a peer join a channel once the channel exists and both the orderers and the peer are ready."""
     if earlier.chart == "fabric-orderernode":
         return _need_ready(earlier)
@@ -91,9 +91,9 @@ def _join_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed
 
 
 _RULES: dict[str, Rule] = {
-    "fabric-orderernode": _node_condition,
-    "fabric-peernode": _node_condition,
-    "fabric-genesis": _genesis_condition,
-    "fabric-osnadmin-channel-create": _channel_condition,
-    "fabric-channel-join": _join_condition,
+    "fabric-orderernode": _find_node_condition,
+    "fabric-peernode": _find_node_condition,
+    "fabric-genesis": _find_genesis_condition,
+    "fabric-osnadmin-channel-create": _find_channel_condition,
+    "fabric-channel-join": _find_join_condition,
 }

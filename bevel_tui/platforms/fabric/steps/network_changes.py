@@ -63,16 +63,16 @@ def _adapt_step(
     return step
 
 
-def _founding_names(recorded_state: PermanentFacts) -> set[str]:
+def _list_founding_names(recorded_state: PermanentFacts) -> set[str]:
     return {organization.name for organization in recorded_state.founding.organizations}
 
 
 def _existed_at_creation(step: HandoffStep, recorded_state: PermanentFacts, channel: str | None = None) -> bool:
-    """Return whether a genesis Job's input existed when `channel` was created.
+    """Return whether the object that a handoff copies to the genesis Job existed when `channel` was created.
 
-    None stands for the original channels.
+    If `channel` is None, this refers to the network's original channels.
     """
-    if channel is None and step.organization not in _founding_names(recorded_state):
+    if channel is None and step.organization not in _list_founding_names(recorded_state):
         return False
     ordering = _list_initial_orderers(recorded_state, channel)
     orderer = step.source.name.removesuffix("-tls")
@@ -80,7 +80,7 @@ def _existed_at_creation(step: HandoffStep, recorded_state: PermanentFacts, chan
 
 
 def _list_initial_orderers(recorded_state: PermanentFacts, channel: str | None) -> tuple[str, ...]:
-    """Return the orderers that `channel` was created with. None stands for the original channels."""
+    """Return the orderers that `channel` was created with, or those of the original channels if it is None."""
     first = list_orderers(recorded_state.founding)
     return first if channel is None else get_channel_history(recorded_state).consenters.get(channel, first)
 
@@ -114,7 +114,10 @@ def _find_channel(product: str, channels: Sequence[str]) -> str | None:
 
 
 def _find_step_channel(step: Step, channels: Sequence[str]) -> str | None:
-    """Return the channel that a step creates or copies a block or transaction for, or None if it is not in `channels`."""
+    """Return the channel that a step belongs to, or None if that channel is not in `channels`.
+
+    A step belongs to a channel if it creates the channel, or copies a block or transaction for it.
+    """
     if isinstance(step, HandoffStep) and step.source.kind == "ConfigMap":
         return _find_channel(step.source.name, channels)
     if isinstance(step, ReleaseStep) and step.chart in channel_updates.CREATION_CHARTS and step.release in channels:
@@ -131,7 +134,7 @@ def _restore_original_genesis(
     """
     names = {channel.name for channel in channels(recorded_state.founding)}
     narrowed = _narrow_genesis(
-        genesis, recorded_state, names, _founding_names(recorded_state), list_orderers(recorded_state.founding)
+        genesis, recorded_state, names, _list_founding_names(recorded_state), list_orderers(recorded_state.founding)
     )
     produces = tuple(product for product in genesis.produces if _find_channel(product.ref.name, later) is None)
     return revise_step(replace(narrowed, produces=produces), {})
@@ -181,10 +184,10 @@ def _adapt_late_peer(step: ReleaseStep, network: Network, recorded_state: Perman
         return step
     initial_roles = fabric_roles(joined)
     if step.chart == "fabric-channel-join":
-        is_late = _peer_index(step.values["peer"]["name"]) >= initial_roles.peers
+        is_late = _parse_peer_index(step.values["peer"]["name"]) >= initial_roles.peers
         return revise_step(step, {"peer": {"addPeerValue": True, "type": "general"}}) if is_late else step
     # the CLI stays with its current peer, even though that is no longer the last one
-    index = _peer_index(step.release)
+    index = _parse_peer_index(step.release)
     if index >= initial_roles.peers:
         late = revise_step(step, {"certs": {"settings": {"addPeerValue": True, "createConfigMaps": False}}})
         return revise_step(late, {"peer": {"cliEnabled": False}}) if initial_roles.cli else late
@@ -207,7 +210,7 @@ def _adapt_late_definition(step: ReleaseStep, recorded_state: PermanentFacts) ->
     return revise_step(step, {"chaincode": {"sequence": chaincode["sequence"] - definition.first + 1}})
 
 
-def _peer_index(peer: str) -> int:
+def _parse_peer_index(peer: str) -> int:
     digits = peer.removeprefix("peer")
     return int(digits) if digits.isdigit() else 0
 

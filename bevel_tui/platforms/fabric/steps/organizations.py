@@ -280,7 +280,7 @@ class Organizations(FabricView):
     ) -> tuple[Produced, ...]:
         """Return the objects that an enrolment Job creates.
 
-        Only the `first` Job in a namespace creates the administrator's.
+        Only the `first` Job in a namespace creates the objects for the administrator.
         """
         namespace = self.namespace(organization)
 

@@ -250,18 +250,18 @@ class FabricView:
         return (*release_steps.common_patches(self.network), *from_table)
 
     def read_variables(self, release: NamedRelease) -> Mapping[str, str | SecretRef]:
-        """Return the chaincode's `env` for a chaincode release, or {} for any other.
+        """Return the chaincode's `env` for a chaincode release, or {} for any other release.
 
-        It only takes effect on the server.
+        The variables only take effect in the chaincode server.
         """
         if release.role != "chaincode":
             return {}
         return next((one.env for one in self.platform.chaincodes if one.name == release.chaincode), {})
 
     def _list_earlier_forms(self, chart: str, values: Object, patches: tuple[str, ...]) -> tuple[EarlierForm, ...]:
-        """Return a release's earlier forms.
+        """Return the values and patches with which earlier versions of bevel-tui installed a release.
 
-        If the preset enables monitoring, those without metrics require an upgrade.
+        If the preset enables monitoring, a release that was installed without the metrics patch needs an upgrade.
         """
         forms = earlier_forms(chart, values, patches)
         if self.network.monitoring is None or METRICS not in patches:
@@ -284,7 +284,10 @@ class FabricView:
         needs: str | tuple[str, ...],
         **more: Any,
     ) -> HandoffStep:
-        """Build a handoff that copies an object to a release's chart `file`, or else to the target in `more`."""
+        """Build a handoff that copies an object into the chart of `release`, as `file`.
+
+        If `file` is None, the extra step fields in `more` must specify the destination.
+        """
         return HandoffStep(
             **place_handoff(self.network, source, target),
             id=handoff_id(what, source.name, f"{target.name}/{release}"),
@@ -329,7 +332,7 @@ class FabricView:
     ) -> Endpoint:
         """Return the endpoint for a port of a release's Service.
 
-        Behind a gateway, ``ops`` and ``proxy`` get their own hostnames.
+        Behind a gateway, the operations port (``ops``) and the gRPC-Web port (``proxy``) get their own hostnames.
         """
         name = "ca" if release.role == "ca" else release.name
         namespace = self.namespace(organization)

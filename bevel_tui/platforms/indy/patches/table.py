@@ -1,4 +1,4 @@
-"""The patches that each Indy chart gets, ahead of `release_steps.common_patches`."""
+"""The patches for each Indy chart. They are applied before those from `release_steps.common_patches`."""
 
 from __future__ import annotations
 

@@ -64,11 +64,10 @@ def ptm_url(tree: Tree) -> Tree:
 
 @define_patch(DATA_VOLUME, "quorum-node")
 def data_volume(tree: Tree) -> Tree:
-    """Mount the volume that the chart claims but never uses. Without it, a node starts with an empty chain after every
-    restart.
+    """Mount the data volume, which the chart claims but never uses.
 
-    The start script stores the keys, the peers and the chain under ``/<release>/data``.
-    [quorum-node/templates/node-statefulset.yaml]
+    Without it, a node starts with an empty chain after every restart. The start script stores the keys, the peers and
+    the chain under ``/<release>/data``. [quorum-node/templates/node-statefulset.yaml]
     """
     return replace_in_templates(
         tree,
@@ -80,11 +79,10 @@ def data_volume(tree: Tree) -> Tree:
 
 @define_patch(rpc_interfaces.LOCKED_ACCOUNT, "quorum-node")
 def lock_account(tree: Tree) -> Tree:
-    """Prevent GoQuorum from signing transactions on behalf of RPC clients. Validators still seal blocks with their node
-    key.
+    """Prevent GoQuorum from signing transactions on behalf of RPC clients.
 
-    The chart can only disable this through a null value, which Flux does not pass on.
-    [quorum-node/templates/node-statefulset.yaml]
+    Validators still seal blocks with their node key. A patch is needed because the chart only disables this signing if
+    a value is set to null, and Flux does not pass null values on. [quorum-node/templates/node-statefulset.yaml]
     """
     unlock = r'\s*\{\{- if hasKey .* "unlock" \}\}\n *--unlock .*\n *\{\{- end \}\}'  # includes the whitespace after a backslash
     return replace_in(tree, _NODE, unlock, "", what="--unlock")
