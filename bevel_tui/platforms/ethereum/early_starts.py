@@ -31,8 +31,10 @@ def _find_condition(
         return passed_on
     if earlier.chart.endswith("-genesis") and (step.cluster, step.namespace) == (earlier.cluster, earlier.namespace):
         return _find_genesis_condition(earlier)
-    if earlier.chart.endswith("-node") and (condition := _find_node_condition(step, earlier)):
-        return condition
+    if earlier.chart.endswith("-node"):
+        condition = _find_node_condition(step, earlier)
+        if condition:
+            return condition
     return passed_on if isinstance(step, ReleaseStep) and step.origin == "ledger" else None
 
 

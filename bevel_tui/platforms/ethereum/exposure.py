@@ -69,7 +69,9 @@ def find_exposures(network: Network, organization: Organization, objects: Namesp
     routes = tuple(line for route in objects.routes for line in _describe_route(route, objects))
     if routes:
         yield Problem("its routes expose admin APIs", code="exposure-admin-port", evidence=routes)
-    if read_settings(network).account_password is None and (databases := _list_databases(objects)):
+    has_sample_password = read_settings(network).account_password is None
+    databases = _list_databases(objects) if has_sample_password else ()
+    if databases:
         yield Problem(
             "Tessera's databases accept Bevel's sample password",
             code="exposure-known-password",
@@ -86,7 +88,10 @@ def find_exposures(network: Network, organization: Organization, objects: Namesp
 def _describe_route(route: Route, objects: NamespaceObjects) -> Iterator[str]:
     """Yield a line for each privileged feature that a route exposes, beyond reading and sending transactions."""
     backend = route.backend
-    if backend is None or not (workload := Workload(objects.find("StatefulSet", backend.service))):
+    if backend is None:
+        return
+    workload = Workload(objects.find("StatefulSet", backend.service))
+    if not workload:
         return
     service = KubeService(objects.find("Service", backend.service))
     numbers = {entry.text("name"): entry.number("port") for entry in service.ports}

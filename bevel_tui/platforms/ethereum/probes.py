@@ -47,7 +47,8 @@ def mesh(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
     others = len(graph.nodes) - 1
     if others < 1 or not own_nodes:
         return []
-    problems = [problem for node in own_nodes if (problem := _report_missing_peers(node, graph))]
+    reports = [_report_missing_peers(node, graph) for node in own_nodes]
+    problems = [problem for problem in reports if problem]
     if problems:
         return problems
     if all(map(graph.is_connected_to_all, own_nodes)):
@@ -296,7 +297,10 @@ async def grows(target: Target, trust: Trust | None, *, over_tls: bool, period: 
     timeout_seconds = max(min(2 * period, LONG_PERIOD_SECONDS), _find_remaining_pause(first, age, pause)) + 1
     started = time.perf_counter()
     block = first
-    while block <= first and (waited := time.perf_counter() - started) < timeout_seconds:
+    while block <= first:
+        waited = time.perf_counter() - started
+        if waited >= timeout_seconds:
+            break
         await asyncio.sleep(min(max(period / 10, 0.1), 1.0, timeout_seconds - waited))
         block = await node.request_number("eth_blockNumber", {})
     took = time.perf_counter() - started

@@ -35,7 +35,9 @@ def check_validators(network: Network) -> Iterator[PresetProblem]:
             f"the first organization, {organizations.founder(network).name}, creates the network, so it needs validators; "
             f"without them, no blocks are created (4 validators tolerate one failure)",
         )
-    elif (total := first if isinstance(platform, Quorum) else count_validators(network)) < BFT_VALIDATORS:
+        return
+    total = first if isinstance(platform, Quorum) else count_validators(network)
+    if total < BFT_VALIDATORS:
         reason = f"with {total} validator{'s' if total > 1 else ''}, the network cannot tolerate a validator failure; "
         if isinstance(platform, Quorum):
             yield error(

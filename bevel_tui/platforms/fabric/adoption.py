@@ -79,7 +79,8 @@ def _find_closest_version(
 ) -> tuple[str, list[tuple[str, str]]]:
     """Return the supported Fabric version that is closest to the running one, and a note if the two differ."""
     nodes = [node for place in places for node in place.of(*_NODES)]
-    running = next((text for node in (*nodes, genesis) if (text := _read_version(node))), "2.5.4")
+    versions = (_read_version(node) for node in (*nodes, genesis))
+    running = next(filter(None, versions), "2.5.4")
     if images.is_supported(running):
         return running, []
     closest = "2.5.4" if uses_channel_participation(running) else "2.2.2"
@@ -98,9 +99,8 @@ def _read_version(release: InstalledRelease) -> str:
 
 def _read_organization_name(place: AdoptedNamespace) -> str:
     """Return the organization's name as it appears in certificates and MSP IDs."""
-    return next(
-        (name for node in place.of(*_NODES) if (name := node.text("certs.orgData.orgName"))), place.organization
-    )
+    stated_names = (node.text("certs.orgData.orgName") for node in place.of(*_NODES))
+    return next(filter(None, stated_names), place.organization)
 
 
 def _list_participants(genesis: InstalledRelease, places: Sequence[AdoptedNamespace]) -> dict[str, list[str]]:

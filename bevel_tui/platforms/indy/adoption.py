@@ -50,9 +50,8 @@ def describe(places: Sequence[AdoptedNamespace]) -> Description:
         for index, place in enumerate(places)
         for key, sentence in _list_unsupported_settings(place)
     ]
-    running = next(
-        (tag for node in list_installed(places, "indy-node") if (tag := node.text("image.indyNode.tag"))), ""
-    )
+    tags = (node.text("image.indyNode.tag") for node in list_installed(places, "indy-node"))
+    running = next(filter(None, tags), "")
     preset_versions = get_args(Indy.model_fields["version"].annotation)
     if running and running not in preset_versions:
         sentence = f"nodes are running {running}, which presets do not support; they will stay on this version"
@@ -99,7 +98,7 @@ def _describe_member(place: AdoptedNamespace) -> AdoptedMember:
             **name_single("genesis", place.of("indy-genesis")),
             **name_numbered(f"{name}-steward", stewards),
         },
-        ports={node.name: port for node in stewards if (port := _read_port(node))},
+        ports={node.name: _read_port(node) for node in stewards if _read_port(node)},
     )
 
 

@@ -62,9 +62,10 @@ def read_entry(ledger: str, answer: Mapping[str, object], organizations: Mapping
     content = transaction.part("data")
     kind = _TYPES.get(str(transaction.get("type")), f"type {transaction.get('type')}")
     time = metadata.get("txnTime")
+    subject = _find_subject(content)
     entry = LedgerTransaction(
         id=str(metadata.get("txnId") or number),
-        kind=f"{kind} {subject}" if (subject := _find_subject(content)) else kind,
+        kind=f"{kind} {subject}" if subject else kind,
         sender=sender,
         organization=organizations.get(sender, ""),
         details={"ledger": ledger, "number": str(number), "type": kind, **_describe_content(content)},

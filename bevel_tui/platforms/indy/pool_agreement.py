@@ -75,7 +75,8 @@ def compare(results: Iterable[CheckResult], cluster: str) -> list[CheckResult]:
     cluster_nodes = [node for node in nodes if node.result.cluster == cluster]
     if not cluster_nodes:
         return []
-    problems = [problem for node in cluster_nodes if (problem := _find_problem(node, nodes)) is not None]
+    findings = [_find_problem(node, nodes) for node in cluster_nodes]
+    problems = [problem for problem in findings if problem is not None]
     if problems:
         return problems
     summary = f"the nodes in {cluster} have the same transactions as all other nodes"

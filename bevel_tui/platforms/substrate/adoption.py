@@ -59,6 +59,12 @@ def _describe_member(place: AdoptedNamespace) -> AdoptedMember:
     validators = [node for node in nodes if node.text("node.role", "validator") == "validator"]
     members = [node for node in nodes if node not in validators]
     ipfs = place.of("dscp-ipfs-node")
+    ports = {}
+    for node in (*nodes, *ipfs):
+        if node.text("proxy.provider") == "ambassador":
+            port = node.value("proxy.p2p") or node.value("proxy.port")
+            if port:
+                ports[node.name] = int(port)
     return AdoptedMember(
         place=place,
         name=name,
@@ -69,12 +75,7 @@ def _describe_member(place: AdoptedNamespace) -> AdoptedMember:
             **_name_nodes(f"{name}-member", members),
             **name_numbered(f"dscp-ipfs-node-{name}", ipfs),
         },
-        ports={
-            node.name: int(port)
-            for node in (*nodes, *ipfs)
-            if node.text("proxy.provider") == "ambassador"
-            and (port := node.value("proxy.p2p") or node.value("proxy.port"))
-        },
+        ports=ports,
     )
 
 

@@ -95,9 +95,8 @@ def parse_block(name: str, answer: JsonView) -> LedgerBlock:
     block = answer["block"]
     header = block["header"]
     extrinsics = [str(extrinsic) for extrinsic in block["extrinsics"]]
-    times = [
-        int.from_bytes(bytes.fromhex(match[1]), "little") / 1000 for e in extrinsics if (match := _TIME.fullmatch(e))
-    ]
+    matches = (_TIME.fullmatch(extrinsic) for extrinsic in extrinsics)
+    times = [int.from_bytes(bytes.fromhex(match[1]), "little") / 1000 for match in matches if match]
     return LedgerBlock(
         number=int(str(header["number"]), 16),
         hash=name,

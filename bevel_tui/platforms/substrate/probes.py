@@ -93,7 +93,8 @@ def compare(
         return []
     majority_genesis = Counter(node.first for node in sorted(nodes)).most_common(1)[0][0]
     most_advanced = max((node for node in nodes if node.first == majority_genesis), key=lambda node: node.number)
-    problems = [problem for node in cluster_nodes if (problem := _find_problem(node, most_advanced))]
+    findings = [_find_problem(node, most_advanced) for node in cluster_nodes]
+    problems = [problem for problem in findings if problem]
     if problems:
         return problems
     number = min(node.number for node in cluster_nodes)

@@ -445,7 +445,8 @@ def _evaluate_ownership(facts: ExternalDnsFacts, controller: ExternalDnsControll
 
 
 def _list_owners(registry: Mapping[str, Sequence[str]]) -> set[str]:
-    return {owner for texts in registry.values() for text in texts if (owner := owner_of(text)) is not None}
+    owners = (owner_of(text) for texts in registry.values() for text in texts)
+    return {owner for owner in owners if owner is not None}
 
 
 def owner_of(text: str) -> str | None:

@@ -128,8 +128,10 @@ class Resolver:
         private = await look_up_privately(self.wire, self.recursive, public, is_in_use=is_in_use)
         if private is not None and accept(private):
             return private
-        if self.uses_system_resolver and (system := await look_up_in_system(public.name)) and accept(system):
-            return system
+        if self.uses_system_resolver:
+            system = await look_up_in_system(public.name)
+            if system and accept(system):
+                return system
         if accept(public):
             return public
         inside = await self._look_up_in_pods(public)

@@ -81,7 +81,9 @@ def _list_artifacts(path: Path, *, needs_code: bool) -> list[Artifact]:
         raise BevelError(
             Code.USAGE, f"{path} does not contain a compiled contract in a supported format.", remedy=_SUPPORTED_FORMATS
         )
-    if needs_code and not (artifacts := [artifact for artifact in artifacts if artifact.code]):
+    if needs_code:
+        artifacts = [artifact for artifact in artifacts if artifact.code]
+    if not artifacts:
         remedy = (
             "Specify the contract that implements it. To register a contract that is already deployed, add --address."
         )

@@ -92,7 +92,7 @@ async def read_records(network: Network, access: LedgerAccess) -> list[ContractR
         except BevelError as error:
             failures.append(error)
         else:
-            records += [record for config_map in config_maps if (record := _parse_config_map(config_map))]
+            records += filter(None, map(_parse_config_map, config_maps))
     if failures and len(failures) == len(organizations):
         raise failures[0]
     return sorted(records, key=lambda record: record.block)

@@ -113,9 +113,8 @@ class _PodOutputParser:
                 if not isinstance(responses, list):
                     problem = f"the receipts of block {number} cannot be read: {_describe_failure(batch)}"
                     continue
-                receipts |= {
-                    receipt["transactionHash"]: receipt for response in responses if (receipt := response.get("result"))
-                }
+                results = (response.get("result") for response in responses)
+                receipts |= {receipt["transactionHash"]: receipt for receipt in results if receipt}
             block = self._proposers.build_block(_parse_result(text), receipts, self._known)
         except (ValueError, KeyError, TypeError, AttributeError):
             problem = f"block {number} cannot be read: the response is incomplete or in an unknown format"

@@ -106,11 +106,11 @@ def compare(
     if not cluster_managers or len(responding_managers) < 2:
         return []
     certificate_names = {result.target: result.facts["names"].split() for result in here if "names" in result.facts}
-    problems = [
-        _report_unknown_managers(manager, missing, certificate_names)
-        for manager in cluster_managers
-        if (missing := manager.list_unknown(responding_managers))
-    ]
+    problems = []
+    for manager in cluster_managers:
+        missing = manager.list_unknown(responding_managers)
+        if missing:
+            problems.append(_report_unknown_managers(manager, missing, certificate_names))
     return problems or [_report_connected(only, cluster_managers, len(responding_managers))]
 
 

@@ -78,7 +78,8 @@ class Heights:
         for channel in node.channels:
             state = self._find(node, channel)
             figures = by_channel.get(channel)
-            if figures is not None and (height := figures.height) is not None:
+            if figures is not None and figures.height is not None:
+                height = figures.height
                 # the metrics may be older than the latest block that was read
                 state.height = max(height, state.height or 0) if state.has_served_blocks else height
                 state.metrics_problem = ""

@@ -62,8 +62,10 @@ def identities(secrets: Iterable[MutableObject]) -> Identities:
         for certificate in _read_held(name, data):
             held.setdefault(owner, []).append(certificate)
         copies.setdefault(owner, []).extend(_read_copies(name, data))
-        if name.endswith("-msp") and (pem := _decode_certificate(data, "admincerts")):
-            administrators[name] = pem
+        if name.endswith("-msp"):
+            pem = _decode_certificate(data, "admincerts")
+            if pem:
+                administrators[name] = pem
         data.clear()
     known_identities = []
     for owner, certificates in held.items():
@@ -77,7 +79,10 @@ def identities(secrets: Iterable[MutableObject]) -> Identities:
 
 def _read_held(secret: str, data: Mapping[str, str]) -> Iterator[HeldCertificate]:
     for certificate, key, profile in _KINDS.get(secret[-4:], ()):
-        if key in data and (pem := _decode_certificate(data, certificate)):
+        if key not in data:
+            continue
+        pem = _decode_certificate(data, certificate)
+        if pem:
             yield HeldCertificate(secret, certificate, key, profile, pem, _decode_replaced(data, certificate))
 
 

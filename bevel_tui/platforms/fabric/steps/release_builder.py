@@ -209,10 +209,14 @@ class FabricView:
         `more` includes `expects`, the objects and values are used as given: the caller must have listed all objects,
         and the values must not contain large numbers.
         """
-        if release.role in WITH_INGRESS and (ingress_class := self.ingress_class(organization)) != "haproxy":
-            values["global"] = {**values.get("global", {}), "ingressClass": ingress_class}
-        if release.chart == "fabric-genesis" and (stated_ids := list_custom_msp_ids(self.network)):
-            values["mspIds"] = stated_ids
+        if release.role in WITH_INGRESS:
+            ingress_class = self.ingress_class(organization)
+            if ingress_class != "haproxy":
+                values["global"] = {**values.get("global", {}), "ingressClass": ingress_class}
+        if release.chart == "fabric-genesis":
+            stated_ids = list_custom_msp_ids(self.network)
+            if stated_ids:
+                values["mspIds"] = stated_ids
         patches = self._choose_patches(
             organization, release, {table.CUSTOM_MSP_IDS: "mspIds" in values, **(traits or {})}
         )
