@@ -33,7 +33,7 @@ from bevel_tui.plan.chart_manifests import manifests  # noqa: E402
 from bevel_tui.records.chart_files import digest  # noqa: E402
 from bevel_tui.records.errors import BevelError  # noqa: E402
 from bevel_tui.records.steps import ReleaseStep  # noqa: E402
-from tests.charts import rendering, test_passwords_and_tokens  # noqa: E402
+from tests.charts import credential_checks, rendering, shipped_presets  # noqa: E402
 from tests.tools import binaries  # noqa: E402
 
 NO_CHARTS = 3
@@ -74,9 +74,9 @@ def check_charts(*, may_write: bool, demands_revisions: bool) -> list[str]:
         faults += (f"{name}: {fault}" for fault in chart_checks.compare_with_placeholder(step, objects))
         faults += (f"{name}: {fault}" for fault in chart_checks.find_unknown_containers(step, objects))
         if step.is_closed:
-            faults += (f"{name}: {fault}" for fault in test_passwords_and_tokens.find_problems(step, objects))
+            faults += (f"{name}: {fault}" for fault in credential_checks.find_problems(step, objects))
     for preset in WHOLE_PRESETS:
-        network = test_passwords_and_tokens.read_preset(ROOT / "presets" / f"{preset}.yaml")
+        network = shipped_presets.read_preset(ROOT / "presets" / f"{preset}.yaml")
         steps = chart_variants.list_releases(network)
         rendered = [objects for _, objects in render_releases(steps)]
         faults += (f"{preset}: {fault}" for fault in chart_checks.find_exposures(network, steps, rendered))
@@ -97,9 +97,9 @@ def write_manifests(folder: Path) -> None:
     """Write one file for each kind of release in the shipped presets."""
     releases = {
         folder / path.stem / f"{step.organization}-{step.release}.yaml": step
-        for path in test_passwords_and_tokens.PRESETS
+        for path in shipped_presets.PRESETS
         if path.stem.endswith(("-two-clusters", "-chaincode"))
-        for step in test_passwords_and_tokens.list_releases(test_passwords_and_tokens.read_preset(path))
+        for step in shipped_presets.list_releases(shipped_presets.read_preset(path))
     }
     yaml.SafeDumper.add_representer(str, _represent_text)
     for file, (_, objects) in zip(releases, render_releases(list(releases.values())), strict=True):

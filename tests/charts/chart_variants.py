@@ -20,8 +20,8 @@ from bevel_tui.platforms.common.shared_charts import EXISTING_STORAGE_CLASS
 from bevel_tui.platforms.patch_catalogue import load_patches
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import ReleaseStep
-from tests.charts.test_long_names import make_longest
-from tests.charts.test_passwords_and_tokens import PRESETS, read_preset
+from tests.charts.long_names import make_longest
+from tests.charts.shipped_presets import PRESETS, read_preset
 from tests.charts.topologies import GROWN, MORE, TOPOLOGIES
 from tests.gateways.pairs import make_pair
 from tests.platforms.networks import CLUSTERS, NO_CA, besu, fabric, quorum

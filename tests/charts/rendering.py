@@ -19,7 +19,9 @@ from bevel_tui.clusters.helm.generated_charts import chart_of
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 from bevel_tui.network.model import ChartSource
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.records.chart_files import Tree, pack
 from bevel_tui.records.steps import ClusterFact, ObjectValue, ReleaseStep, SecretValue
+from tests.tools import binaries
 
 Objects = list[dict[str, Any]]
 
@@ -112,3 +114,12 @@ def _write(folder: Path, files: Mapping[str, bytes]) -> None:
     for path, content in files.items():
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
         (folder / path).write_bytes(content)
+
+
+def render_tree(tree: Tree, step: ReleaseStep, folder: Path) -> Objects:
+    (folder / "small.tgz").write_bytes(pack(tree, "small"))
+    return render(binaries.helm(), folder / "small.tgz", step, folder)
+
+
+def list_pods(objects: Objects) -> list[dict[str, Any]]:
+    return [manifest["spec"]["template"]["spec"] for manifest in objects if "template" in (manifest.get("spec") or {})]

@@ -17,7 +17,7 @@ from bevel_tui.platforms.common.exposure import NamespaceObjects
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.objects import Workload
 from tests.charts.rendering import from_bevels_charts
-from tests.charts.test_passwords_and_tokens import PRESETS, list_releases, read_preset
+from tests.charts.shipped_presets import PRESETS, list_releases, read_preset
 from tests.tools import binaries
 
 pytestmark = [

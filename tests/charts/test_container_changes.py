@@ -21,8 +21,7 @@ from bevel_tui.platforms.common.container_changes import (
 from bevel_tui.records.chart_files import Tree
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.records.text.shell import read_script
-from tests.charts.rendering import from_bevels_charts
-from tests.charts.test_pod_policy import list_pods, render_tree
+from tests.charts.rendering import from_bevels_charts, list_pods, render_tree
 from tests.charts.topologies import MORE
 from tests.tools import binaries
 

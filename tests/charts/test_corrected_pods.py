@@ -14,7 +14,7 @@ from bevel_tui.plan.corrections import revert_missing_corrections, takes_correct
 from bevel_tui.platforms.common.pod_policy import list_containers
 from bevel_tui.records.steps import ReleaseStep
 from tests.charts.rendering import from_bevels_charts
-from tests.plan.test_pod_settings import make_network
+from tests.plan.planned_pods import make_network
 from tests.tools import binaries
 
 pytestmark = pytest.mark.bevel_charts

@@ -15,35 +15,12 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.common.shared_names import shorten_name
 from bevel_tui.records.steps import ReleaseStep
+from tests.charts.long_names import CHANNELS, make_longest
 from tests.charts.rendering import from_bevels_charts
 from tests.platforms.networks import fabric
 from tests.tools import binaries
 
-#: they differ only where a name without a hash would be cut
-CHANNELS = [f"letters-of-credit-for-the-northern-sea-{suffix}" for suffix in "abc"]
 LABEL = re.compile(r"([A-Za-z0-9]([-\w.]{0,61}[A-Za-z0-9])?)?")
-
-
-def make_longest(version, channels=CHANNELS):
-    code = {"repository": {"url": "git.example.test/a/b.git"}}
-    chaincodes = [
-        {"name": "secured-agreement-on-freight", **code},
-        {"name": "bills-of-lading-and-invoices", **(code if version == "2.2.2" else {"external": {"image": "a/b:1"}})},
-    ]
-    common = {"version": "2031-12-31", "sequence": 9999, "channels": channels, "init": ["Begin"]}
-    common["collections"] = [{"name": "prices", "organizations": ["harbourauthorityofnorth"]}]
-    return fabric(
-        "none",
-        platform={
-            "version": version,
-            "channels": [{"name": name, "batch": {"timeout": "1s"}} for name in channels],
-            "chaincodes": [{**chaincode, **common} for chaincode in chaincodes],
-        },
-        organizations=[
-            {"name": "shippingandforwardingcompanies", "cluster": "east", "fabric": {"orderers": 2, "peers": 11}},
-            {"name": "harbourauthorityofnorth", "cluster": "east", "fabric": {"orderers": 1, "console": True}},
-        ],
-    )
 
 
 def list_releases(version):

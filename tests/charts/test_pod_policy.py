@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -17,12 +16,12 @@ from bevel_tui.platforms.common.pod_policy import (
     change_manifest,
     remove_tracing,
 )
-from bevel_tui.records.chart_files import PatchMismatchError, Tree, pack
+from bevel_tui.records.chart_files import PatchMismatchError, Tree
 from bevel_tui.records.objects import TOKEN_FOLDER
 from bevel_tui.records.steps import ReleaseStep
-from tests.charts.rendering import Objects, from_bevels_charts, render
+from tests.charts.rendering import from_bevels_charts, list_pods, render_tree
 from tests.charts.topologies import TOPOLOGIES
-from tests.plan.test_pod_settings import MIRROR, is_restricted, list_releases, make_network
+from tests.plan.planned_pods import MIRROR, is_restricted, list_releases, make_network
 from tests.tools import binaries
 
 WORKLOADS = b"""\
@@ -54,15 +53,6 @@ RELEASES = {
     for step in topology.steps
     if isinstance(step, ReleaseStep) and step.origin == "ledger"
 }
-
-
-def render_tree(tree: Tree, step: ReleaseStep, folder: Path) -> Objects:
-    (folder / "small.tgz").write_bytes(pack(tree, "small"))
-    return render(binaries.helm(), folder / "small.tgz", step, folder)
-
-
-def list_pods(objects: Objects) -> list[dict[str, Any]]:
-    return [manifest["spec"]["template"]["spec"] for manifest in objects if "template" in (manifest.get("spec") or {})]
 
 
 def without_policy(step: ReleaseStep) -> ReleaseStep:

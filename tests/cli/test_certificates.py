@@ -11,7 +11,7 @@ from click.testing import CliRunner, Result
 from bevel_tui import api
 from bevel_tui.cli import cli
 from bevel_tui.records.snapshot import Snapshot
-from tests.diagnosis.test_expiry import fact, seen
+from tests.diagnosis.certificate_facts import fact, seen
 
 
 def certificates(folder: Path, snapshot: Snapshot, *words: str) -> Result:

@@ -3,47 +3,18 @@ again. What an operation does not concern keeps its resourceVersion."""
 
 from __future__ import annotations
 
-import os
-import signal
-import subprocess
-import sys
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 
 from tests.cli.connecting import handshakes, leaked, profiles
 from tests.cli.operating import Operator, Run, applied, touched, validators, versions
+from tests.cli.running_sandbox import kubeconfig, preset
 
+__all__ = ["kubeconfig"]
 # Each test runs a dozen deployments, which can take longer than the usual limit on a busy machine.
 pytestmark = [pytest.mark.repeated, pytest.mark.sandbox, pytest.mark.timeout(1200)]
-
-ROOT = Path(__file__).parents[2]
-
-
-def preset(name: str) -> dict[str, Any]:
-    document: dict[str, Any] = yaml.safe_load((ROOT / "presets" / f"{name}.yaml").read_text())
-    return document
-
-
-@pytest.fixture(scope="module")
-def kubeconfig(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    state = tmp_path_factory.mktemp("state")
-    process = subprocess.Popen(
-        [sys.executable, "-m", "bevel_tui", "sandbox", "up", "--preset", "besu-two-clusters", "--speed", "100"],
-        cwd=ROOT,
-        env={**os.environ, "XDG_STATE_HOME": str(state)},
-        stdin=subprocess.DEVNULL,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.PIPE,
-        text=True,
-    )
-    assert process.stdout is not None
-    yield process.stdout.readline().strip()
-    process.send_signal(signal.SIGINT)
-    assert process.wait(60) == 0
 
 
 def test_a_besu_network_grows_and_shrinks(bevel: Run, kubeconfig: str, tmp_path: Path) -> None:

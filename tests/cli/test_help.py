@@ -4,7 +4,6 @@ command line takes."""
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterator
 
 import click
 import pytest
@@ -12,22 +11,11 @@ from click.testing import CliRunner
 
 from bevel_tui.cli import SECTIONS, cli
 from bevel_tui.cli.common.help_format import GROUPS
-from tests.docs.test_parsed import taken
+from tests.cli.command_tree import COMMANDS
+from tests.docs.argument_parsing import taken
 
 #: commands that need no example: nothing is to be chosen
 PLAIN = ("bevel-tui completion", "bevel-tui paths")
-
-
-def everything(command: click.Command, path: str) -> Iterator[tuple[str, click.Command]]:
-    yield path, command
-    ctx = click.Context(command)
-    for name in command.list_commands(ctx) if isinstance(command, click.Group) else ():
-        child = command.get_command(ctx, name)
-        assert child is not None
-        yield from everything(child, f"{path} {name}")
-
-
-COMMANDS = dict(everything(cli, "bevel-tui"))
 
 
 def shown(path: str) -> list[str]:

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.cli.test_handoff import Operator, Run, carry, operators
+from tests.cli.handoff_operators import Operator, Run, carry, operators
 
 __all__ = ["operators"]
 pytestmark = pytest.mark.sandbox

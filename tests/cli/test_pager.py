@@ -8,8 +8,8 @@ import click
 import pytest
 
 from bevel_tui.cli.common.options import PlaceOrFormat
+from tests.cli.command_tree import COMMANDS
 from tests.cli.conftest import Run
-from tests.cli.test_help import COMMANDS
 from tests.ui.pseudo import pseudo
 
 

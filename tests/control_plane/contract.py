@@ -184,3 +184,10 @@ def compare(name: str, transcript: list[dict[str, Any]], *, real: bool) -> None:
         recorded.splitlines(), text.splitlines(), "Kubernetes", "this server", n=6, lineterm=""
     )
     raise AssertionError("answers differ:\n" + "\n".join(lines))
+
+
+CORE = "/api/v1/namespaces/{ns}"
+
+
+def pod(**more: Any) -> dict[str, Any]:
+    return {"containers": [{"name": "c", "image": "busybox"}], **more}

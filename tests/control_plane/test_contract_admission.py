@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from tests.control_plane.test_contract_refusals import CORE, pod
+from tests.control_plane.contract import CORE, pod
 
 GROUP = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
 

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from tests.clusters.helm.conftest import driver, east, namespace, west  # noqa: F401 - fixtures
-from tests.clusters.helm.test_drivers_contract import *  # noqa: F403 - the tests
-from tests.clusters.helm.test_drivers_contract import site  # noqa: F401 - a fixture
+from tests.clusters.helm.driver_contract import *  # noqa: F403 - the tests
+from tests.clusters.helm.driver_contract import site  # noqa: F401 - a fixture
 from tests.control_plane.conftest import Play, Start
 from tests.control_plane.planes import write_kubeconfig
 

@@ -5,14 +5,11 @@ from __future__ import annotations
 import copy
 from typing import Any
 
-CORE = "/api/v1/namespaces/{ns}"
+from tests.control_plane.contract import CORE, pod
+
 APPS = "/apis/apps/v1/namespaces/{ns}"
 JOBS = "/apis/batch/v1/namespaces/{ns}/jobs"
 LABELS = {"app": "x"}
-
-
-def pod(**more: Any) -> dict[str, Any]:
-    return {"containers": [{"name": "c", "image": "busybox"}], **more}
 
 
 def template(**more: Any) -> dict[str, Any]:

@@ -10,7 +10,6 @@ import contextlib
 import json
 import subprocess
 import sys
-import time
 import urllib.error
 import urllib.request
 from collections.abc import Callable, Iterator
@@ -21,6 +20,7 @@ import pytest
 
 from tests.control_plane.planes import Plane, write_kubeconfig
 from tests.control_plane.playing import Player
+from tests.control_plane.polling import refused, until
 from tests.faults.catalogue import fault
 
 ROOT = Path(__file__).parents[2]
@@ -104,31 +104,6 @@ def site(
     planes = start_planes("bevel-east")
     play(planes, speed=20.0)
     yield Site(planes[0], tmp_path_factory.mktemp("site"))
-
-
-def until(condition: Callable[[], Any], seconds: float = 60.0) -> None:
-    """Wait for it. Raises AssertionError when it does not come."""
-    deadline = time.monotonic() + seconds
-    while True:
-        with contextlib.suppress(OSError):
-            if condition():
-                return
-        assert time.monotonic() < deadline, "it did not come about"
-        time.sleep(0.05)
-
-
-def refused(request: Callable[[], None], status: int = 500) -> None:
-    """Wait until the API server refuses a request with this HTTP status or a higher one (5xx: an error of its own, or of
-    what it asks): admission learns of what it must know through watches."""
-
-    def is_refused() -> bool:
-        try:
-            request()
-        except urllib.error.HTTPError as error:
-            return error.code >= status
-        return False
-
-    until(is_refused)
 
 
 @fault("namespace stuck Terminating", "on a real API server as well: it is named")

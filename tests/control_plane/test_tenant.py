@@ -15,7 +15,7 @@ import yaml
 
 from tests.control_plane.planes import Plane, write_kubeconfig
 from tests.control_plane.playing import Player
-from tests.control_plane.test_faults import refused
+from tests.control_plane.polling import refused
 from tests.offline.attempts import guard_environment
 
 RBAC = "/apis/rbac.authorization.k8s.io/v1"

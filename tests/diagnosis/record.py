@@ -147,7 +147,7 @@ def words(code: str) -> str:
 def main() -> None:
     """Play all faults of the sandbox and write what they look like."""
     from bevel_tui.sandbox.workloads.fault import Fault
-    from tests.sandbox import test_faults_play as plays
+    from tests.sandbox import fault_playback
     from tests.virtual import play
 
     refused: list[str | None] = []
@@ -164,9 +164,9 @@ def main() -> None:
 
     logging.disable()  # servers that are struck complain of it
     with tempfile.TemporaryDirectory() as folder:
-        for number, group in enumerate(plays.GROUPS):
-            play(plays.play_objects(Path(folder) / str(number), group, keep))
-        play(plays.play_clusters(Path(folder) / "clusters", keep))
+        for number, group in enumerate(fault_playback.GROUPS):
+            play(fault_playback.play_objects(Path(folder) / str(number), group, keep))
+        play(fault_playback.play_clusters(Path(folder) / "clusters", keep))
     print("\n".join(sorted(said for said in refused if said)), file=sys.stderr)
 
 

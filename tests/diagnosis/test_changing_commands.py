@@ -3,7 +3,7 @@
 import re
 import shlex
 
-from tests.diagnosis.test_remedies import FINDINGS
+from tests.diagnosis.known_findings import FINDINGS
 
 #: the network's own objects, in its namespaces or bound to its claims
 OWN = {

@@ -6,7 +6,7 @@ import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
 from tests.diagnosis.reported import builders as build
-from tests.diagnosis.test_similar_causes import describe_cluster
+from tests.diagnosis.root_causes import describe_cluster
 
 REFUSED_PROBE = "Readiness probe failed: dial tcp 10.0.0.5:8545: connect: connection refused"
 

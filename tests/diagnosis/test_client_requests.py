@@ -4,33 +4,13 @@ from dataclasses import replace
 
 import pytest
 
-from bevel_tui.clusters.nodes.node_queries import add_recent_counts
 from bevel_tui.diagnosis.causes.root_causes import link_causes
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
-from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.snapshot import ChangedObject, ProcessQueryResult
-from tests.diagnosis.test_verdict import (
-    BESU,
-    CUT,
-    HEALTHY,
-    NOW,
-    TWO,
-    besu_pages,
-    describe,
-    each,
-    read_line,
-    take,
-)
-
-WELL, DOUBTED, BLOCKED = ("ok", "yes", ""), ("warning", "yes", ""), ("failed", "yes", "carrier")
-
-
-def write_calls(method, waiting=0, **codes):
-    labels = f'method="{method}",service="gateway_Gateway"'
-    lines = [f'grpc_server_unary_requests_completed{{code="{code}",{labels}}} {count}' for code, count in codes.items()]
-    return "\n".join([*lines, f"grpc_server_unary_requests_received{{{labels}}} {sum(codes.values()) + waiting}\n"])
+from bevel_tui.records.snapshot import ProcessQueryResult
+from tests.diagnosis.ledger_snapshots import BESU, CUT, HEALTHY, TWO, besu_pages, describe, each, read_line, take
+from tests.diagnosis.request_counters import BLOCKED, DOUBTED, WELL, change, count, list_roots, write_calls, write_sends
 
 
 def write_simulations(answered, failed):
@@ -39,34 +19,6 @@ def write_simulations(answered, failed):
         f'endorser_proposal_duration_count{{{labels},success="false"}} {answered + failed}\n'
         f"endorser_proposal_simulation_failures{{{labels}}} {failed}\n"
     )
-
-
-def write_sends(calls, **errors):
-    lines = [f'besu_rpc_errors_count_total{{errorType="{name}",rpcMethod="eth_sendRawTransaction"}} {count}.0' for name, count in errors.items()]  # fmt: skip
-    return "\n".join([*lines, f'besu_rpc_request_time_count{{methodName="eth_sendRawTransaction"}} {calls}'])
-
-
-def count(snapshot, node, *pages, seconds=6.0):
-    """Give a node the counts of these pages, read `seconds` apart."""
-    read_requests = read_shape(snapshot.networks[0].document).metrics.read_requests
-    counts = [replace(one, asked=NOW) for one in read_requests(pages[0])]
-    for number, page in enumerate(pages[1:], start=1):
-        later = [replace(one, asked=NOW + number * seconds) for one in read_requests(page)]
-        counts = list(map(add_recent_counts, later, counts))
-    answers = (
-        replace(a, requests=tuple(counts)) if f"{a.organization}/{a.node}" == node else a for a in snapshot.answers
-    )
-    return replace(snapshot, answers=tuple(answers))
-
-
-def change(snapshot, kind, name, release):
-    east, west = snapshot.clusters
-    changed = ChangedObject(kind, "carrier-net", name, release, 1, ("data.X",))
-    return replace(snapshot, clusters=(east, replace(west, changed=(changed,))))
-
-
-def list_roots(snapshot):
-    return [(root.code, root.severity) for root in diagnose(snapshot).roots]
 
 
 COUNTERS = {

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.diagnosis.reported import builders as build
-from tests.diagnosis.test_similar_causes import describe_cluster
+from tests.diagnosis.root_causes import describe_cluster
 
 NO_LEASE = "error retrieving resource lock kube-system/leader: Unauthorized"
 NO_LIST = "failed to list *core.Secret: odd key"

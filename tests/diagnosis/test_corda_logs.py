@@ -4,7 +4,7 @@ import pytest
 
 from bevel_tui.diagnosis.logs.log_lines import is_problem_line
 from tests.diagnosis.reported import builders as build
-from tests.diagnosis.test_similar_causes import describe_cluster
+from tests.diagnosis.root_causes import describe_cluster
 
 UNKNOWN_NAME = "java.net.UnknownHostException: node-manufacturer-1.manufacturer-ns: Name or service not known"
 CONNECTED = (

@@ -3,38 +3,13 @@
 from __future__ import annotations
 
 import re
-from typing import Any
 
 import pytest
 
-from bevel_tui.diagnosis.finding import ClusterItem
-from bevel_tui.diagnosis.knowledge.advice import KEEP_IDENTITY, NO_REMEDY, compose_advice
-from bevel_tui.diagnosis.remedies.remedies_from_objects import derive_remedies
+from bevel_tui.diagnosis.knowledge.advice import KEEP_IDENTITY, compose_advice
 from bevel_tui.operations.watch.watched_kinds import reduce_object
-from bevel_tui.records.findings import Facts, Finding
-from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState
-from tests.diagnosis.reported import NOW, meta, pod
-
-SERVICE = {"metadata": meta("orderer"), "spec": {"clusterIP": "10.96.0.7", "ports": [{"port": 7050}]}}
-
-
-def endpoints(*, ready: bool) -> dict[str, Any]:
-    return {
-        "metadata": meta("orderer-1", labels={"kubernetes.io/service-name": "orderer"}),
-        "endpoints": [{"conditions": {"ready": ready}, "addresses": ["10.0.0.9"]}],
-    }
-
-
-def derive(
-    cause: str, code: str = "POD-CRASH", kind: str = "Pod", name: str = "node-0", remedy: str = NO_REMEDY,
-    network: str | None = None, **objects: Any,
-) -> Finding:  # fmt: skip
-    """The finding that quotes this message, as the snapshot with these objects changes it."""
-    held = {"Pod": (pod(),), "Service": (SERVICE,), "EndpointSlice": (endpoints(ready=True),), **objects}
-    releases = (ReleaseState("org", "node", 1, "deployed", network=network),) if network else ()
-    cluster = ClusterSnapshot("east", NOW, held, {}, "east", releases=releases)
-    finding = ClusterItem(cluster.cluster, kind, "org", name).report(code, cause, remedy, facts=Facts(quotation=cause))
-    return next(iter(derive_remedies(cluster, [finding])))
+from tests.diagnosis.derived_remedies import derive, endpoints
+from tests.diagnosis.reported import meta, pod
 
 
 @pytest.mark.parametrize(

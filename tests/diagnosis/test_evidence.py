@@ -27,9 +27,9 @@ from bevel_tui.records.snapshot import (
     SnapshotStep,
 )
 from bevel_tui.records.snapshot_file import from_tree
+from tests.diagnosis.fixture_files import FIXTURES, read
 from tests.diagnosis.reported import NOW, crash, meta, pod
 from tests.diagnosis.reported.checks import failed_check
-from tests.diagnosis.test_fixtures import FIXTURES, read
 
 
 def load(name: str) -> Snapshot:

@@ -2,35 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from typing import Any
-
 import pytest
 
 from bevel_tui.diagnosis.certificate_list import expiry
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, NetworkFacts, Snapshot, SnapshotStep
-
-NOW, DAY = 1_767_225_600.0, 86400.0
-
-
-def fact(secret: str, key: str, days: float, fingerprint: str = "", **more: Any) -> CertificateFacts:
-    return CertificateFacts(
-        "org-net", "Secret", secret, key, NOW + days * DAY, (), f"CN={secret}", "CN=ca", fingerprint, **more
-    )
-
-
-def seen(
-    *facts: CertificateFacts, platform: str = "fabric", document: str = "", checks: Any = (), **more: Any
-) -> Snapshot:
-    step = SnapshotStep("org-net", "namespace", "east", "org-net", "org")
-    network = NetworkFacts(
-        "net", platform, document, {"east": "east"}, {"org": "east"}, {"east": ("org-net",)}, {}, (step,)
-    )
-    unreadable: Mapping[str, str] = more.get("unreadable", {})
-    cluster = ClusterSnapshot("east", NOW, certificates=facts, context="east", unreadable=unreadable)
-    return Snapshot(NOW, (cluster,), (network,), checks)
+from tests.diagnosis.certificate_facts import DAY, fact, seen
 
 
 def test_the_earliest_end_comes_first() -> None:

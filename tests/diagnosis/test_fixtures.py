@@ -13,7 +13,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-import yaml
 
 from bevel_tui.diagnosis.catalogue import BY_CODE, page
 from bevel_tui.diagnosis.diagnose import diagnose
@@ -24,16 +23,10 @@ from bevel_tui.diagnosis.short_findings import SHORT, get_short_cause
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot_file import from_tree, to_tree
 from bevel_tui.sandbox.faults.catalogue import FAULTS
+from tests.diagnosis.fixture_files import FILES, FIXTURES, read
 from tests.diagnosis.record import comparable, cut
 
-FIXTURES = Path(__file__).parent / "fixtures"
 DOCS = Path(__file__).parents[2] / "docs"
-FILES = sorted(FIXTURES.glob("*/*.yaml"))
-
-
-def read(path: Path) -> dict[str, Any]:
-    found: dict[str, Any] = yaml.load(path.read_text(encoding="utf-8"), getattr(yaml, "CSafeLoader", yaml.SafeLoader))
-    return found
 
 
 @pytest.mark.parametrize("path", FILES, ids=lambda path: f"{path.parent.name}-{path.stem}")

@@ -3,17 +3,8 @@
 import pytest
 
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
-from tests.diagnosis.test_client_requests import (
-    BLOCKED,
-    DOUBTED,
-    WELL,
-    change,
-    count,
-    list_roots,
-    write_calls,
-    write_sends,
-)
-from tests.diagnosis.test_verdict import BESU, HEALTHY, TWO, besu_pages, describe, each, read_line, take
+from tests.diagnosis.ledger_snapshots import BESU, HEALTHY, TWO, besu_pages, describe, each, read_line, take
+from tests.diagnosis.request_counters import BLOCKED, DOUBTED, WELL, change, count, list_roots, write_calls, write_sends
 
 
 def write_expired_calls(calls, seconds):

@@ -11,7 +11,7 @@ from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, explain
 from bevel_tui.records.objects import Pod
 from tests.diagnosis.reported import builders, fault
-from tests.diagnosis.test_similar_causes import describe_cluster, describe_snapshot
+from tests.diagnosis.root_causes import describe_cluster, describe_snapshot
 
 _HUB = "Get https://registry-1.docker.io/v2/: "
 _OTHER_NAME = _HUB + "x509: certificate is valid for *.downlynk.com, not registry-1.docker.io"

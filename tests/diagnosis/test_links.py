@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from datetime import UTC, datetime
 from typing import Any
 
 from bevel_tui.diagnosis.causes.root_causes import link_causes
@@ -23,20 +22,7 @@ from bevel_tui.records.snapshot import (
     SnapshotStep,
 )
 from tests.diagnosis.reported import REPORTED, crash, node
-
-NOW = 1_767_225_600.0
-
-
-def at(ago: float) -> str:
-    return datetime.fromtimestamp(NOW - ago, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
-
-
-def cluster(name: str = "east", logs: dict[str, tuple[str, ...]] | None = None, **objects: Any) -> ClusterSnapshot:
-    return ClusterSnapshot(name, NOW, {kind: tuple(found) for kind, found in objects.items()}, logs or {}, name)
-
-
-def meta(name: str, space: str = "org", **more: Any) -> dict[str, Any]:
-    return {"name": name, "namespace": space, "uid": f"{space}/{name}", "creationTimestamp": at(900), **more}
+from tests.diagnosis.snapshot_parts import NOW, at, cluster, meta
 
 
 def codes(snapshot: Snapshot) -> list[tuple[int, str, str]]:

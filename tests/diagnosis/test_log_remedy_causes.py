@@ -12,9 +12,9 @@ import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.records.findings import Finding
+from tests.diagnosis.derived_remedies import SERVICE, derive
 from tests.diagnosis.reported import builders, fault, meta, pod
-from tests.diagnosis.test_derived_remedies import SERVICE, derive
-from tests.diagnosis.test_public_messages import describe_crash
+from tests.diagnosis.root_causes import describe_crash
 
 _UNKNOWN_CA = "x509: certificate signed by unknown authority"
 

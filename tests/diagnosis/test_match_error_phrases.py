@@ -7,7 +7,7 @@ import re
 import pytest
 
 from bevel_tui.diagnosis.messages.match_error_phrases import find_statements
-from tests.diagnosis.test_derived_remedies import derive
+from tests.diagnosis.derived_remedies import derive
 
 
 @pytest.mark.parametrize(

@@ -2,26 +2,15 @@
 
 from __future__ import annotations
 
-import copy
-
 import pytest
 
-from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.finding import has_no_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, find_meaning
 from bevel_tui.diagnosis.rules.stalled_containers import find_overdue_containers
-from bevel_tui.records.findings import Finding
-from tests.diagnosis.reported import KNOWN, Recorded, evaluate
+from tests.diagnosis.reported import Recorded, evaluate
 from tests.diagnosis.reported.builders import at, running, snapshot_of
 from tests.diagnosis.reported.collection import collect
-
-
-def copy_fault(name: str) -> Recorded:
-    return copy.deepcopy(next(fault for fault in KNOWN if isinstance(fault, Recorded) and fault.name == name))
-
-
-def find_roots(fault: Recorded) -> list[Finding]:
-    return list(diagnose(collect([fault])[0].snapshot).roots)
+from tests.diagnosis.root_causes import copy_fault, find_roots
 
 
 def list_root_names(fault: Recorded) -> list[str]:

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from bevel_tui.diagnosis.relations.ledger_nodes import list_node_states
-from tests.diagnosis.test_verdict import describe, take
+from tests.diagnosis.ledger_snapshots import describe, take
 
 
 def test_a_peer_works_without_its_cli():

@@ -9,9 +9,8 @@ from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.logs.log_lines import select_harmless_events, select_problem_lines
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import NO_TLS, failed_check, halted
-from tests.diagnosis.test_other_side import NO_ANSWER
-from tests.diagnosis.test_similar_causes import describe_cluster, describe_snapshot
-from tests.diagnosis.test_traffic_path import GATEWAY_LOG
+from tests.diagnosis.root_causes import describe_cluster, describe_snapshot
+from tests.diagnosis.traffic_symptoms import GATEWAY_LOG, NO_ANSWER
 
 NODE_LOG = "org/node-0/node"
 

@@ -11,8 +11,7 @@ from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import NO_RECORD, NO_ROUTE
 from tests.diagnosis.reported.collection import collect
 from tests.diagnosis.reported.fault import Recorded
-from tests.diagnosis.test_near_misses import find_roots
-from tests.diagnosis.test_similar_causes import describe_cluster, find_first_code
+from tests.diagnosis.root_causes import describe_cluster, find_first_code, find_roots
 
 STORE = {"secretStoreRef": {"kind": "ClusterSecretStore", "name": "vault"}}
 

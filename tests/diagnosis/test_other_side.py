@@ -6,11 +6,11 @@ import pytest
 
 from bevel_tui.diagnosis.knowledge.advice import INSTRUCTION, NO_REMEDY
 from tests.diagnosis.reported import builders as build
-from tests.diagnosis.reported.checks import NO_PEERS, NO_RECORD, NO_ROUTE, failed_probe, halted
+from tests.diagnosis.reported.checks import NO_PEERS, NO_RECORD, NO_ROUTE, halted
 from tests.diagnosis.reported.fault import Recorded
-from tests.diagnosis.test_similar_causes import describe_cluster, find_roots
+from tests.diagnosis.root_causes import describe_cluster, find_roots
+from tests.diagnosis.traffic_symptoms import NO_ANSWER
 
-NO_ANSWER = failed_probe("protocol", "timeout", "no response from node.east.example.test:443 within 10 s")
 NO_ROOM = "0/1 nodes are available: 1 Insufficient cpu."
 
 

@@ -10,8 +10,8 @@ from bevel_tui.diagnosis.rules.dependencies import DependencyGraph
 from bevel_tui.diagnosis.rules.running_logs import report_unrecognized_log_errors
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot_file import from_tree
-from tests.diagnosis.test_fixtures import FIXTURES, read
-from tests.diagnosis.test_verdict import HEALTHY, TWO, describe, take
+from tests.diagnosis.fixture_files import FIXTURES, read
+from tests.diagnosis.ledger_snapshots import HEALTHY, TWO, describe, take
 
 PEER = "fabric-peernode-peer0-0"
 

@@ -12,15 +12,11 @@ from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, explain
 from bevel_tui.records.objects import Pod
 from tests.diagnosis.reported import builders, fault
-from tests.diagnosis.test_similar_causes import describe_snapshot
+from tests.diagnosis.root_causes import describe_crash
 
 _BUILD = 'Error: could not build chaincode: docker build failed: Error returned from build: 1 "'
 _STARTED = "2025-12-31 23:59:01.000 UTC 000f INFO [nodeCmd] serve -> Started peer"
 _REFUSED = "2025-12-31 23:59:00.000 UTC 000e WARN [couchdb] handleRequest -> dial tcp 172.28.0.5:5984: connect: connection refused"
-
-
-def describe_crash(*lines: str) -> str:
-    return describe_snapshot(builders.crash(*lines))
 
 
 @pytest.mark.parametrize(

@@ -7,16 +7,11 @@ import re
 import pytest
 
 from bevel_tui.diagnosis.command_effects import find_effect
-from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.knowledge.entries import load_table
 from bevel_tui.diagnosis.rules.log_patterns import list_log_entries
 from bevel_tui.records.findings import Effect
-from bevel_tui.records.snapshot_file import from_tree
-from tests.diagnosis.reported import REPORTED
-from tests.diagnosis.test_fixtures import FILES, read
+from tests.diagnosis.known_findings import FINDINGS
 
-FINDINGS = [finding for path in FILES for finding in diagnose(from_tree(read(path)["snapshot"])).findings]
-FINDINGS += [finding for fault in REPORTED for finding in diagnose(fault.snapshot).findings]
 #: words of a remedy that lose something; then it must say what
 LOSES = re.compile(
     r"delete (?:(?:the|its) (?:claim|volume|secret)|volumes|it: )|purge|by force|force the deletion", re.IGNORECASE

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.diagnosis.broken_networks import BROKEN, play, sandbox
-from tests.diagnosis.test_remedies import FINDINGS
+from tests.diagnosis.known_findings import FINDINGS
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(1500)]
 

@@ -8,10 +8,10 @@ from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, explain, extract_core_message
 from bevel_tui.records.objects import Pod
+from tests.diagnosis.derived_remedies import derive
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import NO_PEERS, failed_check
-from tests.diagnosis.test_derived_remedies import derive
-from tests.diagnosis.test_similar_causes import describe_cluster, describe_snapshot
+from tests.diagnosis.root_causes import describe_cluster, describe_snapshot
 
 _FRAMES = ["main.run({0x1?, 0x2})", "\t/src/main.go:1 +0x1 fp=0xc0 sp=0xc1 pc=0x4"]
 

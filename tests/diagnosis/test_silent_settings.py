@@ -4,8 +4,8 @@ import pytest
 
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import CONNECTION_REFUSED, NO_RECORD, NO_ROUTE
-from tests.diagnosis.test_other_side import NO_ANSWER
-from tests.diagnosis.test_similar_causes import describe_cluster, find_first_code
+from tests.diagnosis.root_causes import describe_cluster, find_first_code
+from tests.diagnosis.traffic_symptoms import NO_ANSWER
 
 PROBE_PATH = "service.beta.kubernetes.io/azure-load-balancer-health-probe-request-path"
 

@@ -11,31 +11,17 @@ from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import Subject, explain, extract_core_message
 from bevel_tui.diagnosis.rules.stalled_containers import select_failing_loop
-from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Pod
-from bevel_tui.records.snapshot import Snapshot
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import NO_PEERS, NO_ROUTE
-from tests.diagnosis.reported.fault import Objects, Recorded
-from tests.diagnosis.test_near_misses import copy_fault, find_roots
-
-
-def describe(finding: Finding) -> str:
-    return f"{finding.cause} {finding.remedy}"
-
-
-def describe_snapshot(snapshot: Snapshot) -> str:
-    return describe(diagnose(snapshot).roots[0])
-
-
-def find_first_code(objects: Objects, **more: Any) -> str | None:
-    """The code of the first root cause in a collected snapshot."""
-    return next((root.code for root in find_roots(Recorded("", "", "", "", "", objects, **more))), None)
-
-
-def describe_cluster(objects: Objects, **more: Any) -> str:
-    """The first root cause in a collected snapshot, with its remedy. Empty if there is none."""
-    return "".join(map(describe, find_roots(Recorded("", "", "", "", "", objects, **more))[:1]))
+from tests.diagnosis.reported.fault import Recorded
+from tests.diagnosis.root_causes import (
+    copy_fault,
+    describe_cluster,
+    describe_snapshot,
+    find_first_code,
+    find_roots,
+)
 
 
 @pytest.mark.parametrize(

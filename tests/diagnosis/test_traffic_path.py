@@ -13,11 +13,10 @@ from tests.diagnosis.reported.checks import (
     failed_check,
     failed_probe,
 )
-from tests.diagnosis.test_other_side import NO_ANSWER
-from tests.diagnosis.test_similar_causes import describe_cluster, find_first_code
+from tests.diagnosis.root_causes import describe_cluster, find_first_code
+from tests.diagnosis.traffic_symptoms import GATEWAY_LOG, NO_ANSWER
 
 NO_BACKEND = failed_probe("protocol", "backend", "the component is not responding (HTTP 503)")
-GATEWAY_LOG = "org/haproxy-ingress-6d4b-1/haproxy-ingress"
 
 
 @pytest.mark.parametrize("check", [NO_PEERS, CONNECTION_REFUSED, NO_BACKEND, NO_ROUTE], ids=lambda check: check.code)

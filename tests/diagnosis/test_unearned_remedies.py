@@ -7,7 +7,7 @@ from bevel_tui.diagnosis.messages.kubernetes_messages import explain
 from bevel_tui.records.objects import Pod
 from tests.diagnosis.reported import builders as build
 from tests.diagnosis.reported.checks import halted
-from tests.diagnosis.test_similar_causes import describe_cluster
+from tests.diagnosis.root_causes import describe_cluster
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.operations.watch.checks import _can_skip_block_wait
 from bevel_tui.records.checks import CheckResult
-from tests.diagnosis.test_verdict import BESU, JUST_NOW, TWO, besu_pages, describe, each, evaluate, take
+from tests.diagnosis.ledger_snapshots import BESU, JUST_NOW, TWO, besu_pages, describe, each, evaluate, take
 
 
 def test_a_clock_that_is_ahead_is_no_outage():

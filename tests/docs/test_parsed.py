@@ -13,6 +13,7 @@ import pytest
 
 from bevel_tui.cli import cli
 from bevel_tui.cli.common.command_names import COMMANDS
+from tests.docs.argument_parsing import _VALUE, taken
 from tests.docs.pages import PAGES, ROOT, commands, mentions
 
 #: a command in one of the program's messages, up to the end of its clause
@@ -22,8 +23,6 @@ _SAID = re.compile(
 )
 #: commands that are deliberately incomplete
 _SKETCH = re.compile(r"\.\.\.|[{(]|^contract VALUE")
-#: stands in for a value that is interpolated at runtime
-_VALUE = "VALUE"
 
 
 def documented() -> list[tuple[str, str]]:
@@ -89,19 +88,6 @@ def test_the_cli_accepts_the_command(where: str, line: str) -> None:
         assert where.endswith(".py") and "requires an argument" in error.message
     except click.UsageError as error:
         pytest.fail(f"{where}: {line}: {error.format_message()}")
-
-
-def taken(command: click.Command, parent: click.Context, arguments: list[str]) -> None:
-    """Parse the arguments without running the command. Raises click.UsageError for unknown options and choices."""
-    ctx = click.Context(command, info_name="x", parent=parent)
-    options, rest, _ = command.make_parser(ctx).parse_args(list(arguments))
-    takes_network = "[FILE|NETWORK]" in command.collect_usage_pieces(ctx) and not isinstance(options.get("preset"), str)
-    if len([word for word in rest if word != _VALUE]) > takes_network and not isinstance(command, click.Group):
-        raise click.UsageError(f"unexpected arguments: {rest}")
-    for parameter in command.params:
-        given = options.get(parameter.name)
-        if isinstance(parameter.type, click.Choice) and isinstance(given, str) and _VALUE not in given:
-            parameter.type.convert(given, parameter, ctx)
 
 
 @pytest.mark.parametrize("arguments", [["--presett", "x"], ["--preset", "x", "-o", "xml"]])

@@ -9,7 +9,7 @@ import pytest
 import yaml
 
 from bevel_tui.network.load import parse_document
-from tests.plan.test_pod_settings import find_pods, is_restricted, list_containers, list_releases, make_document
+from tests.plan.planned_pods import find_pods, is_restricted, list_containers, list_releases, make_document
 
 DOCS = Path(__file__).parents[2] / "docs"
 EXAMPLES = [

@@ -13,8 +13,8 @@ from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
-from tests.faults.scene import Scene, ended
-from tests.faults.test_lost_validators import blocks, delete_namespaces
+from tests.faults.besu_scenarios import blocks, change_network, delete_namespaces, deploy
+from tests.faults.scene import Scene
 
 pytestmark = [
     pytest.mark.sandbox,
@@ -30,22 +30,6 @@ def list_validators(scene: Scene) -> set[str]:
     nodes = {f"0x{node.key.address}": node for node in scene.ledger.nodes()}
     addresses = scene.ledger.validators(next(iter(nodes.values())))
     return {nodes[address].pod["metadata"]["labels"]["app"] if address in nodes else address for address in addresses}
-
-
-def change_network(network: Network, *nodes: tuple[int, int], **settings: Any) -> Network:
-    """The network with these numbers of validators and members in its first organizations, and without the others."""
-    document = network.model_dump(mode="json", by_alias=True, exclude_unset=True)
-    document["platform"].update(settings)
-    document["organizations"] = [
-        {**organization, "besu": {"validators": validators, "members": members}}
-        for organization, (validators, members) in zip(document["organizations"], nodes, strict=False)
-    ]
-    return Network.model_validate(document)
-
-
-async def deploy(scene: Scene, network: Network | None = None, **options: Any) -> None:
-    events = await scene.deploy(network=network, **options)
-    assert ended(events)[0] == 0, ended(events)
 
 
 def list_pod_ids(scene: Scene, namespace: str) -> set[str]:

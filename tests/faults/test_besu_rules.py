@@ -10,9 +10,8 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.stop_pause_retry import Cancellation
+from tests.faults.besu_scenarios import blocks, change_network, delete_namespaces, deploy
 from tests.faults.scene import Scene, ended
-from tests.faults.test_besu_consortium import change_network, deploy
-from tests.faults.test_lost_validators import blocks, delete_namespaces
 
 pytestmark = [
     pytest.mark.sandbox,

@@ -14,29 +14,12 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.network.model import Network
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.workloads.jobs import is_ready
+from tests.faults.besu_scenarios import blocks, delete_namespaces
 from tests.faults.scene import Scene, ended
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 
 SMALL = str(Path(__file__).parent / "small.yaml")
-
-
-def blocks(scene: Scene, *clusters: str) -> dict[str, tuple[int, str]]:
-    """The newest block and the hash of block 1 of each running node in these clusters."""
-    ledger = scene.ledger
-    contexts = {scene.network.cluster(name).context for name in clusters}
-    return {
-        node.pod["metadata"]["name"]: (ledger.block_number(node), ledger.block_hash(node, 1))
-        for node in ledger.nodes()
-        if node.site.name in contexts
-    }
-
-
-async def delete_namespaces(client: KubeClient, *names: str) -> None:
-    for name in names:
-        await client.delete(ObjectRef("v1", "Namespace", name))
-    while {*names} & {one["metadata"]["name"] for one in await client.list("v1", "Namespace")}:
-        await asyncio.sleep(0.1)
 
 
 async def lose(scene: Scene, *, new_address: bool = False) -> int:

@@ -7,7 +7,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.records.events import Notice
 from tests.gateways.pairs import make_pair
-from tests.gateways.test_pair_deployments import clusters  # noqa: F401 - a fixture
+from tests.gateways.simulated_clusters import clusters  # noqa: F401 - a fixture
 
 pytestmark = [pytest.mark.repeated, pytest.mark.sandbox]
 

@@ -38,7 +38,7 @@ from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject
 from bevel_tui.records.problem import ProblemError
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep
-from tests.laws import test_decisions
+from tests.laws import sample_networks
 from tests.laws.world import World
 from tests.platforms.networks import besu
 
@@ -263,7 +263,7 @@ def test_a_purge_needs_consent_only_for_the_others_quorum():
     [("fabric", "beta", "gamma"), ("quorum", "alpha", "beta"), ("indy", "beta", "gamma"), ("corda", "alpha", "beta")],
 )
 def test_every_ledger_keeps_its_quorum_in_a_purge(ledger, needed, spare):
-    world, network = test_decisions.deploy_in_turn((ledger,)), test_decisions.make_network(ledger)
+    world, network = sample_networks.deploy_in_turn((ledger,)), sample_networks.make_network(ledger)
     assert list_refused(purge(world, network, needed)) == ["quorum-lost"]
     assert purge(world, network, spare).error is None
 
@@ -276,8 +276,8 @@ def test_a_stop_that_halts_the_others_is_announced(validators, expected):
 
 @pytest.mark.parametrize("ledger", ["besu", "fabric"])
 def test_lost_records_do_not_hide_a_lost_quorum(ledger):
-    world, network = test_decisions.deploy_in_turn((ledger,)), test_decisions.make_network(ledger)
-    for site in test_decisions.SITES:
+    world, network = sample_networks.deploy_in_turn((ledger,)), sample_networks.make_network(ledger)
+    for site in sample_networks.SITES:
         world.forget_records(site)
     assert list_refused(purge(world, network, "alpha" if ledger == "besu" else "beta")) == ["quorum-lost"]
 

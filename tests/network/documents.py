@@ -105,3 +105,18 @@ def network(document: Json, *changes: tuple[str, Any]) -> Network:
 def found(document: Json, *changes: tuple[str, Any]) -> set[tuple[str, str, str]]:
     """What the rules say of a document: (severity, code, path)."""
     return {(p.severity, p.code, format_path(p.path)) for p in problems(network(document, *changes))}
+
+
+def organization(name: str, cluster: str = "east", **more: Any) -> Json:
+    return {"name": name, "cluster": cluster, **more}
+
+
+BASES = {
+    "besu": BESU,
+    "corda": CORDA,
+    "corda-enterprise": ENTERPRISE,
+    "fabric": FABRIC,
+    "indy": INDY,
+    "quorum": QUORUM,
+    "substrate": SUBSTRATE,
+}

@@ -11,7 +11,7 @@ from bevel_tui.network.permanent_facts import resolve_exposure
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.records.steps import ReleaseStep
-from tests.network.test_rules import BESU, FABRIC, change, organization
+from tests.network.documents import BESU, FABRIC, change, organization
 
 NETWORK = Network.model_validate(BESU)
 NAMES = {each.name for each in NETWORK.organizations}

@@ -3,8 +3,8 @@
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.fatal_losses import FatalLoss, Host, describe_weak_points, list_fatal_losses
 from bevel_tui.network.services import list_ledger_nodes, list_services
+from tests.network.consensus_documents import besu, fabric
 from tests.network.documents import change, network
-from tests.network.test_stop_rule import besu, fabric
 
 
 def list_losses(document, places):

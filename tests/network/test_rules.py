@@ -19,6 +19,7 @@ from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import PresetProblem
 from tests.gateways.pairs import make_pair
 from tests.network.documents import (
+    BASES,
     BESU,
     CORDA,
     ENTERPRISE,
@@ -30,6 +31,7 @@ from tests.network.documents import (
     change,
     found,
     network,
+    organization,
 )
 from tests.network.strategies import networks
 
@@ -43,10 +45,6 @@ LATE_CLIQUE: Json = change(BESU, ("platform.consensus", "clique"), ("platform.ve
 ACCOUNT: Json = {"address": "0x" + "a1" * 20}
 
 
-def organization(name: str, cluster: str = "east", **more: Any) -> Json:
-    return {"name": name, "cluster": cluster, **more}
-
-
 @pytest.mark.parametrize("document", [BESU, QUORUM, FABRIC, INDY, SUBSTRATE, ONE_BESU])
 def test_the_documents_that_these_tests_spoil_have_no_problem(document: Json) -> None:
     assert found(document) == set()
@@ -54,15 +52,6 @@ def test_the_documents_that_these_tests_spoil_have_no_problem(document: Json) ->
 
 # ---------------------------------------------------------------- platform x gateway x clusters
 
-BASES = {
-    "besu": BESU,
-    "corda": CORDA,
-    "corda-enterprise": ENTERPRISE,
-    "fabric": FABRIC,
-    "indy": INDY,
-    "quorum": QUORUM,
-    "substrate": SUBSTRATE,
-}
 ALL = sorted(BASES)
 SERVES = {
     *((p, "haproxy") for p in ("fabric", "besu", "quorum")),

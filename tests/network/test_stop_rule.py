@@ -6,20 +6,8 @@ import pytest
 
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.network.stop_rule import find_quorum_shortfall, list_pauses, list_stoppable_nodes, plan_lanes, sort_lane
+from tests.network.consensus_documents import besu, fabric
 from tests.network.documents import BESU, CORDA, ENTERPRISE, FABRIC, INDY, QUORUM, SUBSTRATE, change, network
-
-
-def besu(validators, consensus="qbft"):
-    return change(BESU, ("organizations.0.besu.validators", validators), ("platform.consensus", consensus))
-
-
-def fabric(*peers, orderers=3, policy=None):
-    organizations = [
-        {"name": name, "cluster": "east", "fabric": {"orderers": 0 if position else orderers, "peers": count}}
-        for position, (name, count) in enumerate(zip("abc", peers, strict=False))
-    ]
-    chaincode = {"name": "assets", "external": {"image": "assets:1"}, "endorsement": policy}
-    return change(FABRIC, ("organizations", organizations), ("platform.chaincodes", [chaincode]))
 
 
 def find_node(nodes, name):

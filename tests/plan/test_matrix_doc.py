@@ -13,7 +13,7 @@ from bevel_tui.network.rules import problems
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.preset_problem import format_path
-from tests.network.test_rules import BASES, change, network
+from tests.network.documents import BASES, change, network
 
 PAGE = Path(__file__).parents[2] / "docs" / "reference" / "platforms.md"
 HEAD = """\

@@ -5,87 +5,32 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
-import yaml
 
 from bevel_tui.network import rules
-from bevel_tui.network.load import parse, validate_data
-from bevel_tui.network.model import Network
+from bevel_tui.network.load import validate_data
 from bevel_tui.operations.deploy.install.changed_workloads import is_newer
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.plan.decide.shared_gateways import Neighbour, OtherNetworks, join_shared_releases
 from bevel_tui.plan.footprint import footprint
 from bevel_tui.plan.pod_settings import apply_to_job
-from bevel_tui.platforms.common.pod_policy import WORKLOADS, exempt_from_mirror
+from bevel_tui.platforms.common.pod_policy import exempt_from_mirror
 from bevel_tui.reachability.probe_pod.job import job
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.objects import matches_selector
 from bevel_tui.records.steps import ReleaseStep, SecretStep
+from tests.plan.planned_pods import (
+    MIRROR,
+    find_objects,
+    find_pods,
+    is_restricted,
+    list_containers,
+    list_releases,
+    make_document,
+    make_network,
+)
 
-NODES = {
-    "fabric": ({"orderers": 3, "peers": 1}, {"peers": 1}),
-    "besu": ({"validators": 4, "members": 1}, {"members": 1}),
-    "quorum": ({"validators": 4, "members": 1}, {"members": 1}),
-}
-MIRROR = "registry.example.test/ledger"
 LOGIN = {"server": "registry.example.test", "username": {"env": "U"}, "password": {"env": "P"}}
-
-
-def make_document(kind: str = "fabric", cluster: dict[str, Any] | None = None, **more: Any) -> dict[str, Any]:
-    return {
-        "apiVersion": "bevel-tui/v1",
-        "kind": "Network",
-        "name": "corp",
-        "defaults": 2026,
-        "platform": {"type": kind},
-        "gateway": {"type": "haproxy" if kind == "fabric" else "ambassador"},
-        "clusters": [{"name": "east", "context": "east", "domain": "east.example.test", **(cluster or {})}],
-        "organizations": [
-            {"name": name, "cluster": "east", "namespace": name, kind: nodes}
-            for name, nodes in zip(("one", "two"), NODES[kind], strict=True)
-        ],
-        **more,
-    }
-
-
-def make_network(kind: str = "fabric", cluster: dict[str, Any] | None = None, **more: Any) -> Network:
-    return parse(yaml.safe_dump(make_document(kind, cluster, **more)))
-
-
-def list_releases(network: Network) -> list[ReleaseStep]:
-    return [step for step in build(network).steps if isinstance(step, ReleaseStep)]
-
-
-def find_objects(network: Network, *kinds: str) -> dict[str, Any]:
-    """Objects by ``namespace/name``."""
-    return {
-        f"{step.namespace}/{manifest['metadata']['name']}": manifest
-        for step in list_releases(network)
-        for manifest in manifests(step)
-        if manifest["kind"] in kinds
-    }
-
-
-def find_pods(network: Network) -> dict[str, Any]:
-    return {name: workload["spec"]["template"] for name, workload in find_objects(network, *WORKLOADS).items()}
-
-
-def list_containers(pod: Any) -> list[Any]:
-    return [*(pod["spec"].get("initContainers") or ()), *pod["spec"]["containers"]]
-
-
-def is_restricted(pod: Any) -> bool:
-    contexts = [
-        {**pod["spec"].get("securityContext", {}), **one.get("securityContext", {})} for one in list_containers(pod)
-    ]
-    return all(
-        context.get("runAsNonRoot")
-        and context.get("runAsUser") != 0
-        and context["seccompProfile"] == {"type": "RuntimeDefault"}
-        and context["allowPrivilegeEscalation"] is False
-        and context["capabilities"] == {"drop": ["ALL"]}
-        for context in contexts
-    )
 
 
 def test_the_most_specific_place_wins() -> None:

@@ -7,16 +7,7 @@ import pytest
 from bevel_tui.plan.build import build
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.steps import SecretStep, SecretValue
-from tests.plan.test_pod_settings import find_pods, list_containers, list_releases, make_network
-
-
-def make_chaincodes(env, role_env=None, **fields):
-    chaincodes = [
-        {"name": "asset", "external": {"image": "example.test/asset:1"}, "env": env, **fields},
-        {"name": "other", "external": {"image": "example.test/other:1"}},
-    ]
-    pods = {"roles": {"chaincode": {"env": role_env}}} if role_env else {}
-    return make_network(platform={"type": "fabric", "chaincodes": chaincodes}, pods=pods)
+from tests.plan.planned_pods import find_pods, list_containers, list_releases, make_chaincodes, make_network
 
 
 def find_variable(network, name):

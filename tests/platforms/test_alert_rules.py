@@ -15,36 +15,12 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
 from bevel_tui.platforms.common.monitoring.alert_rules import build_expiry_rules
 from bevel_tui.records.steps import ReleaseStep
-from tests.platforms.networks import document
+from tests.platforms.monitored_networks import BESU, FABRIC, QUORUM, SUBSTRATE, monitoring_steps
 from tests.tools.prometheus import find, needs_prometheus
 
 #: values of a series for each minute, in promtool's notation
 MINUTES = 45
 GONE = f"_x{MINUTES}"
-MONITORING = {"labels": {"release": "prometheus"}}
-
-BESU = document(
-    {"type": "besu", "block_period": 5}, "ambassador",
-    [{"name": "founder", "cluster": "east", "besu": {"validators": 4, "members": 0}},
-     {"name": "joiner", "cluster": "west", "besu": {"members": 1}}],
-    monitoring=MONITORING,
-)  # fmt: skip
-QUORUM = document(
-    {"type": "quorum"}, "ambassador",
-    [{"name": "founder", "cluster": "east", "quorum": {"validators": 4, "members": 1}}], monitoring=MONITORING,
-)  # fmt: skip
-FABRIC = document(
-    {"type": "fabric", "channels": [{"name": "all"}]}, "haproxy",
-    [{"name": "founder", "cluster": "east", "fabric": {"orderers": 3, "peers": 1}},
-     {"name": "joiner", "cluster": "west", "fabric": {"peers": 1}}],
-    monitoring=MONITORING,
-)  # fmt: skip
-
-
-SUBSTRATE = document(
-    {"type": "substrate"}, "ambassador",
-    [{"name": "founder", "cluster": "east", "substrate": {"validators": 4, "members": 1}}], monitoring=MONITORING,
-)  # fmt: skip
 
 
 def rising(by: float, start: float = 1000) -> str:
@@ -58,16 +34,6 @@ def steady(value: float) -> str:
 def until(minute: int, before: str, after: str) -> str:
     """`before` (such as ``1000+6``) for some minutes, then `after`."""
     return f"{before}x{minute - 1} {after}x{MINUTES - minute}"
-
-
-def monitoring_steps(preset: Mapping[str, Any]) -> dict[str, ReleaseStep]:
-    """The monitoring release of each organization."""
-    steps = build(Network.model_validate(preset)).steps
-    return {
-        str(step.organization): step
-        for step in steps
-        if isinstance(step, ReleaseStep) and step.release == "ledger-monitoring"
-    }
 
 
 def rule_groups(step: ReleaseStep) -> list[dict[str, Any]]:

@@ -17,7 +17,7 @@ from bevel_tui.platforms.corda.names import NODE_CHARTS, legal_name, releases
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.ledger import LedgerQuery, NodeHeight
-from tests.reachability.test_corda_map import Map
+from tests.reachability.corda_map_server import Map
 
 NETWORK = load("corda-two-clusters")
 NAMES = [

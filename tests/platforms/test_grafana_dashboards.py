@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.plan.chart_manifests import manifests
-from tests.platforms.test_alert_rules import BESU, FABRIC, QUORUM, SUBSTRATE, monitoring_steps
+from tests.platforms.monitored_networks import BESU, FABRIC, QUORUM, SUBSTRATE, monitoring_steps
 from tests.tools.prometheus import find, needs_prometheus
 
 PRESETS = {"besu": BESU, "quorum": QUORUM, "fabric": FABRIC, "substrate": SUBSTRATE}

@@ -17,10 +17,9 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledgers.corda.services import Zones
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.platforms.networks import network
+from tests.sandbox.cluster_settings import CLUSTERS
 
 pytestmark = pytest.mark.sandbox
-
-CLUSTERS = [{"name": "east", "context": "east", "domain": "east.example.test"}]
 
 
 def make_network(name: str, gateway: str, *roles: dict[str, int], **fields: Any) -> Network:

@@ -10,7 +10,7 @@ from bevel_tui.records.events import CheckDone
 from bevel_tui.sandbox.ledgers.corda.services import Zones
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.platforms.networks import network
-from tests.sandbox.test_closing_other_ledgers import CLUSTERS
+from tests.sandbox.cluster_settings import CLUSTERS
 
 pytestmark = pytest.mark.sandbox
 

@@ -8,7 +8,7 @@ from bevel_tui.reachability.probe_pod.job import ROLE, ROLE_PROBE
 from bevel_tui.sandbox.clock import timestamp
 from bevel_tui.sandbox.workloads.jobs import seconds_until_deadline
 from tests.sandbox.conftest import running
-from tests.sandbox.test_workloads import condition, job
+from tests.sandbox.manifests import condition, job
 
 
 @pytest.mark.parametrize(

@@ -7,21 +7,18 @@ from typing import Any
 
 import pytest
 
-from bevel_tui import api
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
-from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.pod_commands import ClusterPods
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from tests.sandbox.conftest import Rehearsal, rehearsal
+from tests.sandbox.ledger_checks import SPEED, check, pods, ref, scale
 from tests.virtual import play
 
 pytestmark = pytest.mark.sandbox
 
-#: slower than in other files: a Job that has ended is removed after a nominal minute
-SPEED = 15.0
 CHAINCODE = """
   chaincodes:
     - name: assettransfer
@@ -50,24 +47,6 @@ async def prove(run: Rehearsal, *clusters: str) -> CheckResult:
     send = platform(run.network.platform.type).checks().pod_transaction
     assert send is not None
     return await send(run.network, ClusterPods(run.network, accesses))
-
-
-async def check(run: Rehearsal, **options: Any) -> dict[str | None, CheckResult]:
-    """The results of `bevel-tui check` about the ledger, by code (None: the line about the ledger, if all is well)."""
-    wanted = RunOptions(kubeconfig=str(run.box.kubeconfig), journal=False, vantage="both", **options)
-    done = [e.result async for e in api.check(run.network, wanted) if e.type == "check-done"]
-    found = {r.code: r for r in done if r.category == "ledger" and r.status in ("failed", "warning")}
-    (found[None],) = (r for r in done if r.id == "ledger-works")
-    return found
-
-
-async def scale(run: Rehearsal, cluster: str, name: str, replicas: int, where: str = "supplychain-net") -> None:
-    """What `kubectl scale` does, until it is done."""
-    kind = "StatefulSet"
-    client: Any = run.box.clients[run.contexts[cluster]]
-    await client.patch(ref(kind, where, name), {"spec": {"replicas": replicas}})
-    view = run.view(cluster)
-    await view.until(["Pod", kind], lambda: len([p for p in pods(run, cluster, name) if is_ready(p)]) == replicas)
 
 
 async def test_a_fabric_transaction_is_endorsed_and_read_in_both_clusters(tmp_path: Path) -> None:
@@ -155,13 +134,3 @@ def test_without_a_chaincode_a_lifecycle_query_is_the_fabric_transaction(tmp_pat
             assert (await prove(run, "east")).status == "skipped"
 
     play(deploy_and_prove())
-
-
-def ref(kind: str, namespace: str, name: str) -> Any:
-    from bevel_tui.sandbox.workloads.watch_cache import object_ref as made
-
-    return made(kind, namespace, name)
-
-
-def pods(run: Rehearsal, cluster: str, prefix: str) -> list[Any]:
-    return [pod for pod in run.view(cluster).all("Pod") if pod["metadata"]["name"].startswith(prefix)]

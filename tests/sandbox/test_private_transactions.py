@@ -13,7 +13,7 @@ from bevel_tui.sandbox.ledger_certificates import common_name_of, names_of, self
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.sandbox.workloads.jobs import is_ready
 from tests.sandbox.conftest import Rehearsal, rehearsal
-from tests.sandbox.test_ledger_transactions import SPEED, check, pods, ref, scale
+from tests.sandbox.ledger_checks import SPEED, check, pods, ref, scale
 
 pytestmark = pytest.mark.sandbox
 

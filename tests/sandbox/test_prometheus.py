@@ -28,6 +28,7 @@ from bevel_tui.sandbox.ledgers.ethereum.services import answer_metrics
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.sandbox.workloads.service_backends import find_pod_component
 from bevel_tui.sandbox.workloads.services import selected_pods
+from tests.sandbox.manifests import operator_kind
 from tests.tools.edges import free_ports, running
 from tests.tools.prometheus import find, needs_prometheus
 
@@ -35,24 +36,6 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(200), needs_prometheus]
 
 NAMESPACE = "supplychain-bes"
 MONITORING = "monitoring: {labels: {release: prometheus}}\n"
-
-
-def operator_kind(plural: str, kind: str) -> dict[str, Any]:
-    """A kind of the Prometheus operator, without the schema of its fields."""
-    anything = {"type": "object", "x-kubernetes-preserve-unknown-fields": True}
-    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": anything}}
-    group = "monitoring.coreos.com"
-    return {
-        "apiVersion": "apiextensions.k8s.io/v1",
-        "kind": "CustomResourceDefinition",
-        "metadata": {"name": f"{plural}.{group}"},
-        "spec": {
-            "group": group,
-            "scope": "Namespaced",
-            "names": {"plural": plural, "singular": kind.lower(), "kind": kind, "listKind": f"{kind}List"},
-            "versions": [version],
-        },
-    }
 
 
 async def deploy(text: str, kubeconfig: Path) -> None:

@@ -18,7 +18,7 @@ from bevel_tui import api
 from bevel_tui.records.steps import ObjectRef
 from tests.marks import repeat_except
 from tests.sandbox.conftest import Rehearsal, rehearsal
-from tests.sandbox.test_ledger_transactions import check
+from tests.sandbox.ledger_checks import check
 from tests.virtual import play
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(250)]

@@ -12,13 +12,9 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.workloads import api_writes as cluster_writer
 from bevel_tui.sandbox.workloads import watch_cache
+from tests.sandbox.manifests import condition, job, pod_template
 
 Box = Any
-
-
-def pod_template(labels: dict[str, str], **spec: Any) -> dict[str, Any]:
-    body = {"containers": [{"name": "main", "image": "example.com/main:1"}], **spec}
-    return {"metadata": {"labels": labels}, "spec": body}
 
 
 def stateful_set(name: str = "db", replicas: int = 2, **spec: Any) -> dict[str, Any]:
@@ -41,21 +37,8 @@ def stateful_set(name: str = "db", replicas: int = 2, **spec: Any) -> dict[str, 
     }
 
 
-def job(name: str = "work", *, backoff: int = 2, template: dict[str, Any] | None = None) -> dict[str, Any]:
-    return {
-        "apiVersion": "batch/v1",
-        "kind": "Job",
-        "metadata": {"name": name, "namespace": "test"},
-        "spec": {"backoffLimit": backoff, "template": template or pod_template({}, restartPolicy="OnFailure")},
-    }
-
-
 def config_map(name: str, **data: str) -> dict[str, Any]:
     return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": "test"}, "data": data}
-
-
-def condition(obj: dict[str, Any], kind: str) -> dict[str, Any]:
-    return next((c for c in obj.get("status", {}).get("conditions", ()) if c["type"] == kind), {})
 
 
 async def test_stateful_set_and_its_volumes(box: Box) -> None:

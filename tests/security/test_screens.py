@@ -13,12 +13,12 @@ from textual.app import App
 
 from bevel_tui.records.snapshot import ClusterSnapshot, Snapshot
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
-from tests.security.test_terminal import FORBIDDEN, POISON, poisoned
+from tests.security.poisoned_events import FORBIDDEN, POISON, poisoned
 from tests.stories import done, failed
+from tests.ui.dashboard.dashboard_driver import dashboard
 from tests.ui.dashboard.recorded import Played, image_gone
-from tests.ui.dashboard.test_dashboard import dashboard
+from tests.ui.deploy_states import Shown
 from tests.ui.snapshot import settle
-from tests.ui.test_deploy import Shown
 from tests.ui.wizard import DEAD, WEST, ready, wizard
 
 #: keys of objects whose values are anybody's words

@@ -8,13 +8,11 @@ from __future__ import annotations
 import io
 import json
 import re
-from collections.abc import Iterator
 from datetime import UTC
 from typing import Any
 from xml.etree import ElementTree
 
 import pytest
-from pydantic import ValidationError
 
 from bevel_tui.cli.output import changes, checks, errors, junit, live, summary
 from bevel_tui.cli.output.jsonl import JsonLines
@@ -24,29 +22,15 @@ from bevel_tui.cli.output.plan_summary import print_plan
 from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.operations.deploy.plan_diff import Change, Difference, Preview
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.events import EVENTS, AnyEvent
+from bevel_tui.records.events import AnyEvent
 from bevel_tui.views.state import RunView
 from bevel_tui.views.text_width import Canvas
+from tests.security.poisoned_events import FORBIDDEN, POISON, leaves, poisoned
 from tests.stories import CHECKS, done, failed
 
-#: clears the screen, sets the title, C1, turns text round, starts a line of its own, is markup of rich and Textual
-POISON = "\x1b[2J\x1b]0;owned\x07\x9b31m\u202eevil\r\n[bold red]owned[/] [@click=app.quit]x[/] \x08\x7f"
 SAFE = re.compile(r"[\x20-\x7e\xa0-\U0010ffff]*")
-FORBIDDEN = re.compile("[\x00-\x09\x0b-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]")
 #: what our own colours are, and nothing else
 OURS = re.compile(r"\x1b\[[0-9;]*m")
-
-
-def leaves(value: Any, path: tuple[Any, ...] = ()) -> Iterator[tuple[Any, ...]]:
-    """The places of all texts in a tree."""
-    if isinstance(value, str):
-        yield path
-    elif isinstance(value, dict):
-        for key, inner in value.items():
-            yield from leaves(inner, (*path, key))
-    elif isinstance(value, list):
-        for index, inner in enumerate(value):
-            yield from leaves(inner, (*path, index))
 
 
 def at(tree: Any, path: tuple[Any, ...]) -> Any:
@@ -54,23 +38,6 @@ def at(tree: Any, path: tuple[Any, ...]) -> Any:
     for part in path:
         tree = tree[part]
     return tree
-
-
-def poisoned(event: AnyEvent) -> AnyEvent:
-    """The event with poison in every text that may be anything."""
-    tree = event.model_dump(mode="json")
-    for path in list(leaves(tree)):
-        if path[-1] in {"type", "step", "id", "needs"} or "critical_path" in path:
-            continue  # identifiers that events find each other by; a preset's rules make them harmless
-        node = tree
-        for part in path[:-1]:
-            node = node[part]
-        kept, node[path[-1]] = node[path[-1]], POISON
-        try:
-            EVENTS.validate_python(tree)
-        except ValidationError:
-            node[path[-1]] = kept
-    return EVENTS.validate_python(tree)
 
 
 @pytest.fixture(scope="module", params=["done", "failed"])

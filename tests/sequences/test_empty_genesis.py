@@ -7,7 +7,7 @@ import pytest
 from bevel_tui.sandbox.ledgers.besu import programs
 from tests.sequences.operator import Operator
 from tests.sequences.player import play_story
-from tests.sequences.test_irreversible_changes import succeed
+from tests.sequences.story_steps import succeed
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

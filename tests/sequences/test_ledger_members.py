@@ -9,7 +9,7 @@ import pytest
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from tests.sequences.operator import Operator
-from tests.sequences.test_irreversible_changes import DIFF, succeed, told
+from tests.sequences.story_steps import DIFF, succeed, told
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

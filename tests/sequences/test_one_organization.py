@@ -9,7 +9,7 @@ import pytest
 
 from bevel_tui.records.errors import BevelError, Code
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.test_irreversible_changes import list_names, succeed, told
+from tests.sequences.story_steps import list_names, succeed, told
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

@@ -16,9 +16,9 @@ from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.ledger_certificates import issue_certificate, make_subject
 from bevel_tui.sandbox.ledgers.fabric.ca_database import CA_SECRET, find_database
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
-from tests.sandbox.test_prometheus import operator_kind
+from tests.sandbox.manifests import operator_kind
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.test_irreversible_changes import refuse, succeed, told
+from tests.sequences.story_steps import refuse, succeed, told
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

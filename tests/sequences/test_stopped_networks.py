@@ -11,7 +11,7 @@ import yaml
 
 from tests.sequences import networks
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.test_irreversible_changes import list_names, read_data, succeed, told
+from tests.sequences.story_steps import list_names, read_data, succeed, told
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 

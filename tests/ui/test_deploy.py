@@ -3,17 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
-from datetime import UTC
 from typing import Any
 
 import pytest
-from textual.pilot import Pilot
 
 from bevel_tui import api
 from bevel_tui.records import events as ev
-from bevel_tui.records.checks import HOST_FACT, CheckResult
-from bevel_tui.ui.app import BevelApp
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.deployment.reachability_panel import ReachabilityPanel
@@ -25,171 +21,23 @@ from bevel_tui.ui.widgets.copy_dialog import CopyDialog
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.state import RunView
-from tests.stories import T0, Story
+from tests.stories import T0
 from tests.ui.contrast import legible
-from tests.ui.runs import Played, recording, until
-from tests.ui.snapshot import SIZES, is_too_wide, picture, running, settle
-
-ORG = "supplychain-bes"
-
-
-class Home(BaseScreen):
-    heading = "Home"
-
-
-def story(name: str) -> list[ev.AnyEvent]:
-    return getattr(Story(), name)
-
-
-def held() -> list[ev.AnyEvent]:
-    events = story("failed")[:-1]
-    return [*events, ev.RunHeld(time=T0 + 47, steps=(f"east/{ORG}/validator-1",))]
-
-
-def rolling_back() -> list[ev.AnyEvent]:
-    step = ev.PlannedStep(id="remove/east/gateway", kind="release", cluster="east", release="edge-stack", estimate=5)
-    return [
-        *story("healthy_start"),
-        ev.Interrupted(time=T0 + 20),
-        ev.RollbackStarted(time=T0 + 21, steps=(step,)),
-        ev.StepStarted(time=T0 + 21, step="remove/east/gateway", kind="release", cluster="east"),
-    ]
-
-
-def cancelled() -> list[ev.AnyEvent]:
-    events = [*story("healthy_start"), ev.Interrupted(time=T0 + 20)]
-    view = RunView.of(events)
-    for step in view.steps.values():
-        if not step.ended:
-            events.append(
-                ev.StepFinished(
-                    time=T0 + 22,
-                    step=step.id,
-                    kind=step.kind,
-                    cluster=step.cluster,
-                    outcome="cancelled",
-                    reason="stopped before it started",
-                )
-            )
-    return [*events, ev.RunFinished(time=T0 + 22, outcome="interrupted", exit_code=130, duration=22.0, error="Interrupted.")]  # fmt: skip
-
-
-def several() -> list[ev.AnyEvent]:
-    """A problem, and records to create: neither may hide the other."""
-    asked = next(event for event in story("healthy_start") if isinstance(event, ev.DnsWaiting))
-    there = {"time": T0 + 45, "step": "west/dns", "cluster": "west"}
-    started = ev.StepStarted(kind="dns", **there)
-    return [*story("failing"), started, asked.model_copy(update={**there, "domain": "west.example.test"})]
-
-
-def paused() -> list[ev.AnyEvent]:
-    return [*until(recording("besu-haproxy"), "release-applied", 6), ev.RunPaused()]
-
-
-BLOCKED = CheckResult(
-    id="cluster-path",
-    category="clusters",
-    cluster="east",
-    vantage="west",
-    target="west -> east",
-    status="failed",
-    code="path-inside",
-    summary="pods in west cannot reach east, but this machine can",
-    remedy="Allow TCP 443 from west.",
+from tests.ui.deploy_states import (
+    BLOCKED,
+    ORG,
+    REACHED,
+    STATES,
+    Home,
+    Shown,
+    blocked,
+    held,
+    retrying,
+    story,
+    unreachable,
 )
-
-
-def retrying() -> list[ev.AnyEvent]:
-    events = until(recording("besu-haproxy"), "check-done", 120)
-    return [*events, ev.CheckRetried(time=events[-1].time, result=BLOCKED, seconds_left=40)]
-
-
-def blocked(result: CheckResult = BLOCKED) -> list[ev.AnyEvent]:
-    *events, end = recording("besu-haproxy")
-    failure = ev.StepFinished(time=end.time, step="west/matrix", kind="check", cluster="west", outcome="failed")
-    return [
-        *events,
-        ev.CheckDone(time=end.time, result=result),
-        failure,
-        ev.RunHeld(time=end.time, steps=(failure.step,)),
-    ]
-
-
-def building() -> list[ev.AnyEvent]:
-    events = until(recording("besu-haproxy"), "run-started")
-    there = {"time": events[-1].time, "step": "east/image of chaincode cars", "cluster": "east"}
-    return [
-        *events,
-        ev.StepStarted(kind="image", **there),
-        ev.StepWaiting(waiting_for=("[2/5] RUN go build",), **there),
-    ]
-
-
-#: what happened until now, by the name of its snapshot
-STATES: dict[str, Callable[[], list[ev.AnyEvent]]] = {
-    "connecting": lambda: [ev.Notice(time=T0, text="Using placeholder charts.")],
-    "running": lambda: until(recording("besu-haproxy"), "release-applied", 8),
-    "paused": paused,
-    "dns": lambda: story("healthy_start"),
-    "problem": lambda: story("failing"),
-    "several": several,
-    "held": held,
-    "building": building,
-    "retrying": retrying,
-    "blocked": blocked,
-    "failed": lambda: story("failed"),
-    "rollback": rolling_back,
-    "cancelled": cancelled,
-    "done": lambda: list(recording("besu-haproxy")),
-}
-
-
-class Shown:
-    """An app with the deploy screen over a session."""
-
-    def __init__(self, events: list[ev.AnyEvent], size: tuple[int, int]) -> None:
-        self.events, self.size = events, size
-        now = max(event.time for event in events)
-        self.app = BevelApp(Home(), clock=lambda: now)
-
-    async def __aenter__(self) -> Shown:
-        self._running = running(self.app, self.size)
-        self.pilot: Pilot[Any] = await self._running.__aenter__()
-        self.session = Played(self.events)
-        # a run reads the port from its simulated clusters
-        self.session.loopbacks = {"http://member-supplychain-1rpc.east.example.test": "127.0.0.1:41873"}
-        self.app.sessions.append(self.session)
-        await self.session.fed.wait()
-        if self.events[-1].type == "run-finished":
-            await self.session.ended()
-        self.screen = DeployScreen(self.session, zone=UTC)
-        await self.app.push_screen(self.screen)
-        await self.redraw()
-        return self
-
-    async def __aexit__(self, *error: Any) -> None:
-        await self._running.__aexit__(*error)
-
-    async def redraw(self) -> None:
-        await settle(self.pilot)
-        if isinstance(self.app.screen, DeployScreen | ReachScreen):
-            self.app.screen.redraw()
-        await settle(self.pilot)
-
-    async def press(self, *keys: str) -> None:
-        await self.pilot.press(*keys)
-        await self.redraw()
-
-    async def tell(self, *events: ev.AnyEvent) -> None:
-        for event in events:
-            self.session.queue.put_nowait(event)
-        while not self.session.queue.empty():
-            await self.pilot.pause(0.01)
-        await self.redraw()
-
-    @property
-    def text(self) -> str:
-        return picture(self.app)
+from tests.ui.runs import Played, recording, until
+from tests.ui.snapshot import SIZES, is_too_wide
 
 
 @pytest.mark.parametrize("size", SIZES, ids=lambda s: f"{s[0]}x{s[1]}")
@@ -417,33 +265,6 @@ async def test_text_from_clusters_cannot_draw():
 
 
 # ---------------------------------------------------------------- reachability
-
-
-def unreachable() -> list[ev.AnyEvent]:
-    """A firewall in front of west drops the packets of east's pods."""
-    *events, end = recording("besu-haproxy")
-    hosts = [f"member-carrier-1{suffix}.west.example.test" for suffix in ("", "rpc", "ws")]
-    path = CheckResult(
-        id="cluster-path",
-        category="clusters",
-        cluster="west",
-        vantage="east",
-        target="east -> west",
-        status="failed",
-        code="path-inside",
-        summary="pods in east cannot reach west, but this machine can",
-        remedy="Open port 443.",
-        facts={HOST_FACT + host: "ok timeout -" for host in hosts},
-    )
-    failure = {"outcome": "unreachable", "exit_code": 5, "error": "east/matrix: 1 check failed"}
-    return [*events, ev.CheckDone(time=end.time, result=path), end.model_copy(update=failure)]
-
-
-REACHED: dict[str, Callable[[], list[ev.AnyEvent]]] = {
-    "done": lambda: list(recording("besu-haproxy")),
-    "unreachable": unreachable,
-    "live": lambda: until(recording("besu-haproxy"), "check-done", 45),
-}
 
 
 @pytest.mark.parametrize("size", SIZES, ids=lambda s: f"{s[0]}x{s[1]}")

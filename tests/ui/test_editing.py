@@ -13,8 +13,6 @@ from bevel_tui.network.load import parse
 from bevel_tui.network.wizard import tables
 from bevel_tui.network.wizard.answers import Draft
 from bevel_tui.network.wizard.settings import find_lock, list_settings
-from bevel_tui.operations.deploy.plan_diff import Change, Preview
-from bevel_tui.records.effects import make_effect
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.widgets.choice import ChoiceList
 from bevel_tui.ui.widgets.copy_dialog import CopyDialog
@@ -24,28 +22,9 @@ from bevel_tui.ui.wizard.step import create_step_screen
 from bevel_tui.views.dashboard.network_list import summarize_networks
 from tests.ui.dashboard.recorded import healthy
 from tests.ui.snapshot import SIZES, picture, running, settle
-from tests.ui.test_wizard import here, press, shows
-from tests.ui.wizard import DEAD, ready, wizard
+from tests.ui.wizard import DEAD, edit_running_network, here, press, ready, shows, wizard
 
 pytestmark = pytest.mark.long
-
-
-def edit_running_network(monkeypatch, folder, preset="besu-haproxy"):
-    """The wizard with the answers of a running network. In its clusters, only another block period restarts nodes."""
-    app, setup = wizard(monkeypatch, folder, [ready("bevel-east"), ready("bevel-west")])
-    network = api.load(preset)
-    setup.begin(network)
-    setup.deployed[network.name] = network
-
-    async def preview(wanted, _options):
-        if getattr(wanted.platform, "block_period", None) == getattr(network.platform, "block_period", None):
-            return Preview()
-        restarts = make_effect("nodes-restart", "validator", "4 validators of supplychain restart one at a time")
-        return Preview((restarts,), (Change("east/supplychain-bes/validator-1", "upgrade", "its values differ"),))
-
-    monkeypatch.setattr(api, "preview", preview)
-    monkeypatch.setattr(api, "prepare", lambda: None)
-    return app, setup
 
 
 def find_row(app, label):

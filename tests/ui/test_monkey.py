@@ -29,12 +29,11 @@ from bevel_tui.ui.wizard.task_screen import TaskScreen
 from tests.stories import T0
 from tests.ui import runs
 from tests.ui.dashboard import recorded
-from tests.ui.dashboard.test_ledger_screen import play
+from tests.ui.dashboard.ledger_entries import play
+from tests.ui.deploy_states import REACHED, STATES, Home
 from tests.ui.monkey import SIZES, Monkey
 from tests.ui.snapshot import picture, running
-from tests.ui.test_deploy import REACHED, STATES, Home
-from tests.ui.test_editing import edit_running_network
-from tests.ui.wizard import EAST, WEST, wizard
+from tests.ui.wizard import EAST, WEST, edit_running_network, wizard
 
 MINUTES = float(os.environ.get("BEVEL_TUI_MONKEY_MINUTES", "0"))
 FIRST_SEED = int(os.environ.get("BEVEL_TUI_MONKEY_SEED", "0"))

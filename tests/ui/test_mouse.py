@@ -8,8 +8,7 @@ from bevel_tui.network import load
 from bevel_tui.ui.wizard.session import Hooks
 from tests.marks import repeated
 from tests.ui.snapshot import picture, running, settle
-from tests.ui.test_wizard import here, ready_now
-from tests.ui.wizard import Deployed, ready, wizard
+from tests.ui.wizard import Deployed, here, ready, ready_now, wizard
 
 
 async def click(pilot, text, *, shift=1):

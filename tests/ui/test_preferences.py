@@ -11,8 +11,8 @@ from bevel_tui.key_bindings import NO_KEY, complete_keymap
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.help_screen import group_keys
+from tests.ui.dashboard.dashboard_driver import dashboard
 from tests.ui.dashboard.recorded import Played, image_gone
-from tests.ui.dashboard.test_dashboard import dashboard
 from tests.ui.snapshot import _printed, picture, running, settle
 
 

@@ -18,8 +18,7 @@ from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import create_step_screen
 from tests.ui.snapshot import running
-from tests.ui.test_wizard import press, shows, type_text
-from tests.ui.wizard import wizard
+from tests.ui.wizard import press, shows, type_text, wizard
 
 PRESET = """\
 # Our network. Ask Ann before you change it.

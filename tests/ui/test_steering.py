@@ -12,83 +12,27 @@ from typing import Any, cast
 
 import pytest
 
-from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.clusters.options import RunOptions
 from bevel_tui.sandbox.assembly import SandboxRuntime
 from bevel_tui.sandbox.faults.inject import activate_fault
 from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.deployment.reachability_screen import ReachScreen
-from bevel_tui.ui.deployment.run_screen import DeployScreen
 from bevel_tui.ui.deployment.run_tree import RunTree
-from bevel_tui.ui.deployment.session import Deployment, Session
 from bevel_tui.ui.widgets.dialog import Dialog
 from bevel_tui.views.endpoint_commands import call
 from bevel_tui.views.state import RunView
-from tests.ui.snapshot import picture, running, settle
+from tests.ui.deploy_user import Person
+from tests.ui.snapshot import running
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
-PRESETS = Path(__file__).parents[1] / "faults"
 SPEED = 60.0
-#: seconds that anything may take on a machine that is busy with other things
-TIMEOUT_SECONDS = 120.0
-
-
-class Person:
-    """Somebody at the deployment's screen: keys in, words out."""
-
-    def __init__(self, app: BevelApp, pilot: Any) -> None:
-        self.app, self.pilot = app, pilot
-
-    async def deploys(self, preset: str, kubeconfig: Path) -> Session:
-        """A new run on the screen."""
-        network = api.load(str(PRESETS / preset))
-        options = RunOptions(kubeconfig=str(kubeconfig), journal=False)
-        await self.app.push_screen(DeployScreen(Deployment(network=network, options=options, preset=preset)))
-        await settle(self.pilot)
-        return self.app.sessions[-1]
-
-    async def sees(self, *words: str) -> None:
-        """Waits until all of this is shown."""
-
-        def shown() -> bool:
-            text = " ".join(picture(self.app).split())
-            return all(word in text for word in words)
-
-        await self.until(shown, words)
-
-    async def knows(self, session: Session, fact: Callable[[RunView], Any]) -> None:
-        """Waits until the run is so."""
-        await self.until(lambda: fact(session.view), fact)
-
-    async def until(self, ready: Callable[[], Any], what: object) -> None:
-        try:
-            async with asyncio.timeout(TIMEOUT_SECONDS):
-                pause = 0.05
-                while not ready():
-                    await asyncio.sleep(pause)
-                    pause = min(2 * pause, 0.5)  # each attempt draws the whole screen
-        except TimeoutError:
-            raise AssertionError(f"{what} did not come:\n{picture(self.app)}") from None
-
-    async def presses(self, *keys: str) -> None:
-        await self.pilot.press(*keys)
-        await settle(self.pilot)
-
-    async def chooses(self, session: Session, step: str) -> None:
-        """The cursor goes to a step, as the palette's command does."""
-        screen = cast("DeployScreen", self.app.screen)
-        screen._go_to(f"s/{step}")
-        await settle(self.pilot)
-        chosen = screen.query_one(RunTree).chosen
-        assert chosen is not None and chosen.step is session.view.steps[step]
 
 
 @asynccontextmanager
 async def person() -> AsyncIterator[Person]:
-    from tests.ui.test_deploy import Home
+    from tests.ui.deploy_states import Home
 
     app = BevelApp(Home())
     async with running(app, (120, 40)) as pilot:

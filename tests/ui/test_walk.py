@@ -22,8 +22,8 @@ from bevel_tui.ui.wizard.existing_networks import open_preset
 from bevel_tui.ui.wizard.start import StartScreen
 from bevel_tui.ui.wizard.task_screen import TaskScreen
 from tests.platforms.ethereum.networks import as_open
+from tests.ui.deploy_user import Person
 from tests.ui.snapshot import keep_picture, picture, running
-from tests.ui.test_steering import Person
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
 SPEED = 60.0

@@ -26,45 +26,11 @@ from bevel_tui.ui.wizard.context_rows import column_widths, shortened
 from bevel_tui.ui.wizard.file_dialog import FileDialog
 from bevel_tui.ui.wizard.session import Hooks, Setup
 from bevel_tui.ui.wizard.start import StartScreen
-from bevel_tui.ui.wizard.step import StepScreen
 from tests.ui.contrast import legible
 from tests.ui.snapshot import SIZES, picture, running, settle
-from tests.ui.wizard import CLUSTERS, EAST, WEST, Deployed, ready, row, wizard
+from tests.ui.wizard import CLUSTERS, EAST, WEST, Deployed, here, press, ready, ready_now, row, shows, type_text, wizard
 
 Snapshot = Callable[[Pilot[Any], str], None]
-
-
-async def ready_now(pilot: Pilot[Any]) -> None:
-    """Until every key, message and worker has been worked off."""
-    await pilot.pause()
-    if any(not worker.is_finished for worker in pilot.app.workers):
-        await pilot.app.workers.wait_for_complete()
-    await pilot.pause()
-
-
-async def press(pilot: Pilot[Any], *keys: str) -> None:
-    for key in keys:
-        await pilot.press(key)
-        await ready_now(pilot)
-
-
-async def type_text(pilot: Pilot[Any], text: str) -> None:
-    focused = pilot.app.focused
-    assert isinstance(focused, Input), focused
-    focused.value = text
-    await ready_now(pilot)
-
-
-def here(pilot: Pilot[Any]) -> str:
-    screen = pilot.app.screen
-    assert isinstance(screen, StepScreen), screen
-    return screen.section_id
-
-
-def shows(pilot: Pilot[Any], *words: str) -> None:
-    shown = " ".join(picture(pilot.app).split())
-    for word in words:
-        assert word in shown, picture(pilot.app)
 
 
 async def two_clusters(pilot: Pilot[Any]) -> None:

@@ -1,4 +1,4 @@
-"""A person at the wizard: an application over clusters that answer as a test says."""
+"""Starts the wizard against fake clusters, sends it keys and reads its screens."""
 
 from __future__ import annotations
 
@@ -8,15 +8,21 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from textual.pilot import Pilot
+from textual.widgets import Input
 
 from bevel_tui import api
 from bevel_tui.diagnosis.preflight.facts import ClusterFacts
 from bevel_tui.diagnosis.preflight.load_balancer import check_load_balancer
+from bevel_tui.operations.deploy.plan_diff import Change, Preview
+from bevel_tui.records.effects import make_effect
 from bevel_tui.records.survey import FoundGateway, SurveyRow
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.wizard.recent_presets import RecentPresets
 from bevel_tui.ui.wizard.session import Hooks, Setup
 from bevel_tui.ui.wizard.start import StartScreen
+from bevel_tui.ui.wizard.step import StepScreen
+from tests.ui.snapshot import picture
 
 
 def row(context: str, **facts: Any) -> SurveyRow:
@@ -120,3 +126,54 @@ def wizard(
     monkeypatch.chdir(folder)
     setup = Setup(hooks=hooks or Hooks(), recent=RecentPresets(folder / "state" / "recent.json"))
     return BevelApp(StartScreen(setup, clusters=bool(found)), clock=lambda: 0.0), setup
+
+
+def edit_running_network(monkeypatch, folder, preset="besu-haproxy"):
+    """The wizard with the answers of a running network. In its clusters, only another block period restarts nodes."""
+    app, setup = wizard(monkeypatch, folder, [ready("bevel-east"), ready("bevel-west")])
+    network = api.load(preset)
+    setup.begin(network)
+    setup.deployed[network.name] = network
+
+    async def preview(wanted, _options):
+        if getattr(wanted.platform, "block_period", None) == getattr(network.platform, "block_period", None):
+            return Preview()
+        restarts = make_effect("nodes-restart", "validator", "4 validators of supplychain restart one at a time")
+        return Preview((restarts,), (Change("east/supplychain-bes/validator-1", "upgrade", "its values differ"),))
+
+    monkeypatch.setattr(api, "preview", preview)
+    monkeypatch.setattr(api, "prepare", lambda: None)
+    return app, setup
+
+
+async def ready_now(pilot: Pilot[Any]) -> None:
+    """Until every key, message and worker has been worked off."""
+    await pilot.pause()
+    if any(not worker.is_finished for worker in pilot.app.workers):
+        await pilot.app.workers.wait_for_complete()
+    await pilot.pause()
+
+
+async def press(pilot: Pilot[Any], *keys: str) -> None:
+    for key in keys:
+        await pilot.press(key)
+        await ready_now(pilot)
+
+
+async def type_text(pilot: Pilot[Any], text: str) -> None:
+    focused = pilot.app.focused
+    assert isinstance(focused, Input), focused
+    focused.value = text
+    await ready_now(pilot)
+
+
+def here(pilot: Pilot[Any]) -> str:
+    screen = pilot.app.screen
+    assert isinstance(screen, StepScreen), screen
+    return screen.section_id
+
+
+def shows(pilot: Pilot[Any], *words: str) -> None:
+    shown = " ".join(picture(pilot.app).split())
+    for word in words:
+        assert word in shown, picture(pilot.app)

@@ -18,6 +18,8 @@ from bevel_tui.clusters.kube.client import KubeClient
 from tests.marks import repeated
 from tests.tools import binaries
 
+pytest.register_assert_rewrite("tests.clusters.helm.driver_contract")
+
 _numbers = itertools.count()
 
 

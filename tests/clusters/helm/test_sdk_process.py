@@ -13,7 +13,7 @@ from bevel_tui.clusters.helm import sdk_process
 from bevel_tui.clusters.helm.driver import HelmOperation
 from bevel_tui.clusters.helm.sdk_driver import HelmSdkDriver, is_available
 from bevel_tui.records.errors import BevelError
-from tests.clusters.helm.test_drivers_contract import chart, children
+from tests.clusters.helm.driver_contract import chart, children
 
 pytestmark = pytest.mark.skipif(not is_available(), reason="helm-python-sdk is not installed")
 

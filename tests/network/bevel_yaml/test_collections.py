@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from tests.network.bevel_yaml.test_user_files import fabric, imported
+from tests.network.bevel_yaml.user_files import fabric, imported
 
 CODE = {"name": "grain", "version": "1", "external_chaincode": True, "image": "registry.example.test/grain:1"}
 PRIVATE = {**CODE, "pdc": {"enabled": True, "collections_config": "c.json"}}

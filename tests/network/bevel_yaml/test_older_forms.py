@@ -11,7 +11,7 @@ import yaml
 from bevel_tui.network.bevel_yaml.contexts_and_namespaces import read_locations
 from bevel_tui.network.bevel_yaml.read import read_network_yaml
 from bevel_tui.records.errors import BevelError
-from tests.network.bevel_yaml.test_user_files import besu, fabric, imported, obstacles
+from tests.network.bevel_yaml.user_files import besu, fabric, imported, obstacles
 
 VALIDATORS = [{"validator": {"name": f"validator-{i}"}} for i in range(1, 5)]
 

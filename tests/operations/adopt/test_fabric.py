@@ -5,14 +5,13 @@ from __future__ import annotations
 import re
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
 import pytest
 
 from bevel_tui import api
-from bevel_tui.platforms.common.adoption_records import AdoptedNamespace, InstalledRelease
 from bevel_tui.platforms.fabric.adoption import describe, shared
 from tests.operations.adopt.fabric import Readme, vault
+from tests.operations.adopt.fabric_playbooks import node, playbooks
 from tests.operations.adopt.installing import person
 from tests.operations.adopt.operating import Operator, changed, versions
 
@@ -68,43 +67,6 @@ async def test_fabric_25_with_vault_in_two_clusters_grows(tmp_path: Path, monkey
             name for name in touched if name.startswith(("StatefulSet supplychain-net", "Job supplychain-net/peer"))
         ]
         assert await operator.diff() == []
-
-
-def node(name: str, kind: str, organization: str, **more: Any) -> InstalledRelease:
-    values = {
-        "global": {"version": "2.5.3"},
-        "certs": {"orgData": {"orgName": organization}},
-        kind: {"localMspId": f"{organization}MSP"},
-    }
-    return InstalledRelease(name=name, chart=f"fabric-{kind}node", values={**values, **more})
-
-
-def playbooks() -> list[AdoptedNamespace]:
-    """Names that users chose in a network.yaml."""
-    channels = [{"name": "Trade", "participants": ["manufacturer", "store"]}]
-    join = {"peer": {"name": "store-peer", "channelName": "Trade"}}
-    return [
-        AdoptedNamespace(
-            cluster="west",
-            namespace="retail",
-            releases=[
-                InstalledRelease(name="ca-store", chart="fabric-ca-server"),
-                node("store-peer", "peer", "store"),
-                InstalledRelease(name="trade-store-peer", chart="fabric-channel-join", values=join),
-                InstalledRelease(name="install-coffee", chart="fabric-chaincode-install"),
-            ],
-            config_maps={"store-peer-orderer-tls-cacert": {"cacert": "  A\n  B\n"}},
-        ),
-        AdoptedNamespace(
-            cluster="east",
-            namespace="manufacturer-net",
-            releases=[
-                InstalledRelease(name="genesis", chart="fabric-genesis", values={"channels": channels}),
-                node("first", "orderer", "manufacturer"),
-            ],
-            config_maps={"orderer-tls-cacert": {"cacert": "A\nB"}},
-        ),
-    ]
 
 
 def test_the_orderers_certificate_joins_organizations() -> None:

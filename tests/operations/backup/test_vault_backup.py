@@ -20,7 +20,7 @@ from cryptography import x509
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup import vault_secrets
 from bevel_tui.records.errors import BevelError, Code
-from tests.clusters.kube.test_connection import Authority
+from tests.clusters.kube.certificate_authority import Authority
 from tests.network.documents import FABRIC, change, network
 from tests.reachability.realdns import free_port
 from tests.vault_program import INSTALL, VAULT

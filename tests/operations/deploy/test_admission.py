@@ -18,7 +18,7 @@ from bevel_tui.operations.deploy.admission.quotas import measure_pod
 from bevel_tui.records.objects import PodSpec
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.operations.deploy.test_volume_expansion import deploy, make_network
+from tests.operations.deploy.single_validator import deploy, make_network
 
 SPACE = "one-bes"
 

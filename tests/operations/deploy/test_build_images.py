@@ -22,19 +22,8 @@ from bevel_tui.platforms.fabric.names import chaincodes
 from bevel_tui.platforms.fabric.steps.chaincodes import Chaincodes
 from bevel_tui.records.contracts import ContractSource
 from bevel_tui.records.errors import BevelError, Code
+from tests.operations.deploy.chaincode_sources import GO, PRESET, write_preset
 
-PRESET = """
-apiVersion: bevel-tui/v1
-kind: Network
-name: shop
-platform:
-  type: fabric
-  chaincodes: [{name: assets, source: code, registry: registry.example.test/team}]
-gateway: {type: none}
-clusters: [{name: east, context: east}]
-organizations: [{name: one, cluster: east, fabric: {orderers: 1}}]
-"""
-GO = {"go.mod": "module assets\n", "main.go": "package main\n"}
 WRAPPER = "gradle/wrapper/gradle-wrapper"
 COUCHDB = "META-INF/statedb/couchdb"
 INDEX = '{"index": {"fields": ["size"]}, "name": "size"}'
@@ -45,14 +34,6 @@ for last; do :; done
 [ "$1" != build ] || /bin/cp -R "$last" "$FOLDER/context"
 case "${0##*/} $1" in $FAILS) echo "the cause" >&2; exit 1 ;; esac
 """
-
-
-def write_preset(folder: Path, files: dict[str, str], preset: str = PRESET) -> str:
-    for name, text in files.items():
-        (folder / "code" / name).parent.mkdir(parents=True, exist_ok=True)
-        (folder / "code" / name).write_text(text)
-    (folder / "net.yaml").write_text(preset)
-    return str(folder / "net.yaml")
 
 
 def find_build(preset: str) -> ImageBuild:

@@ -25,7 +25,7 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ReleaseStep
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.operations.deploy.test_volume_expansion import deploy, list_running_pods, make_network
+from tests.operations.deploy.single_validator import deploy, list_running_pods, make_network
 from tests.platforms.networks import besu, corda, fabric, indy, quorum, substrate
 
 JOB = {

@@ -12,8 +12,7 @@ from bevel_tui.network.load import parse
 from bevel_tui.operations.deploy.propose import list_used_clusters
 from bevel_tui.plan.decide.proposal import Command
 from bevel_tui.records.errors import BevelError, Code
-from tests.plan.test_pod_settings import make_network
-from tests.plan.test_stated_variables import make_chaincodes
+from tests.plan.planned_pods import make_chaincodes, make_network
 
 
 def make_besu_network() -> Any:

@@ -12,7 +12,7 @@ from click.testing import CliRunner
 from bevel_tui.cli.images import command
 from bevel_tui.clusters.helm.release_charts import ReleaseCharts
 from bevel_tui.plan.chart_manifests import manifests
-from tests.plan.test_pod_settings import MIRROR, find_pods, list_containers, make_document, make_network
+from tests.plan.planned_pods import MIRROR, find_pods, list_containers, make_document, make_network
 
 PODS = {"mirror": MIRROR, "images": {"hyperledger/besu": "registry.example.test/own/besu"}}
 

@@ -15,7 +15,7 @@ from bevel_tui.records.events import Notice, ReleaseApplied, RunFinished
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.plan.test_pod_settings import make_network
+from tests.plan.planned_pods import make_network
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 

@@ -3,38 +3,15 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Any
 
 import pytest
 
-from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
-from bevel_tui.clusters.options import RunOptions
-from bevel_tui.network.model import Network
 from bevel_tui.platforms.common.volumes import get_size
-from bevel_tui.records.events import RunFinished
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.platforms.networks import network
+from tests.operations.deploy.single_validator import deploy, list_running_pods, make_network
 
 pytestmark = pytest.mark.sandbox
-
-
-def make_network(**fields: Any) -> Network:
-    organization = {"name": "one", "cluster": "east", "besu": {"validators": 1, "members": 0}}
-    clusters = [{"name": "east", "context": "east", **fields.pop("cluster", {})}]
-    return network({"type": "besu"}, "none", [organization], clusters=clusters, **fields)
-
-
-async def deploy(wanted: Network, kubeconfig: str) -> RunFinished:
-    options = RunOptions(kubeconfig=kubeconfig, journal=False, vantage="here")
-    finished = [event async for event in api.deploy(wanted, options)][-1]
-    assert isinstance(finished, RunFinished)
-    return finished
-
-
-async def list_running_pods(client: KubeClient) -> set[str]:
-    pods = await client.list("v1", "Pod", "one-bes")
-    return {pod["metadata"]["uid"] for pod in pods if pod["status"]["phase"] == "Running"}
 
 
 async def test_claims_of_an_old_network_grow_without_a_restart(tmp_path: Path) -> None:

@@ -8,7 +8,7 @@ from bevel_tui.network.context_option import has_edits
 from bevel_tui.network.save import dump
 from bevel_tui.operations.ledger import contracts
 from bevel_tui.records.events import RunFinished
-from tests.operations.deploy.test_build_images import GO, write_preset
+from tests.operations.deploy.chaincode_sources import GO, write_preset
 
 
 def test_the_stored_preset_does_not_differ_from_the_file(tmp_path, monkeypatch):

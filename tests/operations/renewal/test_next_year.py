@@ -22,34 +22,15 @@ from bevel_tui.network.model import Network
 from bevel_tui.records.events import RunFinished
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.marks import repeated
+from tests.operations.renewal.network_documents import ONE, TWO, document, ethereum
 
 pytestmark = pytest.mark.sandbox
 DAY = 86400.0
-VAULT = {"address": "http://vault.test:8200", "token": {"env": "VAULT_TOKEN"}}
-ONE, TWO = {"name": "carrier", "cluster": "east"}, {"name": "store", "cluster": "east"}
-
-
-def document(platform: str, organizations: list[dict[str, Any]], *, vault: bool, **settings: Any) -> dict[str, Any]:
-    return {
-        "apiVersion": "bevel-tui/v1",
-        "kind": "Network",
-        "name": "trade",
-        "platform": {"type": platform, **settings},
-        "gateway": {"type": "ambassador"},
-        "clusters": [{"name": "east", "context": "east", "domain": "east.example.test"}],
-        "organizations": organizations,
-        **({"vault": VAULT} if vault else {}),
-    }
 
 
 def fabric(*, vault: bool) -> dict[str, Any]:
     organizations = [ONE | {"fabric": {"orderers": 1, "peers": 1}}]
     return document("fabric", organizations, vault=vault, channels=[{"name": "goods"}]) | {"gateway": {"type": "none"}}
-
-
-def ethereum(platform: str) -> dict[str, Any]:
-    organizations = [ONE | {platform: {"validators": 4, "members": 1}}, TWO | {platform: {"members": 1}}]
-    return document(platform, organizations, vault=True, transaction_manager="tessera")
 
 
 def corda(*, vault: bool) -> dict[str, Any]:

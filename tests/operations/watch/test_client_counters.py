@@ -9,7 +9,7 @@ from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
-from tests.sandbox.test_partition import deploy_and_watch, wait_for_health, wait_for_roots
+from tests.sandbox.health_watch import deploy_and_watch, wait_for_health, wait_for_roots
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 

@@ -10,7 +10,7 @@ from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.relations.node_losses import Restart, evaluate_restart, list_node_losses
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.plan.test_pod_settings import make_network
+from tests.plan.planned_pods import make_network
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 

@@ -18,7 +18,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.views.endpoint_commands import call
 from tests.cli.conftest import bevel  # noqa: F401 - a fixture
 from tests.cli.operating import Operator, Run, applied, find_door
-from tests.cli.test_growth import kubeconfig, preset  # noqa: F401 - a fixture
+from tests.cli.running_sandbox import kubeconfig, preset  # noqa: F401 - a fixture
 from tests.platforms.ethereum.networks import as_open, call_gateway
 from tests.sandbox.conftest import rehearse  # noqa: F401 - a fixture
 

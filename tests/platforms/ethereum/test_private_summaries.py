@@ -5,7 +5,7 @@ import re
 import pytest
 
 from bevel_tui.platforms.ethereum.private_transaction import BesuMethods, QuorumMethods
-from tests.reachability.test_private_transaction import Ledger, sent
+from tests.reachability.private_ledger import Ledger, sent
 
 
 @pytest.mark.parametrize("methods", [QuorumMethods(), BesuMethods()], ids=["quorum", "besu"])

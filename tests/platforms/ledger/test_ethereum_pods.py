@@ -3,7 +3,6 @@
 import asyncio
 import json
 import shutil
-from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -14,8 +13,8 @@ from bevel_tui.platforms.common.access.ledger_access import NodeAccess
 from bevel_tui.platforms.common.ledger_pods import make_height
 from bevel_tui.platforms.ethereum.ledger.ledger_pod_reader import follow_in_pods
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
+from tests.platforms.ledger.pod_shell import BLOCK, Shell
 
-BLOCK = json.loads((Path(__file__).parent / "goerli_block.json").read_text())
 NEWEST = int(BLOCK["number"], 16)
 TRANSACTION = BLOCK["transactions"][0]["hash"]
 ENODE = (
@@ -56,23 +55,6 @@ async def handle(request):
     ]
     # some versions answer on several lines
     return web.Response(text=json.dumps(answers if isinstance(calls, list) else answers[0], indent=2))
-
-
-class Shell:
-    """Runs the pod's script on this machine."""
-
-    clusters = ("east",)
-
-    async def list_objects(self, cluster, kind, namespace, labels):
-        return []
-
-    async def lines(self, command):
-        process = await asyncio.create_subprocess_exec(
-            "sh", "-c", command.script, env={**command.environment, "PATH": "/usr/bin:/bin"}, stdout=asyncio.subprocess.PIPE
-        )  # fmt: skip
-        async for line in process.stdout:
-            yield line.decode().rstrip("\n")
-        assert await process.wait() == 0
 
 
 async def read(query, entry=""):

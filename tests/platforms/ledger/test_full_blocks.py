@@ -18,7 +18,7 @@ from bevel_tui.platforms.ethereum.ledger import ledger_reader, ledger_requests
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import Target
 from bevel_tui.records.ledger import LedgerBlock, LedgerQuery, NodeHeight
-from tests.platforms.ledger.test_ethereum_pods import BLOCK, Shell
+from tests.platforms.ledger.pod_shell import BLOCK, Shell
 
 NETWORK = load("besu-one-cluster")
 HEIGHT = 1

@@ -25,7 +25,7 @@ from bevel_tui.ui.dashboard.cli_callbacks import CliCallbacks
 from bevel_tui.ui.dashboard.connection_screen import ConnectionScreen
 from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
-from tests.operations.adopt.test_fabric import node, playbooks
+from tests.operations.adopt.fabric_playbooks import node, playbooks
 from tests.stories import T0
 from tests.ui.dashboard.recorded import Played, checked, healthy
 from tests.ui.snapshot import SIZES, running, settle

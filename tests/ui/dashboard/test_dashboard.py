@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable
-from contextlib import asynccontextmanager
+from collections.abc import Callable
 from types import SimpleNamespace
 from typing import Any, cast
 
 import pytest
 from rich.text import Text
 from textual.pilot import Pilot
-from textual.screen import Screen
 from textual.widgets import ContentSwitcher, Log, Static, Tree
 
 from bevel_tui import api
@@ -32,7 +30,6 @@ from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.deployment.check_screen import CheckScreen
 from bevel_tui.ui.widgets.dialog import Dialog
-from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.views.finding_groups import group_by_cause
@@ -40,6 +37,7 @@ from bevel_tui.views.problems import draw_problem, from_finding
 from bevel_tui.views.text_width import Canvas
 from tests.stories import T0
 from tests.ui.contrast import legible
+from tests.ui.dashboard.dashboard_driver import dashboard, drawn, text
 from tests.ui.dashboard.recorded import (
     POD,
     Played,
@@ -57,32 +55,6 @@ from tests.ui.dashboard.recorded import (
 from tests.ui.snapshot import SIZES, picture, read_log, running, settle
 
 Compare = Callable[[Pilot[Any], str], None]
-
-
-@asynccontextmanager
-async def dashboard(
-    played: Played, size: tuple[int, int] = (120, 40), *, readonly: bool = False, retried: list[str] | None = None
-) -> AsyncIterator[tuple[Pilot[Any], SnapshotSource]]:
-    source = SnapshotSource(played, readonly=readonly, clock=lambda: T0)
-    screen = DashboardScreen(source, retry=retried.append if retried is not None else None)
-    async with running(BevelApp(screen, clock=lambda: T0), size) as pilot:
-        await drawn(pilot, source, 1)
-        yield pilot, source
-
-
-async def drawn(pilot: Pilot[Any], source: SnapshotSource, revision: int) -> None:
-    """Until the screen shows that many snapshots and actions."""
-    while source.revision < revision and source.problem is None:
-        await pilot.pause(0.02)
-    redraw = getattr(pilot.app.screen, "redraw", None)
-    if redraw is not None:
-        redraw()
-    await settle(pilot)
-
-
-def text(screen: Screen[Any], tab: str) -> str:
-    """What a tab of an object says."""
-    return "\n".join("".join(span for span, _ in line) for line in screen.query_one(f"#{tab}", Lines)._shown)
 
 
 STATES: dict[str, Callable[[], Snapshot]] = {

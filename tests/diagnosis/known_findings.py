@@ -1,0 +1,11 @@
+"""The findings of all fixtures and reported faults, computed once on import."""
+
+from __future__ import annotations
+
+from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.records.snapshot_file import from_tree
+from tests.diagnosis.fixture_files import FILES, read
+from tests.diagnosis.reported import REPORTED
+
+FINDINGS = [finding for path in FILES for finding in diagnose(from_tree(read(path)["snapshot"])).findings]
+FINDINGS += [finding for fault in REPORTED for finding in diagnose(fault.snapshot).findings]

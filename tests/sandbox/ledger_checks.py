@@ -1,0 +1,42 @@
+"""Runs the ledger checks against a simulated network, and lists and scales its workloads."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from bevel_tui import api
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.sandbox.workloads.jobs import is_ready
+from tests.sandbox.conftest import Rehearsal
+
+#: slower than in other files: a Job that has ended is removed after a nominal minute
+SPEED = 15.0
+
+
+async def check(run: Rehearsal, **options: Any) -> dict[str | None, CheckResult]:
+    """The results of `bevel-tui check` about the ledger, by code (None: the line about the ledger, if all is well)."""
+    wanted = RunOptions(kubeconfig=str(run.box.kubeconfig), journal=False, vantage="both", **options)
+    done = [e.result async for e in api.check(run.network, wanted) if e.type == "check-done"]
+    found = {r.code: r for r in done if r.category == "ledger" and r.status in ("failed", "warning")}
+    (found[None],) = (r for r in done if r.id == "ledger-works")
+    return found
+
+
+async def scale(run: Rehearsal, cluster: str, name: str, replicas: int, where: str = "supplychain-net") -> None:
+    """What `kubectl scale` does, until it is done."""
+    kind = "StatefulSet"
+    client: Any = run.box.clients[run.contexts[cluster]]
+    await client.patch(ref(kind, where, name), {"spec": {"replicas": replicas}})
+    view = run.view(cluster)
+    await view.until(["Pod", kind], lambda: len([p for p in pods(run, cluster, name) if is_ready(p)]) == replicas)
+
+
+def ref(kind: str, namespace: str, name: str) -> Any:
+    from bevel_tui.sandbox.workloads.watch_cache import object_ref as made
+
+    return made(kind, namespace, name)
+
+
+def pods(run: Rehearsal, cluster: str, prefix: str) -> list[Any]:
+    return [pod for pod in run.view(cluster).all("Pod") if pod["metadata"]["name"].startswith(prefix)]

@@ -1,0 +1,50 @@
+"""A decorator that turns an operator's story into a test, and the steps and assertions that stories share."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+from tests.sequences.judge import is_of_helm, is_record
+from tests.sequences.operator import PRESET, Operator
+from tests.sequences.player import play_story
+
+DIFF = f"bevel-tui plan --preset {PRESET} --diff"
+
+
+def told(platform: str, clusters: int) -> Callable[[Callable[[Operator], Awaitable[None]]], Callable[[], None]]:
+    """Make a test of a coroutine that gets an operator with empty clusters."""
+
+    def decorate(story: Callable[[Operator], Awaitable[None]]) -> Callable[[], None]:
+        def test() -> None:  # pytest cannot put a mark on a lambda
+            play_story(platform, clusters, story)
+
+        return test
+
+    return decorate
+
+
+def read_data(operator: Operator, context: str, namespace: str) -> dict[str, Any]:
+    """The keys and volumes in a namespace, by uid."""
+    objects = [
+        obj for kind in ("Secret", "PersistentVolumeClaim") for obj in operator.objects(context, kind, namespace)
+    ]
+    data = {obj["metadata"]["uid"]: obj.get("data") for obj in objects if not is_record(obj) and not is_of_helm(obj)}
+    assert data
+    return data
+
+
+def list_names(operator: Operator, context: str, kind: str, namespace: str | None = None) -> set[str]:
+    return {obj["metadata"]["name"] for obj in operator.objects(context, kind, namespace)}
+
+
+async def succeed(operator: Operator, command: str = f"bevel-tui deploy --preset {PRESET} --yes") -> str:
+    result = await operator.run(command)
+    assert result.code == 0, result
+    return result.output
+
+
+async def refuse(operator: Operator, words: str) -> None:
+    """`plan --diff` and `deploy` both refuse, with these words."""
+    for result in (await operator.run(DIFF), await operator.deploy()):
+        assert result.code == 2 and words in " ".join(result.output.split()), result

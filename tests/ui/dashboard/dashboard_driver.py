@@ -1,0 +1,44 @@
+"""Opens the dashboard on recorded snapshots, waits until it is drawn, and reads the text of its tabs."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from typing import Any
+
+from textual.pilot import Pilot
+from textual.screen import Screen
+
+from bevel_tui.ui.app import BevelApp
+from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
+from bevel_tui.ui.widgets.lines import Lines
+from tests.stories import T0
+from tests.ui.dashboard.recorded import Played
+from tests.ui.snapshot import running, settle
+
+
+@asynccontextmanager
+async def dashboard(
+    played: Played, size: tuple[int, int] = (120, 40), *, readonly: bool = False, retried: list[str] | None = None
+) -> AsyncIterator[tuple[Pilot[Any], SnapshotSource]]:
+    source = SnapshotSource(played, readonly=readonly, clock=lambda: T0)
+    screen = DashboardScreen(source, retry=retried.append if retried is not None else None)
+    async with running(BevelApp(screen, clock=lambda: T0), size) as pilot:
+        await drawn(pilot, source, 1)
+        yield pilot, source
+
+
+async def drawn(pilot: Pilot[Any], source: SnapshotSource, revision: int) -> None:
+    """Until the screen shows that many snapshots and actions."""
+    while source.revision < revision and source.problem is None:
+        await pilot.pause(0.02)
+    redraw = getattr(pilot.app.screen, "redraw", None)
+    if redraw is not None:
+        redraw()
+    await settle(pilot)
+
+
+def text(screen: Screen[Any], tab: str) -> str:
+    """What a tab of an object says."""
+    return "\n".join("".join(span for span, _ in line) for line in screen.query_one(f"#{tab}", Lines)._shown)
