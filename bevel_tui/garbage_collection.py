@@ -1,7 +1,8 @@
 """Make Python's cyclic garbage collector run less often.
 
 Modules, plans and cluster data consist of many small, long-lived objects. By default, Python scans them for cycles
-after every 700 allocations and again at exit, and each of the two costs about a tenth of the process's run time.
+after every 700 allocations, and again at exit. The periodic scans cost about a tenth of the process's run time, and so
+does the final scan.
 """
 
 from __future__ import annotations

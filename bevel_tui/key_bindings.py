@@ -125,7 +125,10 @@ def collide(one: str, other: str) -> bool:
 
 
 def complete_keymap(keymap: Mapping[str, str]) -> dict[str, str]:
-    """Merge the user's keymap with the defaults. Defaults in `_ADDED` lose any key that conflicts with the user's."""
+    """Merge the user's keymap with the defaults.
+
+    If the default key of a newer binding (see `_ADDED`) conflicts with one of the user's keys, the default is dropped.
+    """
     own_keys = {action: [key.strip() for key in keys.split(",")] for action, keys in keymap.items()}
     completed = DEFAULTS | {action: ",".join(keys) for action, keys in own_keys.items()}
     for action in _ADDED.keys() - keymap.keys():

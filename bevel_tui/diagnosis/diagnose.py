@@ -66,7 +66,8 @@ def find_problems(snapshot: Snapshot, kubeconfig: str | None = None) -> tuple[Fi
 def diagnose_objects(cluster: ClusterSnapshot, pending: Pending) -> tuple[Finding, ...]:
     """Return the masked findings about the objects that a deployment watches, linked and ordered as in `diagnose`.
 
-    Unlike `diagnose`, this keeps normal waits and does not change severities.
+    Unlike `diagnose`, this keeps the findings about objects that are only waiting as expected, and does not change
+    severities.
     """
     findings = apply_rules(cluster, pending)
     if len(findings) < 2 or all(finding.severity == "info" for finding in findings):

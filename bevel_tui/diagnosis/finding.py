@@ -133,7 +133,7 @@ def extend_cause(finding: Finding, sentence: str, quotation: str = "") -> Findin
 
 
 def name_node(finding: Finding, node: str) -> Finding:
-    """Prefix a pod finding's cause with the name of its ledger node, unless the cause already includes it."""
+    """Prefix the cause of a finding about a pod with its ledger node's name, unless the cause already has it."""
     facts = finding.facts
     if facts.names_node:
         return finding

@@ -86,9 +86,9 @@ def _is_gateway_certificate(diagnosis: Diagnosis, root: Finding) -> bool:
 
 
 def _list_links(health: Health) -> frozenset[Direction]:
-    """Return the broken connections between clusters.
+    """Return the broken connections between clusters, as (from, to) pairs.
 
-    Stuck transactions reveal no direction, so they count for both.
+    Stuck transactions do not show which direction is broken, so both directions are included for them.
     """
     if health.cuts:
         return health.cuts
@@ -124,7 +124,8 @@ def _find_organization(network: NetworkFacts, root: Finding, states: Iterable[No
 def _list_own_nodes(snapshot: Snapshot, diagnosis: Diagnosis, health: Health, root: Finding) -> list[NodeState]:
     """Return the ledger nodes that a root cause is about.
 
-    If the cause is a supporting object, the nodes are taken from its closest consequences.
+    If the cause is about another kind of object, follow its consequences until some of them are about ledger nodes, and
+    return those nodes.
     """
     if root.code in {OUTAGE, ROUNDS, PARTITION}:
         return list(health.failed_nodes) or list_path_nodes(health)

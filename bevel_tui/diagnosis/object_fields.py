@@ -277,7 +277,7 @@ def count_ready_pods(workload: KubeObject) -> int:
 
 
 def workload_of(snapshot: ClusterSnapshot, obj: Object, kind: str) -> tuple[str, str]:
-    """Return the (kind, name) of the rendered object that an object belongs to.
+    """Return the (kind, name) of the top-level object that an object belongs to, as a chart would render it.
 
     A pod belongs to its Job, StatefulSet, DaemonSet or (through the ReplicaSet) Deployment. A claim from a
     volumeClaimTemplate belongs to its StatefulSet. For any other object, its own kind and name are returned.
@@ -308,5 +308,8 @@ def _is_claim_of(stateful_set: Workload, claim: str) -> bool:
 
 
 def read_scope_settings(workload: KubeObject | None) -> Mapping[str, str]:
-    """Return the IDs and filters in a workload's container settings, as recorded by `operations.watch.watched_kinds`."""
+    """Return the IDs and filters that determine which routes or DNS records a workload manages.
+
+    `operations.watch.watched_kinds` records them from the arguments and environment of the workload's containers.
+    """
     return workload.spec.mapping("told") if workload else {}

@@ -25,7 +25,8 @@ class Suspects(NamedTuple):
     """What to investigate in one cluster.
 
     - `findings`, `namespaces`: the cluster's findings and the namespaces that they concern.
-    - `pods`: the running pods behind failing addresses and ledger nodes, and those that serve a failing client.
+    - `pods`: the running pods behind failing addresses and ledger nodes, and the pods that a failing client connects
+      to.
     - `path_pods`: the pods on a ledger's broken path.
     """
 

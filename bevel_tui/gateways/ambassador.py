@@ -1,13 +1,13 @@
 """The Ambassador gateway, whose two editions serve the same ``getambassador.io`` objects.
 
 Emissary-ingress is open source and the default, while Edge Stack is the edition that Bevel uses. Both terminate HTTP
-and TLS, route by hostname, and forward raw TCP on one port per node. The CRDs are installed first, as a separate
-release, because the ledger charts need them and removing them deletes every route in the cluster.
+and TLS, route by hostname, and forward raw TCP on one port per node. The CRDs are installed first, because the ledger
+charts need them. They are a separate release, because removing them deletes every route in the cluster.
 
-Like Bevel's, the catch-all Host accepts plain HTTP (``insecure: Route``), because JSON-RPC is served over HTTP. Unlike
-Bevel's, it does not reference a TLS secret. Edge Stack generates a self-signed one, but Emissary does not and ignores
-any Host whose secret is missing, and shipping the secret in a chart would mean shipping a private key. Components that
-use TLS have their own Host and certificate.
+As in Bevel, the catch-all Host accepts plain HTTP (``insecure: Route``), because JSON-RPC is served over HTTP. Unlike
+in Bevel, this Host does not reference a TLS secret. Edge Stack would generate a self-signed secret, but Emissary does
+not, and it ignores any Host whose secret is missing. Including the secret in a chart is not an option, because that
+would mean shipping a private key. Components that use TLS have their own Host and certificate.
 """
 
 from __future__ import annotations
@@ -119,12 +119,12 @@ def _plan_installation(network: Network, cluster: Cluster, exposed: Sequence[End
         namespaces = [namespace]
         crds = release_step(namespace, crds_id, "edge-stack-crds", EDGE_STACK_CRDS, {})
         chart = EDGE_STACK
-        values = _edge_stack_values(network, cluster, exposed)
+        values = _build_edge_stack_values(network, cluster, exposed)
     else:
         namespaces = [namespace_step(network, cluster, CRDS_NAMESPACE), namespace]
         crds = release_step(namespaces[0], crds_id, "emissary-crds", EMISSARY_CRDS, {"enableLegacyVersions": False})
         chart = EMISSARY
-        values = _emissary_values(network, cluster, exposed)
+        values = _build_emissary_values(network, cluster, exposed)
     gateway = release_step(namespace, gateway_id, chart.name, chart, values, crds_id)
     # The faster readiness probe alone is not a reason to upgrade an installed gateway.
     gateway = replace(gateway, earlier=(EarlierForm(_without_probe(values), gateway.patches),))
@@ -182,7 +182,7 @@ def _build_service(network: Network, cluster: Cluster, endpoints: Sequence[Endpo
     }
 
 
-def _emissary_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, object]:
+def _build_emissary_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, object]:
     return {
         "replicaCount": REPLICAS,
         "service": _build_service(network, cluster, endpoints),
@@ -194,7 +194,7 @@ def _emissary_values(network: Network, cluster: Cluster, endpoints: Sequence[End
 
 
 def _without_probe(values: Mapping[str, object]) -> dict[str, object]:
-    """Return either edition's values without the readiness probe, as earlier versions of bevel-tui set them."""
+    """Return either edition's values without the readiness probe, which earlier versions of bevel-tui did not set."""
     return {
         key: _without_probe(value) if key == "emissary-ingress" and isinstance(value, Mapping) else value
         for key, value in values.items()
@@ -202,11 +202,11 @@ def _without_probe(values: Mapping[str, object]) -> dict[str, object]:
     }
 
 
-def _edge_stack_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, object]:
+def _build_edge_stack_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> dict[str, object]:
     return {
         "nameOverride": "edge-stack",
         "emissary-ingress": {
-            **_emissary_values(network, cluster, endpoints),
+            **_build_emissary_values(network, cluster, endpoints),
             # the agent sends reports to the vendor's cloud
             "agent": {"enabled": False},
         },
@@ -230,11 +230,11 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
         EMISSARY.name: expected_ambassador_objects.build_emissary,
         EDGE_STACK_CRDS.name: expected_ambassador_objects.edge_stack_crds,
         EDGE_STACK.name: expected_ambassador_objects.edge_stack,
-        DEFAULTS.name: _default_manifests,
+        DEFAULTS.name: _build_default_manifests,
     }
     return tuple(renderers[step.chart](step))
 
 
-def _default_manifests(step: ReleaseStep) -> list[Object]:
+def _build_default_manifests(step: ReleaseStep) -> list[Object]:
     spec = {"hostname": "*", "acmeProvider": {"authority": "none"}, "requestPolicy": {"insecure": {"action": "Route"}}}
     return [manifest_builders.ambassador("Host", "bevel-catch-all", str(step.namespace), spec)]

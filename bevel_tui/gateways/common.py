@@ -114,7 +114,8 @@ def service_annotations(network: Network, cluster: Cluster, endpoints: Sequence[
 def keep_installed_load_balancer(network: Network, step: Step) -> Step:
     """Make a gateway release count as unchanged if it is only missing the internal load balancer annotation.
 
-    A load balancer cannot change its scheme, and a replacement would have a different address.
+    An existing load balancer cannot be switched from public to internal, and a replacement would have a different
+    address.
     """
     if not isinstance(step, ReleaseStep) or step.origin != "gateways":
         return step
@@ -198,8 +199,8 @@ def plan_address_and_dns(
 ) -> tuple[Step, ...]:
     """Return the address step for the gateway's `service`, and the DNS step.
 
-    Both run after the releases in `ready`. If there are none, the gateway already exists, so the DNS step annotates its
-    Service.
+    Both run after the releases in `ready`. An empty `ready` means that the cluster already has a gateway, in which case
+    the DNS step annotates that gateway's Service.
     """
     address = AddressStep(
         id=address_step_id(cluster.name),

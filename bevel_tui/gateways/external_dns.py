@@ -92,16 +92,16 @@ def _build_values(network: Network, cluster: Cluster, settings: ExternalDns) -> 
         # the records.
         "triggerLoopOnEvent": True,
         "extraArgs": [*_list_required_flags(settings, network.dns.ttl), *settings.args],
-        **_credential_values(settings),
+        **_build_credential_values(settings),
         **placement_values(network),
     }
 
 
 def _list_required_flags(settings: ExternalDns, ttl: int) -> list[str]:
-    """Return the flags that the wildcard record needs, except those that the preset sets, since flags can't repeat.
+    """Return the flags that external-dns needs for the wildcard record.
 
-    The rfc2136 provider also needs a minimum TTL, because its default of 0 disables caching. Other providers have their
-    own defaults.
+    Flags that the preset already sets are omitted, because a flag cannot be given twice. The rfc2136 provider also
+    needs a minimum TTL, because its default of 0 disables caching. Other providers have their own defaults.
     """
     preset_flags = {arg.partition("=")[0].removeprefix("--").removeprefix("no-") for arg in settings.args}
     required_flags = [WILDCARD]
@@ -110,7 +110,7 @@ def _list_required_flags(settings: ExternalDns, ttl: int) -> list[str]:
     return [arg for arg in required_flags if arg.partition("=")[0].removeprefix("--") not in preset_flags]
 
 
-def _credential_values(settings: ExternalDns) -> dict[str, object]:
+def _build_credential_values(settings: ExternalDns) -> dict[str, object]:
     """Return the values that pass the Secret's credentials as environment variables or files.
 
     Without a Secret, the provider uses the pod's identity (IRSA, workload identity).

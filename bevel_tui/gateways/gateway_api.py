@@ -52,7 +52,10 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 
 def name_gateway(cluster: Cluster) -> str:
-    """Return the Gateway as ``namespace/name``, or a default, since presets may omit it for other operators' clusters."""
+    """Return the cluster's Gateway as ``namespace/name``.
+
+    A preset may omit the Gateway for another operator's cluster, in which case a default name is returned.
+    """
     existing = cluster.existing_gateway
     return f"{existing.namespace}/{existing.name}" if existing else "default/gateway"
 

@@ -159,7 +159,7 @@ def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoi
                 "disable-config-keywords": "*",
                 # Otherwise, 0.16 would also serve the cluster's Gateway API objects.
                 **({"watch-gateway": "false"} if network.has_current_defaults else {}),
-                **_publish_address(network, cluster),
+                **_build_publish_arguments(network, cluster),
             },
             "ingressClass": "haproxy",
             "ingressClassResource": {"enabled": True, "default": False},
@@ -180,7 +180,7 @@ def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoi
     }
 
 
-def _publish_address(network: Network, cluster: Cluster) -> dict[str, str]:
+def _build_publish_arguments(network: Network, cluster: Cluster) -> dict[str, str]:
     """Return the arguments that publish the public address in each Ingress.
 
     Version 0.14 has no such option, so it is told not to publish any address.

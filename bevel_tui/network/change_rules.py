@@ -35,24 +35,27 @@ class GenesisField:
     kind: Kind = "found"
 
 
-def _platform_field(name: str, reason: str, kind: Kind = "found") -> GenesisField:
+def _define_platform_field(name: str, reason: str, kind: Kind = "found") -> GenesisField:
     return GenesisField(f"platform.{name}", lambda network: getattr(network.platform, name, None), reason, kind)
 
 
 def _read_fixed_block_period(network: Network) -> object:
-    """Return the block period, or None if the platform can change it at runtime and so checks it with its own rules."""
+    """Return the block period, or None if the platform can change it at runtime.
+
+    Such a platform checks changes to the block period with its own rules.
+    """
     can_change = "block_period" in platform(network.platform.type).kept_settings
     return None if can_change else getattr(network.platform, "block_period", None)
 
 
 TABLE: tuple[GenesisField, ...] = (
-    _platform_field("type", "a different ledger requires a new network", "never"),
-    _platform_field("consensus", "the genesis contains the consensus protocol"),
-    _platform_field("chain_id", "the genesis and every transaction contain the chain ID"),
-    _platform_field("network_id", "nodes with a different ID do not connect to the running nodes"),
+    _define_platform_field("type", "a different ledger requires a new network", "never"),
+    _define_platform_field("consensus", "the genesis contains the consensus protocol"),
+    _define_platform_field("chain_id", "the genesis and every transaction contain the chain ID"),
+    _define_platform_field("network_id", "nodes with a different ID do not connect to the running nodes"),
     GenesisField("platform.block_period", _read_fixed_block_period, "the genesis contains the time between blocks"),
-    _platform_field("chain", "the genesis contains the chain name"),
-    _platform_field(
+    _define_platform_field("chain", "the genesis contains the chain name"),
+    _define_platform_field(
         "bootnodes", "a bootnode is registered by a hook that runs only during the first installation", "never"
     ),
     GenesisField(
@@ -100,8 +103,8 @@ def _find_genesis_changes(founding: Network, wanted: Network) -> Iterator[Effect
 def _find_moves(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Yield an effect for each organization that would move, since certificates and peer lists refer to its location.
 
-    After `destroy`, `recorded_state.applied` no longer includes the organizations that joined later, but their keys are still in
-    the location where they joined.
+    After `destroy`, `recorded_state.applied` no longer includes the organizations that joined later. They are checked
+    too, because their keys are still in the location where they joined.
     """
     old_organizations = {**recorded_state.joined, **{org.name: org for org in recorded_state.applied.organizations}}
     for index, organization in enumerate(wanted.organizations):

@@ -55,8 +55,8 @@ def describe_losses(losses: Sequence[FatalLoss]) -> str:
 def list_fatal_losses(services: Sequence[Service], hosts: Mapping[LedgerNode, Collection[Host]]) -> list[FatalLoss]:
     """Return the Kubernetes nodes whose failure would stop a service that is currently working.
 
-    `hosts` maps each ledger node that may be working to the hosts of its ready pods, which are empty if the pods are
-    not visible.
+    `hosts` maps each ledger node that may be working to the Kubernetes nodes that run its ready pods. The collection is
+    empty if the pods are not visible.
     """
     working_services = [service for service in services if service.quorum.is_met(hosts)]
     losses = []

@@ -1,7 +1,8 @@
 """Check whether a running network can switch to a different gateway, or its gateway to a different address.
 
-The ledger identifies its nodes by hostname and port, and neither changes. A move therefore only requires hostnames that
-can be pointed to a new address, and routes that exist before the nodes' releases change. All functions are pure.
+The ledger identifies its nodes by hostname and port, and a move changes neither. A move therefore has only two
+requirements: it must be possible to point the hostnames to a new address, and the new routes must exist before the
+nodes' releases change. All functions are pure.
 """
 
 from __future__ import annotations

@@ -28,7 +28,10 @@ Stage = Literal["begun", "settled", "complete"]
 
 @dataclass(frozen=True, slots=True)
 class RecordedState(PermanentFacts):
-    """The permanent facts as recorded, which may be only planned or may have been written by an earlier version."""
+    """A network's permanent facts as stored in its clusters.
+
+    The record may describe a deployment that is only planned, and may have been written by an earlier version.
+    """
 
     is_begun: bool = False
     #: earlier versions did not store `created`
@@ -56,8 +59,8 @@ class RecordedState(PermanentFacts):
     def as_begun(self, former: RecordedState | None, *, was_deployed: bool = True) -> RecordedState:
         """Return the provisional record that a run stores before its first step.
 
-        `former` is the settled record that the run found. `was_deployed` indicates whether the releases in `former`
-        were installed, which earlier versions did not record.
+        `former` is the record that the run found, after `settle`. `was_deployed` indicates whether the releases in
+        `former` were installed. It is a parameter because earlier versions did not record this.
         """
         if former is None or former.founding != self.founding:
             return replace(self, is_begun=True, is_complete=False)
@@ -92,17 +95,18 @@ class RecordedState(PermanentFacts):
         return replace(self, ledger=observe_ledger(self, wanted, now, read, read_height))
 
     def recover(self, read_objects: Callable[[], Mapping[str, Sequence[Object]]]) -> RecordedState:
-        """Recover facts that are missing from the record from each organization's objects.
+        """Fill in the facts that are missing from the record by reading each organization's objects.
 
-        Return `self` if there are none.
+        Return `self` if nothing was recovered.
         """
         recover_facts = getattr(platform(self.founding.platform.type).history(), "recover", None)
         recovered: RecordedState = self if recover_facts is None else recover_facts(self, read_objects())
         return self if recovered is self else replace(recovered, is_recovered=True)
 
     def describe_own_rules(self) -> str:
-        """Describe what the nodes need, besides the preset and the genesis, to follow the ledger, or return "" if
-        nothing.
+        """Describe what nodes need in order to follow the ledger, in addition to the preset and the genesis.
+
+        An example is "chain rule changes". Return "" if they need nothing else.
         """
         return self._call_history_hook("describe_own_rules")
 

@@ -247,7 +247,10 @@ def _build_network(data: object, folder: Path | None = None) -> tuple[Network | 
 
 
 def _check_intended_values(tree: Tree, errors: Sequence[ErrorDetails]) -> Sequence[ErrorDetails]:
-    """Replace a type error with the error that would follow it if correcting the type would not make the value valid."""
+    """Replace each type error with the underlying error if the value would still be invalid with the right type.
+
+    Otherwise, the user would correct the type only to get another error for the same value.
+    """
     retyped = _thaw_value(tree.data)
     locations = set()
     for error in errors:

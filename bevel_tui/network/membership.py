@@ -38,7 +38,8 @@ def _list_recorded(recorded_state: PermanentFacts, wanted: Network) -> list[Memb
 def needs_ledger_lists(recorded_state: PermanentFacts, wanted: Network, replaced: Collection[str] = ()) -> bool:
     """Return whether the ledger must be queried for its member lists before a change.
 
-    This includes any change in which a node loses its key, because that node may have been voted in manually.
+    This includes any change in which a node loses its key. Somebody may have voted that node in manually, in which case
+    only the ledger shows that it is a member.
     """
     kind = platform(recorded_state.founding.platform.type)
     module = kind.members()

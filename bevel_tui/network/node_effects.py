@@ -1,8 +1,7 @@
-"""Describe how a deployment affects individual nodes: which start, restart or leave, and how new images affect their
-data.
+"""Describe which nodes a deployment starts, restarts or removes, and how new images affect their data.
 
-The input reflects the actual state of the clusters, so a version that was requested but never opened a volume does not
-restrict anything. All functions are pure.
+The input reflects the actual state of the clusters. A version that was requested earlier but never ran with a node's
+volume therefore does not limit which versions the node can switch to. All functions are pure.
 """
 
 from __future__ import annotations
@@ -34,8 +33,8 @@ _ROLE_NAMES = {"ca": "CA", "member": "member node", "chaincode": "chaincode serv
 class NodeChange:
     """A node that a deployment changes.
 
-    Images are (container name, image) pairs. Those in `opened` have run with the node's volumes, and those in
-    `possible` may have. `workloads` is used for `Effect.objects`.
+    Images are (container name, image) pairs. `opened` holds the images that have run with the node's volumes, and
+    `possible` holds those that may have done so. `workloads` is used for `Effect.objects`.
     """
 
     step: str

@@ -70,12 +70,12 @@ def resolve_exposure(network: Network, recorded_state: PermanentFacts) -> Networ
 
 
 def assign_permanent_ports(network: Network, known: PortMap, taken: TakenPorts | None = None) -> PortMap:
-    """Return the p2p port of every node whose peers store it: its current port, or else the lowest free one on its
-    gateway.
+    """Return the p2p port of each node whose port must not change, because its peers store it.
 
-    The result is empty on platforms whose nodes discover port changes. `taken` maps each cluster to the ports that
-    other networks use on the same gateway. As in `names_and_ports.p2p_ports`, numbering continues past the end of a
-    range that is too small.
+    An existing node keeps its current port, and a new node gets the lowest free port on its gateway. The result is
+    empty on platforms whose nodes discover port changes. `taken` maps each cluster to the ports that other networks use
+    on the same gateway. As in `names_and_ports.p2p_ports`, numbering continues past the end of a range that is too
+    small.
     """
     record = platform(network.platform.type)
     if not record.keeps_ports:

@@ -1,7 +1,7 @@
 """Resolve a preset's `auto` domains from the records of the deployed network.
 
-``--domain auto`` replaces a preset's example domains. Users do not repeat that option in later runs, so an example
-domain is also overridden by a recorded domain that contains an IP address.
+``--domain auto`` replaces a preset's example domains with domains that contain an IP address. Users do not repeat that
+option in later runs, so a recorded domain of this kind also overrides an example domain in the preset.
 """
 
 from __future__ import annotations

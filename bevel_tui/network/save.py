@@ -73,7 +73,7 @@ def dump(network: Network, *, schema: str | None = None) -> str:
 def dump_record(network: Network) -> str:
     """Serialize a deployed network for `load.parse_stored`.
 
-    Any earlier version that could deploy it can also read it.
+    Any earlier version of bevel-tui that could deploy the network can also read the result.
     """
     text = dump(resolve_defaults(network))
     for implied_line in (f"defaults: {BEVEL_DEFAULTS}", f"  {service_names.SETTING}: full"):

@@ -1,8 +1,10 @@
-"""Access the presets that ship with the package: in ``bevel_tui/presets`` in the wheel, or at the top level of a
-checkout.
+"""Access the presets that ship with the package.
 
-A network can be deployed from a shipped preset by name. Settings that are added to such a preset later are therefore
-marked in its file, and apply to a running network only if it already has them (see `network.defaults`).
+They are in ``bevel_tui/presets`` in the wheel, or at the top level of a checkout.
+
+A network can be deployed from a shipped preset by name, so a change to the preset could affect running networks. To
+prevent that, settings that were added later are marked in the preset's file. They apply to a running network only if it
+already has them (see `network.defaults`).
 """
 
 from __future__ import annotations

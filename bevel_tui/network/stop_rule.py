@@ -99,7 +99,7 @@ def counts_all_peers(peer_counts: Sequence[int | None], node: LedgerNode, nodes:
 
 
 def _is_broken_by(quorum: NodeQuorum, node: LedgerNode, remaining: Collection[LedgerNode]) -> bool:
-    """Return whether stopping the node costs the quorum one of its parts and leaves it with too few."""
+    """Return whether stopping the node takes down one of the quorum's parts, and too few parts remain to meet it."""
     return _loses_part(quorum, node, remaining) and not quorum.is_met(remaining)
 
 

@@ -22,10 +22,10 @@ _END: _Location = ("end of the text",)
 
 
 def update_text(text: str, before: Network, after: Network) -> str:
-    """Apply the changes from `before` to `after` to `text`, which must be a valid preset. The result may be invalid.
+    """Update the text of a preset with the changes between the Networks `before` and `after`.
 
-    If both the text and `after` differ from `before`, `after` wins. Comments above a removed setting are removed with
-    it.
+    `text` must be a valid preset, but the result may be invalid. If a setting was changed both in the text and in
+    `after`, `after` wins. Comments above a removed setting are removed with it.
     """
     if before == after:
         return text

@@ -148,7 +148,7 @@ def _read_integer(text: str) -> int | None:
 def _list_choices(path: YamlPath, detail: ErrorDetails) -> list[object]:
     """Return a field's allowed values.
 
-    If several platforms have a field with this name, the error determines which applies.
+    If several platforms have a field with this name, only the values that pydantic's error lists are returned.
     """
     constants = (c for node in schema.at(path) for c in node.get("enum", [node.get("const")]) if c is not None)
     keys = (c for node in schema.at(path[:-1]) for c in node.value("propertyNames", "enum") or ())
@@ -345,7 +345,7 @@ def _format_number(value: float) -> str:
 
 
 def describe_rejection(rejection: ValidationError) -> str:
-    """The first problem of a model that failed its validation, with the path of the setting."""
+    """Describe the first problem in a validation error, prefixed with the path of the setting."""
     problem = translate_errors(rejection.errors(include_url=False), {})[0]
     setting = ".".join(map(str, problem.path))
     return f"{setting} {problem.message}" if setting else problem.message

@@ -1,1 +1,4 @@
-"""Determine whether a ledger accepts transactions, from whom, and which link on their path is broken. Does no I/O."""
+"""Determine whether a ledger accepts transactions, and from which organizations. Does no I/O.
+
+If transactions fail, this package also finds the broken link on the path from the client to the ledger.
+"""

@@ -78,8 +78,8 @@ def list_path_nodes(health: Health) -> list[NodeState]:
 def list_path_pods(snapshot: Snapshot, health: Health) -> list[PathPod]:
     """Return the pods of `list_path_nodes`, followed by the pods of any gateways at which checks failed.
 
-    Nodes that a check has found to be behind or short of peers are included, because that may be the only sign of a
-    lossy link. The list is empty for a healthy ledger.
+    A node is also included if a check found that it is behind or has too few peers, because that may be the only sign
+    of packet loss. The list is empty for a healthy ledger.
     """
     lagging_hosts = {split_target(check.target)[0] for check in snapshot.checks if check.code in _LAG_CODES}
     states = list_path_nodes(health)

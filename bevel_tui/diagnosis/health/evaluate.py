@@ -49,8 +49,8 @@ def evaluate_health(snapshot: Snapshot, network: NetworkFacts) -> Health:
 def evaluate_cluster_links(snapshot: Snapshot) -> dict[tuple[str, str], str]:
     """Return the known state of each (from, to) connection between clusters.
 
-    A connection is "failed" if it is cut, and "ok" if the nodes in both clusters see all of their peers. A
-    connection is omitted if that is in doubt because requests across it got no response.
+    A connection is "failed" if it is cut, and "ok" if the nodes in both clusters see all of their peers. A connection
+    that would be "ok" is omitted if none of the requests sent across it got a response.
     """
     working: set[tuple[str, str]] = set()
     broken: set[tuple[str, str]] = set()
@@ -68,7 +68,7 @@ def evaluate_cluster_links(snapshot: Snapshot) -> dict[tuple[str, str], str]:
 
 
 def _list_unconfirmed_links(health: Health) -> set[tuple[str, str]]:
-    """Return the connections between clusters on which relayed requests were tried, but none got a response."""
+    """Return the (from, to) pairs of clusters between which nodes forwarded requests, but never got a response."""
     clusters = {state.node.organization: state.cluster for state in health.nodes}
     relays = [(state.cluster, one) for state in health.nodes for one in state.relayed if one.partner in clusters]
     tried = {(source, clusters[one.partner]) for source, one in relays}
@@ -118,8 +118,8 @@ def _note_unqueried_nodes(health: Health) -> Health:
 def _use_listed_voters(network: NetworkFacts, shape: LedgerShape, service: Service) -> Service:
     """Return a consensus service with its quorum based on the voters that the ledger itself lists.
 
-    They can differ from the preset: administrators can change the list manually, and some ledgers keep voters that have
-    left.
+    The ledger's list can differ from the preset, because administrators can change it manually, and some ledgers keep
+    listing voters that have left.
     """
     listed = next((voters for voters in network.voters if voters.channel == service.channel), None)
     if service.kind != "consensus" or listed is None:
@@ -175,7 +175,8 @@ def _add_stopped_services(
 def _report_all_blocked(health: Health, *, has_failed_relay: bool) -> Health:
     """Return the health of a network whose services work but cannot be reached by any organization.
 
-    A failed relay shows that the broken links also affect other nodes, not just this machine.
+    `has_failed_relay` means that requests that a node forwarded to another organization got no response. This shows
+    that the broken links also affect the nodes, not just this machine.
     """
     links = {broken.link for broken in health.broken_links if not broken.is_unconfirmed}
     if links - {"requests"} and has_failed_relay:
@@ -187,7 +188,11 @@ def _report_all_blocked(health: Health, *, has_failed_relay: bool) -> Health:
 
 
 def _add_uncertainty(health: Health, uncertainties: Sequence[str]) -> Health:
-    """Set the answer to "unknown" if a service is unconfirmed, or if every organization that is not blocked is."""
+    """Set the answer to "unknown" if there is not enough evidence that transactions succeed.
+
+    This is the case if the state of a service is unknown (`uncertainties` holds the reasons), or if each organization
+    is either blocked or in an unknown state.
+    """
     verdicts = health.organizations.values()
     has_evidence = health.blocked or any(broken.is_unconfirmed for broken in health.broken_links)
     if has_evidence and all(verdict.answer != "yes" for verdict in verdicts):
@@ -221,7 +226,7 @@ def _evaluate_organization(
     entries: Sequence[NodeState],
     links: Sequence[BrokenLink],
 ) -> Availability:
-    """Return the worst result on an organization's path. In a tie, the one closest to the ledger wins."""
+    """Return the worst availability along an organization's path. In a tie, the link closest to the ledger wins."""
     organization = entries[0].node.organization
     cluster = entries[0].cluster
     verdicts = []
@@ -238,7 +243,7 @@ def _evaluate_organization(
 
 
 def _has_successful_requests(entries: Sequence[NodeState], links: Sequence[BrokenLink]) -> bool:
-    """Return whether clients are successfully sending transactions through one of these nodes that has no broken link."""
+    """Return whether any node in `entries` has no broken link and is successfully submitting client transactions."""
     affected = {broken.state.node for broken in links}
     all_counts = [counts for state in entries if state.node not in affected for counts in state.requests]
     return any(counts.is_passing and counts.step in _SUBMISSION_STEPS for counts in all_counts)

@@ -175,7 +175,7 @@ class Health:
     def has_certain_fault(self) -> bool:
         """Whether there is a confirmed fault.
 
-        Failed checks do not count, because they may fail only from this machine.
+        A failed check does not count, because the problem may only affect connections from this machine.
         """
         has_broken_node = any(
             not one.is_unconfirmed and one.check is None and one.link != "download" for one in self.broken_links
@@ -195,7 +195,7 @@ class Health:
     def list_similar_links(self, broken: BrokenLink) -> list[BrokenLink]:
         """Return the links, including `broken`, at which client requests fail in the same way.
 
-        They share one finding.
+        These links are reported together in one finding.
         """
         if broken.link != "requests":
             return [broken]

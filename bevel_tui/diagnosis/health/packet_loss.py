@@ -22,7 +22,8 @@ _MIN_SHARE = 0.1
 def find_packet_losses(snapshot: Snapshot, network: NetworkFacts, health: Health) -> Iterator[PacketLoss]:
     """Yield the directions in which packets are being lost.
 
-    A gateway that this machine cannot reach either is skipped, because the gateway itself is then the fault.
+    A target cluster is skipped if its gateway is also unreachable from this machine, because the fault is then in the
+    gateway rather than in the link between the clusters.
     """
     unreachable = {broken.state.cluster for broken in health.broken_links if broken.host}
     clusters = [cluster for cluster in snapshot.clusters if cluster.cluster in network.clusters]

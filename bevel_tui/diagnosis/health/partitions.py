@@ -1,9 +1,12 @@
 """Detect which of a ledger's clusters cannot reach each other, from the nodes' peer counts and missing blocks.
 
-Metrics show how many peers a node has, but not which ones. A cluster therefore counts as cut off only if nodes are
-running elsewhere and none of its own nodes sees more nodes than the cluster contains. Gossip uses a connection in both
-directions regardless of which side opened it, so a one-way cut only shows up in the requests that peers relay, or as
-peers that fall behind. Nodes that have just started are not used as evidence.
+Metrics show how many peers a node has, but not which ones. A cluster therefore counts as cut off only if two conditions
+hold: there are running nodes in other clusters, and the peer counts in this cluster are low enough to be explained by
+local nodes alone.
+
+Gossip uses a connection in both directions regardless of which side opened it, so peer counts do not reveal a cut in
+only one direction. Such a cut shows up in the requests that peers forward to other organizations, or as peers that fall
+behind. Nodes that have just started are not used as evidence.
 """
 
 from __future__ import annotations
@@ -80,10 +83,10 @@ def list_suspect_pools(states: Sequence[NodeState]) -> list[NodeState]:
 
 
 def add_splits(health: Health, shape: LedgerShape, unreached: frozenset[Partners]) -> Health:
-    """Return `health` with the clusters and organizations that cannot connect to each other filled in.
+    """Return a copy of `health` that records which clusters and organizations cannot connect to each other.
 
-    An organization in `unreached` is skipped if this machine cannot reach it either, because that broken link is closer
-    to the ledger and already explains the failure.
+    A pair in `unreached` is skipped if the target organization is also unreachable from this machine, because that
+    broken link is closer to the ledger and already explains the failure.
     """
     states = health.nodes
     links = health.broken_links
@@ -107,8 +110,8 @@ def _list_obstructed(links: Sequence[BrokenLink]) -> set[str]:
 def find_unreached(snapshot: Snapshot, states: Sequence[NodeState], links: Sequence[BrokenLink]) -> frozenset[Partners]:
     """Return the (from, to) pairs of organizations for which no relayed request got a response.
 
-    Failures are ignored if the partner's node is down, or if it has just started and no check found the path to it
-    blocked.
+    A failed request is ignored if the target node is down. It is also ignored if that node has just started, unless a
+    check found that the path to the node is blocked.
     """
     obstructed = _list_obstructed(links)
     excused = {
@@ -181,8 +184,8 @@ def describe_cuts(cuts: Iterable[Direction]) -> str:
 def _find_one_way_cuts(states: Sequence[NodeState], links: Sequence[BrokenLink], channel: str) -> Iterator[Direction]:
     """Yield the directions in which a cluster's peers cannot reach the orderers.
 
-    Peers fetch their blocks from the orderers, so if all peers in a cluster without orderers are stuck, they cannot
-    reach any.
+    Peers fetch their blocks from the orderers. If a cluster has no orderers of its own and all of its peers have
+    stopped receiving blocks, it must be unable to reach the clusters that have orderers.
     """
     reports = list_reports(states, channel)
     ordering = {report.source.cluster for report in reports if report.figures.has_leader}
@@ -211,8 +214,8 @@ def _find_cuts_between_peers(shape: LedgerShape, states: Sequence[NodeState], ch
 def _list_members(shape: LedgerShape, states: Sequence[NodeState], channel: str) -> list[NodeState]:
     """Return the nodes that a peer on a channel should see.
 
-    Other operators' peers only count if they endorse a contract, because otherwise they may not have joined the channel
-    yet.
+    Another operator's peer is included only if it endorses a contract on the channel. The remaining ones may not have
+    joined the channel yet.
     """
     if not channel:
         return [state for state in states if state.state == "unseen" or state.figures]

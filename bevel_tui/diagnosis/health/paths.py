@@ -99,9 +99,10 @@ class PathEvaluator:
         return BrokenLink("channel", state, f"{state.node} is not in channel {join_names(missing, most=3)}", missing)
 
     def _find_left_channel(self, state: NodeState) -> BrokenLink | None:
-        """Detect an orderer that has left a channel, based on other orderers contradicting its metrics.
+        """Detect an orderer that has left a channel, by comparing its metrics with those of the other orderers.
 
-        Orderers also disagree briefly during an election, so the fault is only confirmed if clients are getting errors.
+        Such an orderer still reports active members, while other orderers report that they have no leader. Orderers
+        also disagree briefly during an election, so the fault is only confirmed if clients are getting errors.
         """
         for figures in state.figures:
             leaderless = self._channels[figures.channel].list_leaderless_voters(figures)
@@ -160,7 +161,10 @@ class PathEvaluator:
         return None
 
     def _find_down_gateway(self, state: NodeState) -> BrokenLink | None:
-        """Detect a gateway without a ready pod. Checks against a hung gateway may not have finished yet."""
+        """Detect a gateway without a ready pod.
+
+        This looks at the pods because the checks against a hung gateway may not have finished yet.
+        """
         for endpoint in list_client_endpoints(self._shape, state):
             pods = list_gateway_pods(self._snapshot, endpoint)
             if pods and not any(pod.is_ready for pod in pods):

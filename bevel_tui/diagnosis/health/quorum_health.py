@@ -100,7 +100,7 @@ class ServiceEvaluator:
     def _has_unready_quorum(self, service: Service) -> bool:
         """Return whether consensus is still working with the help of voters that are not ready.
 
-        Readiness is only a hint, whereas new blocks are proof.
+        A pod that is not ready may still be voting, so a leader or a recent block outweighs its readiness status.
         """
         unready = {state.node for state in self._states if state.is_only_unready}
         voters = (self._possible | unready) - self._list_disabled(service).keys()
@@ -162,8 +162,8 @@ class ServiceEvaluator:
     def _is_used_by(self, service: Service, organization: str) -> bool:
         """Return whether an organization uses a service directly.
 
-        Clients reach a channel's consensus through their peers, so it is evaluated with the channel's contracts
-        instead.
+        This is False for a channel's consensus service. Clients only reach that service through their peers, so it is
+        evaluated as part of the channel's contracts.
         """
         if service.kind == "consensus":
             return not service.channel
@@ -213,11 +213,11 @@ class ServiceEvaluator:
         return len(heights) >= needed and len(set(heights)) == 1 and all(heights)
 
     def has_regained_quorum(self, service: Service) -> bool:
-        """Return whether the quorum was lost for a while after the last block. Call this only if
-        `has_connected_quorum`.
+        """Return whether the quorum was lost for a while after the last block, and has since been regained.
 
-        The voters that stayed up will have kept doubling their round timeouts in the meantime, whereas voters that all
-        started together are in the same round.
+        In that case, the voters are in different rounds, because those that stayed up kept doubling their round
+        timeouts. Voters that all started together are in the same round. Call this only if `has_connected_quorum` is
+        true.
         """
         starts = sorted(state.ready_since for state in self.list_states(service) if state.is_working)
         readings = (report.figures for report in self._list_consensus_reports(service))
@@ -230,8 +230,8 @@ class ServiceEvaluator:
     def list_unshared_pools(self) -> tuple[NodeState, ...]:
         """Return the connected nodes that have far more pending transactions than the nodes of another cluster.
 
-        Call this only for a chain that has stopped. Its nodes still share their transactions, unless a link is dropping
-        their messages.
+        Call this only for a chain that has stopped. Nodes keep sharing pending transactions even then, so a large
+        difference means that a link is dropping their messages.
         """
         reports = [report for report in list_peer_reports(self._states, "") if report.figures.waiting is not None]
         if not all(report.is_settled and report.figures.peers for report in reports):
@@ -301,8 +301,8 @@ class ServiceEvaluator:
     def list_needed_unknown_voters(self, service: Service) -> tuple[str, ...]:
         """Return the voters outside the preset that the quorum may need, or none if the preset has a voter to spare.
 
-        The spare is needed because a block lists the voters from before its own vote, so the next block may need one
-        more.
+        A block lists the voters as they were before the vote that it contains. The next block may therefore need one
+        more voter than the list suggests, which is why a spare voter is required.
         """
         has_spare_voter = service.quorum.count_met(self._possible) > service.quorum.needed + len(service.unknown_voters)
         return () if has_spare_voter else service.unknown_voters
@@ -322,8 +322,9 @@ class ServiceEvaluator:
     ) -> set[LedgerNode]:
         """Return the endorsing nodes that an organization can certainly use.
 
-        These are the responding chaincode servers, and the peers of each organization of which it is sure to see at
-        least one.
+        These are the chaincode servers that respond, the organization's own peers, and the peers of other organizations
+        that it must have discovered. Peer counts do not show which peers are missing, so another organization only
+        qualifies if it has more peers than are missing in total.
         """
         missed_count = len(peers) - count_seen(own)
         confirmed = {node for node in self._ready if node.role != "peer"} | {report.source.node for report in own}

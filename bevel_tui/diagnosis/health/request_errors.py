@@ -1,9 +1,12 @@
-"""Detect broken links from failing requests: those of real clients, and bevel-tui's own read of each contract.
+"""Detect broken links from failing requests: those of real clients, and bevel-tui's own query of each contract.
 
-All request counters are evaluated by the same rule, which applies while no request succeeds at a step. Two errors
-confirm that the step is broken, provided that they are unlikely to be caused by a single client. Otherwise, three
-errors make it suspect. If there is also a manual change, or another organization has errors too, a single failure makes
-it suspect.
+A node counts its requests at each step of a transaction, such as endorsement or ordering. As long as no request
+succeeds at a step, its errors are evaluated as follows:
+
+- Two errors confirm that the step is broken, provided that a single client is unlikely to have caused them.
+- Otherwise, three errors mark the step as possibly broken.
+- A single failure is enough to mark it as possibly broken if there is also a manual change, or if another organization
+  has errors too.
 """
 
 from __future__ import annotations
@@ -121,9 +124,9 @@ class RequestEvaluator:
         return f"{clause} ({join_names(names, most=3)})" if names else clause
 
     def _find_unresponsive_contracts(self, state: NodeState) -> Iterator[BrokenLink]:
-        """Yield a broken link for each chaincode that did not respond to a read.
+        """Yield a broken link for each chaincode that did not respond to bevel-tui's query.
 
-        A read tries every peer of an organization, so a failure applies to all of them.
+        The query tries every peer of an organization, so a failure applies to all of them.
         """
         for answer in self._snapshot.answers if state.node.role == "peer" else ():
             if answer.contract and (answer.partner, answer.state) == (state.node.organization, "silent"):
@@ -134,8 +137,8 @@ class RequestEvaluator:
     def _find_bypassed_contracts(self, state: NodeState) -> Iterator[BrokenLink]:
         """Yield a broken link for each chaincode that a peer does not appear to run.
 
-        A peer calls its own chaincode first, so if its clients' requests go to another organization's instead, it has
-        none.
+        A peer prefers its own organization's chaincode. If its clients' requests only reach the chaincode of other
+        organizations, its own cannot be running.
         """
         newest = (one for one in state.requests if one.step == "endorsement" and one.failed_at == one.asked)
         if sum(one.recent_refused for one in newest) < _REPEATED or len(self._stalled_organizations) < 2:

@@ -132,8 +132,8 @@ def shorten_line(line: str, limit: int = _MAX_LINE_LENGTH) -> str:
 def clean_log_lines(lines: Iterable[str]) -> list[str]:
     """Return the non-empty lines, without escape codes, stack frames or the usage text that follows an error.
 
-    Details after an error that ends with a colon are indented. A generic runtime error is extended with the name of the
-    function in which it occurred.
+    If an error ends with a colon, the line of details below it is indented to mark it as a continuation. A generic
+    runtime error is extended with the name of the function in which it occurred.
     """
     kept_lines: list[str] = []
     is_usage = False
@@ -141,7 +141,7 @@ def clean_log_lines(lines: Iterable[str]) -> list[str]:
         line = shorten_line(_VERBOSE.sub("", remove_escape_codes(raw_line)))
         is_usage = bool(_USAGE.match(line)) or (is_usage and _continues_usage(line))
         if not is_usage and has_message(line):
-            indentation = " " if kept_lines and _is_announced(line, kept_lines[-1]) else ""
+            indentation = " " if kept_lines and _is_error_detail(line, kept_lines[-1]) else ""
             kept_lines.append(indentation + _DETAIL.sub(" ", line.rstrip()))
         elif kept_lines and _RUNTIME_ERROR.search(kept_lines[-1]) and (frame := _FUNCTION.match(line)):
             kept_lines[-1] = f"{kept_lines[-1].rstrip('.')} in {frame['function']}"
@@ -178,8 +178,8 @@ def is_cut_stack_dump(lines: Sequence[str]) -> bool:
     return len(lines) >= TAIL and len(clean_log_lines(lines)) < _KEPT_TAIL
 
 
-def _is_announced(line: str, above: str) -> bool:
-    """Return whether an unindented line contains the details of a preceding error that ends with a colon."""
+def _is_error_detail(line: str, above: str) -> bool:
+    """Return whether `line` is unindented and holds the details of `above`, an error that ends with a colon."""
     if not above.endswith(":") or not is_error(above):
         return False
     return not (is_continuation(line) or is_error(line) or has_header(line) or line.endswith(":"))
@@ -253,7 +253,7 @@ def split_count(line: str) -> tuple[str, int]:
 def find_age(line: str, now: float) -> float | None:
     """Return the age of a log entry in seconds, modulo one hour, or None if it has no timestamp.
 
-    `now` is in seconds since the epoch.
+    The hour is ignored because it depends on the program's time zone. `now` is in seconds since the epoch.
     """
     clock = _TIME.search(line)
     return (now - 60 * int(clock["minutes"]) - int(clock["seconds"])) % 3600 if clock else None
@@ -275,7 +275,10 @@ def is_ended_warning(line: str, now: float) -> bool:
 
 
 def is_single_warning(line: str) -> bool:
-    """Return whether a line from `select_problem_lines` is a one-off warning, as most programs log at startup."""
+    """Return whether a line from `select_problem_lines` is a warning that occurred only once.
+
+    Most programs log such warnings at startup.
+    """
     return read_level(line) == WARNING and split_count(line)[1] == 1
 
 
@@ -353,7 +356,7 @@ _GRPC_LINES = 8
 
 
 def _find_open_entry(entries: list[str]) -> int | None:
-    """Return the index of the entry that starts a multi-line gRPC address, or None."""
+    """Return the index of the recent entry at which a multi-line gRPC connection error begins, or None."""
     positions = range(len(entries) - 1, max(len(entries) - 1 - _GRPC_LINES, -1), -1)
     return next((position for position in positions if entries[position].endswith("connect to {")), None)
 
@@ -408,7 +411,7 @@ def select_problem_lines(
     to it.
     """
     complaints = []
-    for key, (text, count) in _count_complaints(_join_entry_lines(clean_log_lines(lines))).items():
+    for key, (text, count) in _count_problem_lines(_join_entry_lines(clean_log_lines(lines))).items():
         if key in ignored or (mentions and not any(mention in text for mention in mentions)):
             continue
         counted = _add_count(text, count)
@@ -417,7 +420,7 @@ def select_problem_lines(
     return dict(complaints[-COMPLAINTS:])
 
 
-def _count_complaints(entries: list[str]) -> dict[str, tuple[str, int]]:
+def _count_problem_lines(entries: list[str]) -> dict[str, tuple[str, int]]:
     """Return the last occurrence and the count of each warning or error, ordered by last occurrence."""
     complaints: dict[str, tuple[str, int]] = {}
     key = ""
@@ -457,8 +460,9 @@ def select_last_events(lines: Iterable[str], limit: int = QUOTED) -> tuple[str, 
 
 
 def select_harmless_events(lines: Iterable[str]) -> tuple[str, ...]:
-    """Return the last lines of a log in which `select_problem_lines` found nothing, omitting the errors that it filtered
-    out.
+    """Return the last lines of a log, leaving out routine messages and any warnings or errors.
+
+    Use this for a log in which `select_problem_lines` found nothing, so that the errors it ignored are not shown.
     """
     events = select_last_events(line for line in lines if not _ROUTINE.search(line))
     return tuple(line for line in events if not is_problem_line(line))
@@ -530,7 +534,7 @@ def without_survived_problems(lines: Sequence[str]) -> list[str]:
 
 
 def _join_quoted_output(lines: list[str]) -> list[str]:
-    """Join an error that quotes a tool's output with the part of that output that contains the tool's own error."""
+    """Join an error that quotes several lines of a tool's output into one line, keeping the tool's own error."""
     end = next((number for number, line in enumerate(lines) if line == '"'), 0)
     start = next(
         (number for number in range(end - 1, -1, -1) if lines[number].count('"') % 2 and is_error(lines[number])), end
@@ -547,7 +551,8 @@ def _join_quoted_output(lines: list[str]) -> list[str]:
 def select_error_lines(lines: Iterable[str], limit: int = QUOTED) -> tuple[str, ...]:
     """Return up to `limit` of the last error lines in log order, or the last lines if there are no errors.
 
-    The first error of the last series is always included, even if `limit` errors follow it.
+    In the last run of consecutive errors, the first one usually caused the others. It is therefore always included,
+    even if `limit` errors follow it.
     """
     log = without_survived_problems(_join_quoted_output(clean_log_lines(lines)))
     errors = _find_errors(log)
@@ -583,7 +588,10 @@ def _select_last_lines(log: list[str], errors: list[str], limit: int) -> tuple[s
 
 
 def _find_last_failure(below: list[str]) -> list[str]:
-    """Return the last failure after the errors, or else a server response that follows a heading."""
+    """Return the last line in `below` that reports a failure, where `below` is the log after the last error.
+
+    If there is none, return the final line if the line before it ends with a colon, as it does for a server's response.
+    """
     failures = [line for line in below if is_failure(line) and not has_header(line)]
     if not failures and len(below) > 1 and below[-2].endswith(":") and not has_header(below[-1]):
         return below[-1:]
@@ -602,7 +610,10 @@ def _find_introduction(above: list[str], errors: list[str]) -> list[str]:
 
 
 def _find_wrapped_cause(above: list[str]) -> list[str]:
-    """Return the last warnings before errors that give no cause, or else the closest line."""
+    """Return the lines that may explain an error that gives no cause itself.
+
+    These are the last two warnings above the error or, if there are none, the closest line.
+    """
     notable_lines = [line for line in above if not is_below_warning(line) and not is_wrapper(line)]
     warnings = [line for line in notable_lines if read_level(line) < NO_LEVEL]
     if warnings:

@@ -1,6 +1,7 @@
-"""Find a remedy for a message that is not in the tables: either its own instruction, or advice for its kind of error.
+"""Find a remedy for a message that is not in the knowledge base.
 
-New versions of programs bring new messages, but there are only a few kinds of errors: a missing permission, password or
+The remedy is either an instruction that the message itself contains, or general advice for that kind of error. Messages
+change with each version of a program, but there are only a few kinds of errors: a missing permission, password or
 version, a resource that is in use or exhausted, or a mismatch between two sides.
 """
 

@@ -56,7 +56,7 @@ Subject = Literal[
 
 
 class _Fallback(NamedTuple):
-    """A subject's object kind, and the fallback code, remedy and kubectl arguments for its unrecognized messages."""
+    """The object kind, finding code, remedy and kubectl arguments to use for a `Subject`'s unrecognized messages."""
 
     kind: str
     code: str
@@ -246,7 +246,10 @@ def _advise_on_failing_plugin(reason: str, check_plugin: Advice) -> Advice:
 
 
 def _add_unexplained_words(meaning: Entry, cause: str, message: str) -> str:
-    """Append the original message to its paraphrase if it contains more detail, starting at the matched clause."""
+    """Append the original message to its paraphrase, `cause`, if the message contains more detail.
+
+    The quotation starts at the clause that the entry's pattern matched.
+    """
     message = _RPC.sub("", message).removesuffix(": unknown")
     match = meaning.search(message)
     if match is None or meaning.quotes_message or not has_unexplained_words(match, cause):

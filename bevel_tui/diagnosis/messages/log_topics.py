@@ -1,4 +1,4 @@
-"""Select the lines in a cluster add-on's log that mention the objects waiting for it.
+"""Select the lines in a cluster add-on's log that mention the objects that are waiting for the add-on.
 
 A controller, driver or DNS server also logs errors about other objects, and those do not explain the problem.
 """
@@ -56,10 +56,10 @@ def _build_topic(waits: list[Wait]) -> Topic:
 
 
 def select_program_lines(lines: Sequence[str], topic: Topic) -> tuple[str, ...]:
-    """Return an add-on's warnings and errors about a topic.
+    """Return the warnings and errors in an add-on's log that mention a topic.
 
-    Unless the topic is strict, fall back to all of its warnings and errors, and then to its last lines, which may
-    explain why it is not acting.
+    If there are none and the topic is not strict, return all warnings and errors instead. If the log has none at all,
+    return its last lines, which may explain why the add-on is not acting.
     """
     topic_complaints = select_problem_lines(lines, mentions=topic.names) if topic.names else {}
     if topic_complaints or topic.is_strict:

@@ -175,9 +175,10 @@ def _join_messages(messages: list[str]) -> str:
 
 
 def quote_details(match: re.Match[str], other_lines: Iterable[str]) -> str:
-    """Return the text to quote for a known problem, since its pattern does not show what the program was attempting.
+    """Return the log text to quote for a known problem.
 
-    The text consists of the matched line, if that adds detail, and the main error in `other_lines`.
+    A pattern identifies the problem, but not what the program was trying to do. The quotation therefore consists of the
+    matched line, if that adds detail, and the main error in `other_lines`.
     """
     message = extract_message(match.string)
     has_details = len(message) > _SHORT_MESSAGE or has_unexplained_words(match, "")

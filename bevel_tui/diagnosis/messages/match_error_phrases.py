@@ -1,7 +1,8 @@
 """Derive a remedy from a message that names something, such as an option or a resource, and says what is wrong with it.
 
-The name and the statement must be in the same clause. The statements are listed in knowledge/statements.toml. Where to
-apply the fix depends on the source of the message: a cloud provider, a storage driver, a node or a program.
+The phrase that says what is wrong is called a statement, and must be in the same clause as the name. The statements are
+listed in knowledge/statements.toml. Where to apply the fix depends on the source of the message: a cloud provider, a
+storage driver, a node or a program.
 """
 
 from __future__ import annotations
@@ -110,7 +111,7 @@ def derive_option(quotation: QuotedMessage) -> Remedy | None:
 
 
 def derive_from_statement(quotation: QuotedMessage) -> Remedy | None:
-    """Return the remedy for the innermost clause that reports a problem with something it names."""
+    """Return the remedy for the innermost clause of a message that names something and says what is wrong with it."""
     message = quotation.finding.facts.quotation
     if not states_problem(unify_numbers(message)) or _OTHER_CAUSE.search(message):
         return None

@@ -209,8 +209,9 @@ def _repels_service_lb(node: KubeObject) -> bool:
 
 
 def _list_port_holders(facts: ClusterFacts, ports: Collection[int], service: ObjectRef | None) -> Iterator[_PortHolder]:
-    """Yield the pods that occupy any of the ports, followed by the Services, which reveal a conflict even if pods
-    cannot be read.
+    """Yield the pods that occupy any of the ports, followed by the LoadBalancer Services that use them.
+
+    The Services reveal a conflict even if pods cannot be read.
     """
     own_name = f"{service.namespace}/{service.name}" if service else ""
     for pod in facts.pods:

@@ -73,8 +73,9 @@ def waits_for_node(snapshot: ClusterSnapshot, pod: Pod) -> bool:
 
 
 def is_ignored_by_autoscaler(snapshot: ClusterSnapshot, pod: Pod) -> bool:
-    """Return whether no autoscaler has responded to a pod that does not fit on any node or that selects Karpenter's
-    nodes.
+    """Return whether a pod needs a new node, but no autoscaler has responded to it.
+
+    An unscheduled pod needs a new node if it does not fit on any existing one, or if it selects Karpenter's nodes.
     """
     refusal = pod.condition("PodScheduled")
     node_selector = pod.pod_spec.node_selector

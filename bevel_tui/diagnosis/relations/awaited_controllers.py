@@ -87,9 +87,10 @@ class Wait(NamedTuple):
 
 
 def choose_programs(objects: Mapping[str, Object], wait: Wait) -> tuple[str, ...]:
-    """Return the keys of the workloads that have a wait's role and best match the requested name.
+    """Return the keys of the workloads that could be the controller that `wait` refers to.
 
-    `objects` contains the complete objects by key.
+    These are the workloads with the required role that best match the requested name. `objects` contains the complete
+    objects by key.
     """
     workloads = {key: Workload(obj) for key, obj in objects.items()}
     if wait.role == CONTROL_PLANE:

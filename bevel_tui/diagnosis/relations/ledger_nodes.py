@@ -186,8 +186,8 @@ def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeStat
 def _find_settled_time(shape: LedgerShape, state: NodeState, cluster: ClusterSnapshot | None, last_job: float) -> float:
     """Return the time by which a node should have discovered its peers.
 
-    If the chain halted after producing a block since the node started, the start cannot explain the halt, so the time
-    is no later than that block.
+    A node that has just started could explain a halted chain, but not if the chain produced a block after the node
+    started. In that case, the result is no later than the time of that block.
     """
     started = max(state.ready_since, last_job)
     discovery = _SIMULATED_DISCOVERY_SECONDS if cluster is not None and cluster.simulated else _DISCOVERY_SECONDS
@@ -207,7 +207,8 @@ def _add_answers(state: NodeState, snapshot: Snapshot, network: NetworkFacts) ->
 def _list_unqueried(state: NodeState, answering_hosts: Container[str]) -> Iterator[str]:
     """Yield the names of a node's processes for which there is no known response.
 
-    A successful check through the gateway also counts, for users who cannot forward ports and for older snapshots.
+    A successful check through the gateway also counts as a response. This is needed for users who cannot forward ports,
+    and for older snapshots.
     """
     answered = {answer.program for answer in state.answers if answer.state == "answers"}
     if state.figures:
@@ -327,7 +328,10 @@ def _list_job_ends(snapshot: Snapshot, network: NetworkFacts) -> Iterator[float]
 
 
 def _collect_figures(snapshot: Snapshot, network: NetworkFacts) -> dict[tuple[str, str], list[LedgerMetrics]]:
-    """Return each node's figures by (organization, release), taken from its metrics or else from its checks."""
+    """Return each node's `LedgerMetrics` by (organization, release).
+
+    The values come from the metrics that the node exposes, or else from the results of its checks.
+    """
     stored: dict[tuple[str, str], list[LedgerMetrics]] = {}
     for figures in snapshot.ledgers:
         if figures.network in {"", network.name}:

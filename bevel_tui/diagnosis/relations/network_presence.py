@@ -83,7 +83,8 @@ def has_inventory(snapshot: Snapshot, network: str) -> bool:
 def is_stopped(snapshot: Snapshot, network: NetworkFacts) -> bool:
     """Return whether a network was removed with its data retained.
 
-    Only the founding record of a stopped network is left, and possibly its gateway.
+    Such a network has no inventory, releases or workloads, except possibly a gateway. It is recognized by its founding
+    record, the ConfigMap that holds the ledger's permanent settings.
     """
     record = founding_name(network.name)
     has_founding = any(cluster.find("ConfigMap", HOME, record) is not None for cluster in snapshot.clusters)

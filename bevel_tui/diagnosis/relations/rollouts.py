@@ -71,8 +71,9 @@ def is_replaced(snapshot: ClusterSnapshot, pod: Pod) -> bool:
 
 
 def is_newly_ready(snapshot: ClusterSnapshot, pod: Pod, within: float = SETTLED) -> bool:
-    """Return whether a pod became ready in the last `within` seconds, in which case connection failures may predate
-    that.
+    """Return whether a pod became ready in the last `within` seconds.
+
+    If so, failed connections to the pod may date from before it was ready.
     """
     ready = pod.condition("Ready")
     return ready.is_true and age(snapshot, ready.changed_at) < within
@@ -81,7 +82,7 @@ def is_newly_ready(snapshot: ClusterSnapshot, pod: Pod, within: float = SETTLED)
 def is_rolling_out(snapshot: ClusterSnapshot, where: str, service: str) -> bool:
     """Return whether a pod behind a Service is new or being replaced.
 
-    If there are currently no pods, the StatefulSet's revisions are compared instead.
+    If there are currently no pods, return whether the StatefulSet is updating to a new revision.
     """
     selector = (snapshot.find("Service", where, service) or KubeService()).selector
     pods = find_selected(snapshot, "Pod", where, selector)

@@ -43,7 +43,7 @@ def advise_on_corrupt_data(network: NetworkFacts, health: Health, path_pod: Path
 def _find_source(network: NetworkFacts, health: Health, state: NodeState) -> NodeState | None:
     """Return a working node that has all of this node's channels and can be synced from, or None.
 
-    A voter also needs the other voters to be working, or it could start a second ledger.
+    For a voter, other voters must also be working. Otherwise, it could start a second ledger once its data is gone.
     """
     shape = read_shape(network.document)
     if shape is None or shape.metrics is None:

@@ -331,7 +331,8 @@ class DependencyGraph:
     def _locate_creators(self, subject: ClusterItem) -> Iterator[ClusterItem]:
         """Yield the releases and workloads that should have created a missing object.
 
-        Installed releases that render the object are skipped, because the object must have been deleted afterwards.
+        A release is skipped if it is installed and its chart renders the object. Such a release did create the object,
+        so the object must have been deleted afterwards.
         """
         for network, step in self._list_creating_steps(subject):
             if subject.kind != "Job" and subject.key in step.renders and self._is_installed(step):
@@ -421,7 +422,7 @@ class DependencyGraph:
     def _find_deleted_routes(self, step: SnapshotStep) -> list[ClusterItem]:
         """Return all objects missing from an installed release, provided that at least one of them is a route.
 
-        All of them are needed, because HELM-GONE can be reported on any one.
+        The other objects are included because the release's HELM-GONE finding may be attached to any of them.
         """
         missing = [item for item in list_missing(self._get_cluster(step.cluster), step.renders) if item.kind != "Job"]
         return missing if any(item.kind in ROUTES for item in missing) and self._is_installed(step) else []
@@ -465,7 +466,11 @@ def _has_routes_of(step: SnapshotStep, release: str) -> bool:
 
 
 def _list_certificate_objects(cluster: ClusterSnapshot, subject: ClusterItem) -> Iterator[ClusterItem]:
-    """Yield the cert-manager objects that `subject` owns or that create it, plus the issuers if it is a certificate."""
+    """Yield the cert-manager objects that `subject` depends on.
+
+    These are the objects that it owns, the objects that create it if it is a Secret, and the issuers if it is a
+    Certificate or CertificateRequest.
+    """
     for kind, obj in list_objects(cluster, CERT_MANAGER_KINDS):
         creates_it = subject.kind == "Secret" and obj.spec.text("secretName") == subject.name
         if (obj.namespace or "") == subject.namespace and (creates_it or is_owned_by(obj, subject.kind, subject.name)):
@@ -545,8 +550,8 @@ def _has_name_in(domain: str, hosts: Iterable[str]) -> bool:
 def _is_waiting_for_scale_up(cluster: ClusterSnapshot, autoscaler: AwaitedProgram, pod: Pod) -> bool:
     """Return whether a pending pod is waiting for the autoscaler to add a node.
 
-    This is the case if the autoscaler has announced a node for the pod, or if it has a persistent problem and has not
-    reacted to a pod that does not fit on any node.
+    This is true in two cases: the autoscaler has announced a node for the pod, or the pod does not fit on any node and
+    the autoscaler has not reacted because of a persistent problem of its own.
     """
     if waits_for_node(cluster, pod):
         return True

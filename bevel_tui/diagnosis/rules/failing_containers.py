@@ -108,7 +108,11 @@ def report_failed_nodes(snapshot: Snapshot) -> Iterator[Finding]:
 
 
 def _list_down_nodes(snapshot: Snapshot, network: NetworkFacts) -> Sequence[NodeState]:
-    """Return the nodes that have stopped the ledger or, if it is working and no run is active, all nodes that are down."""
+    """Return the ledger nodes whose containers should be reported after their first failure.
+
+    If the ledger is working and no run is active, these are all nodes that are down, unless they were killed.
+    Otherwise, they are only the nodes whose failure has stopped the ledger.
+    """
     health = evaluate_health(snapshot, network)
     if health.answer != "yes" or is_run_active(snapshot, network.name):
         return health.failed_nodes
@@ -116,7 +120,10 @@ def _list_down_nodes(snapshot: Snapshot, network: NetworkFacts) -> Sequence[Node
 
 
 def _was_killed(snapshot: Snapshot, state: NodeState) -> bool:
-    """Return whether one of a node's containers was killed, which does not explain why the node has not come back."""
+    """Return whether one of a node's containers was killed.
+
+    A kill explains why the node went down, but not why it has failed to come back.
+    """
     cluster = snapshot.cluster(state.cluster)
     return cluster is not None and any(map(has_killed_container, list_node_pods(cluster, state)))
 
@@ -124,8 +131,8 @@ def _was_killed(snapshot: Snapshot, state: NodeState) -> bool:
 def _report_pod(snapshot: ClusterSnapshot, pod: Pod, tries: int) -> list[Finding]:
     """Return at most one finding for a pod's failing containers.
 
-    A container that cannot connect to another container in the pod is considered last, because the other one is the
-    cause.
+    A container that only fails to connect to another container in the pod has the lowest priority, because the real
+    problem is in that other container.
     """
     statuses = () if pod.has_ended else pod.all_statuses
     findings = filter(None, (_report_container(snapshot, pod, status, tries) for status in statuses))
@@ -278,7 +285,8 @@ def _find_memory_limit(pod: Pod, container: str) -> str:
 def describe_limit_field(pod: Pod, container: str, resource: str) -> str:
     """Return the preset field that sets a container's ``cpu`` or ``memory`` limit, formatted for use in a remedy.
 
-    Pods that were deployed with the old defaults have no role label, so the result describes where to find the field.
+    The field's path depends on the pod's role. Pods that were deployed with the old defaults have no role label, so for
+    them the result describes where to find the field instead.
     """
     role = pod.labels.get(NODE_ROLE) or ("job" if "job-name" in pod.labels else "")
     field = f"{RESOURCE_FIELDS[find_purpose(pod.pod_spec, container)]}.limits.{resource}"

@@ -94,7 +94,8 @@ def _report_failed_release(item: ClusterItem, release: ReleaseState, inspect_com
 def _choose_repair(release: ReleaseState, command: str) -> str:
     """Return the command to suggest for a failed release.
 
-    Suggest deploying again after a `command` that modifies the cluster, or on its own if the failure was transient.
+    If `command` modifies the cluster, a deploy command is appended to it. If there is no `command` and the failure was
+    transient, the result is just the deploy command.
     """
     if _CONFLICT.search(release.description):
         command = f"({advise_rollback(release.name, release.namespace, release.revision)[1]})"
@@ -109,7 +110,7 @@ def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
     """Report HELM-MISSING if planned releases are missing and no deployment is running.
 
     Each organization that has also lost its keys gets its own error. The remaining releases share one finding per
-    cluster, which is only a warning if they have never run.
+    cluster. If they have never run, that finding is a warning rather than an error.
     """
     for network in snapshot.networks:
         refusals = list_refusals(snapshot, network)
@@ -340,11 +341,10 @@ _RESULT_GRACE_SECONDS = 60.0
 
 
 def report_jobs_without_result(snapshot: Snapshot) -> Iterator[Finding]:
-    """Report JOB-NO-RESULT if a release's Jobs have all completed, but objects that they should have created are
-    missing.
+    """Report JOB-NO-RESULT if a release's Jobs have completed without leaving the objects they should create.
 
-    If the organization has keys, StatefulSets are treated in the same way, because the Fabric CA creates its own
-    certificate.
+    If the organization has keys, a StatefulSet also counts as a creator of such objects, because the Fabric CA creates
+    its own certificate.
     """
     reported: set[tuple[str, ClusterItem]] = set()  # several releases may create the same object
     for network, cluster, step in list_observed_steps(snapshot):
@@ -377,8 +377,8 @@ def _find_creator(cluster: ClusterSnapshot, step: SnapshotStep, *, has_keys: boo
 def _report_missing_result(step: SnapshotStep, creator: ClusterItem, result: ClusterItem, *, has_keys: bool) -> Finding:
     """Create the JOB-NO-RESULT finding for a missing object.
 
-    If the organization has keys, the object existed before, and running its creator again could generate a different
-    key.
+    If the organization has keys, the object must have been deleted. The remedy is then to restore it, because running
+    its creator again could generate a different key.
     """
     title = f"{result.kind} {result.name}"
     cause = (

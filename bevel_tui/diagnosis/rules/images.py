@@ -199,7 +199,8 @@ def _find_missing_pull_secrets(snapshot: ClusterSnapshot, pod: Pod) -> tuple[str
 def _advise_on_missing_image(image: str) -> str:
     """Return the remedy for an image that is missing from the registry.
 
-    The remedy depends on the image, because the preset only sets the version of ledger nodes.
+    For a ledger node's image, the remedy suggests correcting `platform.version`. That field does not affect other
+    images, so they get a different remedy.
     """
     repository, _, tag = image.rpartition(":")
     if _NODE_VERSION.match(tag) and not _SUPPORTING_IMAGE.search(repository):

@@ -104,7 +104,8 @@ def _find_lingering_sidecar(snapshot: ClusterSnapshot, pod: Pod) -> str | None:
 def _read_last_log(snapshot: ClusterSnapshot, job: Workload, pods: list[Pod]) -> tuple[str, ...]:
     """Return the last log lines from the Job's newest pod that has a log.
 
-    Fall back to the log of a deleted pod, because a Job that fails permanently deletes the pod that it kept restarting.
+    Fall back to the log of a deleted pod, because Kubernetes deletes a repeatedly restarting pod once its Job has
+    failed permanently.
     """
     keys = []
     for pod in sorted(pods, key=lambda pod: pod.created_at or 0.0, reverse=True):

@@ -43,7 +43,7 @@ _GATEWAY_KINDS = {*_ROUTING_KINDS, *_WORKLOAD_RELATED_KINDS, "ServiceAccount", "
 def report_changed_objects(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report each changed object, with the command that restores it."""
     for change in snapshot.changed:
-        if not _has_own_rule(snapshot, change) and not _is_harmless_raise(snapshot, change):
+        if not _has_own_rule(snapshot, change) and not _is_harmless_limit_increase(snapshot, change):
             yield _report_change(snapshot, change)
 
 
@@ -63,7 +63,9 @@ def _report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> Finding:
     else:
         problem = f"{name_object(change)} differs from release {change.release}"
         remedy = f"Undo the manual changes to release {change.release}" if _needs_helm(change) else "Undo the change"
-        remedy += f", and restart the pods that use the {change.kind}." if _find_readers(snapshot, change) else "."
+        remedy += (
+            f", and restart the pods that use the {change.kind}." if _find_consuming_pods(snapshot, change) else "."
+        )
     is_image_changed = any(path.endswith(".image") for path in change.fields)
     fields = [f"changed: {describe_field(change, path)}" for path in change.fields[:8]]
     return ClusterItem(snapshot.cluster, change.kind, change.namespace, change.name).report(
@@ -84,7 +86,7 @@ def build_repair_command(snapshot: ClusterSnapshot, change: ChangedObject) -> st
     if not change.release:
         return kubectl(change.namespace, f"describe {change.kind.lower()} {change.name}")
     commands = _list_helm_commands(snapshot, change) if _needs_helm(change) else [_build_patch_command(change)]
-    pods = _find_readers(snapshot, change) or _find_stuck_pods(snapshot, change)
+    pods = _find_consuming_pods(snapshot, change) or _find_stuck_pods(snapshot, change)
     if pods:
         commands.append(kubectl(change.namespace, f"delete pod {' '.join(pods)}"))
     return " && ".join(f"({command})" if " || " in command and len(commands) > 1 else command for command in commands)
@@ -153,12 +155,12 @@ def list_suspects(
     else:
         changes += _list_route_changes(snapshot, observed, namespace, release)
     suspects = [change for change in changes if _is_significant(change) and not _has_own_rule(observed, change)]
-    suspects = [change for change in suspects if not _is_harmless_raise(observed, change)]
+    suspects = [change for change in suspects if not _is_harmless_limit_increase(observed, change)]
     suspects.sort(key=lambda change: change.when, reverse=True)
     return list(dict.fromkeys(_report_change(observed, change).id for change in suspects))
 
 
-def _is_harmless_raise(cluster: ClusterSnapshot, change: ChangedObject) -> bool:
+def _is_harmless_limit_increase(cluster: ClusterSnapshot, change: ChangedObject) -> bool:
     """Return whether a change only raises a workload's CPU or memory limits, and its pods could still be started."""
     for field in change.fields:
         before, after = (number(value) for value in change.values.get(field, ("", "")))
@@ -239,7 +241,7 @@ def _find_stuck_pods(snapshot: ClusterSnapshot, change: ChangedObject) -> list[s
     return [pod.name for pod in unready_pods if pod.name.rpartition("-")[0] == change.name]
 
 
-def _find_readers(snapshot: ClusterSnapshot, change: ChangedObject) -> list[str]:
+def _find_consuming_pods(snapshot: ClusterSnapshot, change: ChangedObject) -> list[str]:
     """Return the names of the pods that use a changed ConfigMap or Secret.
 
     These pods need a restart, because most containers read their configuration only at startup.

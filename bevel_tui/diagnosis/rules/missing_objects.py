@@ -217,7 +217,10 @@ def report_missing_claims(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
 
 
 def _is_stateful_set_claim(snapshot: ClusterSnapshot, pod: Pod, claim: str) -> bool:
-    """Return whether a claim comes from a template in the pod's StatefulSet, which creates it only along with the pod."""
+    """Return whether a claim comes from a volumeClaimTemplate of the pod's StatefulSet.
+
+    A StatefulSet creates such a claim only when it creates the pod.
+    """
     owner = snapshot.find("StatefulSet", pod.namespace, pod.owner.name) if pod.owner.kind == "StatefulSet" else None
     return owner is not None and any(f"{template.name}-{pod.name}" == claim for template in owner.claim_templates)
 

@@ -237,10 +237,11 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
 
 
 def _is_connected_across_clusters(health: Health, state: NodeState) -> bool:
-    """Return whether a node has more peers than there are other nodes in its own cluster.
+    """Return whether a node's peer count shows that it is connected to nodes in other clusters.
 
-    If such a node receives no blocks, the MTU is the likely cause, because small keepalives are getting through. That
-    does not apply if other nodes in its cluster do receive blocks.
+    If such a node receives no blocks, the MTU is the likely cause, because small keepalives get through while large
+    messages do not. The result is False if other nodes in its cluster do receive blocks, because that rules out the
+    MTU.
     """
     neighbours = [one for one in health.nodes if one.cluster == state.cluster and one.figures and one is not state]
     behind = {broken.state.node for broken in health.broken_links if broken.link in {"blocks", "download"}}

@@ -225,7 +225,7 @@ def _has_passed_elsewhere(snapshot: Snapshot, failure: CheckResult) -> bool:
 def _read_record_filters(snapshot: Snapshot, cluster_name: str) -> str:
     """Return the arguments that make a cluster's external-dns ignore objects.
 
-    Return an empty string if the snapshot did not look for external-dns.
+    Return an empty string if external-dns was not searched for when the snapshot was taken.
     """
     cluster = snapshot.cluster(cluster_name)
     if cluster is None:
@@ -284,7 +284,7 @@ def _report_blocking_policies(
 ) -> Iterator[Finding]:
     """Report the network policies that explain a failed check of a ledger node or host.
 
-    A policy may be harmless as long as no check fails, because not all network plugins enforce policies.
+    Policies are reported only when a check fails, because some network plugins do not enforce them.
     """
     if failure.code == "LEDGER-PEERS":
         for cluster, service in list_node_services(snapshot, locate_finding(failure)):
@@ -339,8 +339,9 @@ def _list_blames(subject: ClusterItem) -> tuple[str, ...]:
 
 
 def _advise_on_changed_route(snapshot: Snapshot, result: CheckResult) -> tuple[str, str] | None:
-    """Return the remedy and command that restore a checked address's route by reapplying its release's current
-    revision.
+    """Return the remedy and command that restore the route for the address that a check tested.
+
+    The command reapplies the current revision of the route's release.
     """
     host, port = split_target(result.target)
     cluster = snapshot.cluster(result.cluster)

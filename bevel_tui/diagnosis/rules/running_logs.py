@@ -205,8 +205,8 @@ def _is_about_object_created_since(snapshot: ClusterSnapshot, line: str) -> bool
 def _is_early_lookup(snapshot: ClusterSnapshot, line: str) -> bool:
     """Return whether a line reports a failed lookup of a Service whose pod may not have been ready at the time.
 
-    A headless Service has no DNS record until a pod is ready. Go repeats the lookup for each connection, so the error
-    resolves itself.
+    A headless Service has no DNS record until a pod is ready. Go programs repeat the lookup for each connection, so the
+    error resolves itself.
     """
     match = _SERVICE_LOOKUP.search(line)
     service = snapshot.find("Service", match["namespace"], match["service"]) if match else None

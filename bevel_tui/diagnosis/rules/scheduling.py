@@ -1,7 +1,8 @@
 """Rules for pods that cannot be scheduled (POD-SCHED-*).
 
-The problem counts as permanent unless an autoscaler adds a node. That is decided after 15 s if the autoscaler declines
-to scale up, and otherwise once it has had time to respond and start the node.
+An autoscaler may still add a node, so the problem does not count as permanent right away. If the autoscaler declines to
+scale up, the problem is permanent after 15 s. Otherwise, it is permanent once the autoscaler has had enough time to
+respond and to start a node.
 """
 
 from __future__ import annotations

@@ -105,7 +105,11 @@ def report_dead_gateways(snapshot: ClusterSnapshot, pending: Pending) -> Iterato
     """Report GW-DOWN for gateways that have no available pods."""
     for kind, workload in list_objects(snapshot, ("Deployment", "DaemonSet")):
         is_gateway = not _GATEWAYS.isdisjoint((workload.name, workload.labels.get("app.kubernetes.io/name")))
-        if is_gateway and _is_down(workload) and _time_since_change(snapshot, workload) >= _ENDPOINT_GRACE_SECONDS:
+        if (
+            is_gateway
+            and _is_down(workload)
+            and _measure_time_since_change(snapshot, workload) >= _ENDPOINT_GRACE_SECONDS
+        ):
             yield locate(snapshot, kind, workload).report(
                 "GW-DOWN",
                 f"The gateway {workload.name} has no available pod.",
@@ -121,7 +125,7 @@ def _is_down(workload: KubeObject) -> bool:
     return (has_no_available_pods or workload.condition("Available").is_false) and not has_available_pod(workload)
 
 
-def _time_since_change(snapshot: ClusterSnapshot, workload: KubeObject) -> float:
+def _measure_time_since_change(snapshot: ClusterSnapshot, workload: KubeObject) -> float:
     return age(snapshot, workload.condition("Available").changed_at or workload.created_at)
 
 
@@ -141,7 +145,7 @@ def report_stopped_controllers(snapshot: ClusterSnapshot, pending: Pending) -> I
             continue
         kind, namespace, name = split_key(program.workloads[0])
         workload = snapshot.find(kind, namespace, name)
-        if workload and _time_since_change(snapshot, workload) >= _ENDPOINT_GRACE_SECONDS:
+        if workload and _measure_time_since_change(snapshot, workload) >= _ENDPOINT_GRACE_SECONDS:
             code, serves = _CONTROLLER_ROLES[actor.role]
             waiting = parse_key(snapshot.cluster, actor.waiting[0])
             yield waiting.report(
@@ -202,8 +206,8 @@ def _list_haproxy_classes(snapshot: Snapshot) -> Iterator[tuple[ClusterSnapshot,
 def report_ignored_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report ING-IGNORED for Ingresses that have no address and that no controller appears to be serving.
 
-    Either the Ingress has no class, or the snapshot looked for its controller and the controller has not reacted.
-    `diagnose` shows this finding only if it explains another problem.
+    Either the Ingress has no class, or the snapshot includes a search for its controller and no controller has reacted
+    to the Ingress. `diagnose` shows this finding only if it explains another problem.
     """
     for route in snapshot.of("Ingress"):
         if has_address(route):
@@ -248,8 +252,8 @@ def _report_unserved_route(snapshot: ClusterSnapshot, route: KubeObject, program
 def report_unpublished_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report ING-IGNORED for Ingresses that have no address for external-dns to publish.
 
-    This applies only if the snapshot looked for external-dns because no Service requests records for a domain.
-    `diagnose` shows this finding only if it explains another problem.
+    This applies only if no Service requests DNS records for a domain, in which case the snapshot includes a search for
+    external-dns. `diagnose` shows this finding only if it explains another problem.
     """
     actors = (actor for actor in list_actors(snapshot) if actor.role == "records")
     if not any(actor.workloads and actor.waiting[0].startswith("Domain/") for actor in actors):

@@ -51,8 +51,9 @@ def _list_finite_containers(pod: Pod) -> Sequence[ContainerStatus]:
 
 
 def select_failing_loop(lines: Sequence[str]) -> tuple[str, ...]:
-    """Return the distinct lines at the end of a log with their repeat counts, or nothing if they do not repeat an
-    error.
+    """Return the distinct lines that a log keeps repeating at its end, each with its repeat count.
+
+    The result is empty unless one of the repeated lines is an error.
     """
     last_round = select_last_events(lines[-_ROUND_LINES:], _ROUND_LINES)
     counted_lines = select_last_events(lines, len(last_round))

@@ -226,7 +226,7 @@ def read_clusters(reading: YamlImport, part: ImportedPlatform) -> tuple[list[dic
     """Return the preset's `clusters` (one per context) and a mapping from organization name to cluster name."""
     clusters_by_context: dict[tuple[str, str], dict[str, Any]] = {}
     cluster_names: dict[str, str] = {}
-    ranges = _source_ranges(reading)
+    ranges = _read_source_ranges(reading)
     for organization in reading.organizations:
         context = _read_context(reading, organization)
         file = _read_kubeconfig(reading, organization.get("k8s"), context)
@@ -274,7 +274,7 @@ def _read_kubeconfig(reading: YamlImport, k8s: YamlValue, context: str) -> str:
     return file
 
 
-def _source_ranges(reading: YamlImport) -> str | None:
+def _read_source_ranges(reading: YamlImport) -> str | None:
     """Return the CIDR ranges that may reach the load balancers as an annotation value, or None if access is
     unrestricted.
     """

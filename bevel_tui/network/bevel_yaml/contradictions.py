@@ -35,7 +35,7 @@ def _read_suffixes(reading: YamlImport) -> dict[str, str]:
 
 
 def _check_suffixes(reading: YamlImport) -> Iterator[Note]:
-    """Check that each of an organization's addresses ends in its external_url_suffix (rule 1)."""
+    """Check that each of an organization's addresses ends in its external_url_suffix."""
     if reading.gateway == "none":
         return
     suffixes = _read_suffixes(reading)
@@ -50,7 +50,7 @@ def _check_suffixes(reading: YamlImport) -> Iterator[Note]:
 
 
 def _check_urls(reading: YamlImport) -> Iterator[Note]:
-    """Check that the URLs of transaction managers and Corda services end in some organization's suffix (rule 1)."""
+    """Check that the URLs of transaction managers and Corda services end in some organization's suffix."""
     suffixes = _read_suffixes(reading).values()
     for node in PLATFORMS[reading.network.text("type")].bevel_yaml().urls(reading):
         url_match = _URL.match(node.data) if isinstance(node.data, str) else None
@@ -63,7 +63,7 @@ def _check_urls(reading: YamlImport) -> Iterator[Note]:
 
 
 def _check_gateway_ports(reading: YamlImport) -> Iterator[Note]:
-    """Check that each raw TCP port is open on its gateway and is used by only one node (rule 5)."""
+    """Check that each raw TCP port is open on its gateway and is used by only one node."""
     if reading.gateway != "ambassador":
         return
     opened = read_opened_ports(reading.network.get("env").get("ambassadorPorts"))
@@ -87,7 +87,7 @@ def _is_tcp_port(node: YamlValue) -> bool:
 
 
 def _check_paths(reading: YamlImport) -> Iterator[Note]:
-    """Check that file paths are absolute (rule 11)."""
+    """Check that file paths are absolute."""
     config = reading.network.get("config")
     nodes = [config.get(key) for key in ("genesis", "staticnodes", "bootnodes", "ipfsbootnodes") if config.get(key)]
     nodes += [o.get("ca_data").get("certificate") for o in reading.organizations if o.get("ca_data")]
@@ -97,7 +97,7 @@ def _check_paths(reading: YamlImport) -> Iterator[Note]:
 
 
 def _check_booleans(reading: YamlImport) -> Iterator[Note]:
-    """Flag unquoted values such as on and off, which Ansible reads as booleans where Bevel expects strings (rule 13)."""
+    """Flag unquoted values such as on and off, which Ansible reads as booleans where Bevel expects strings."""
     for node in walk_values(reading.network):
         if node.path[-1] in ("tls", "tm_tls") and node.data in ("on", "off", "yes", "no"):
             line = node.source.lines[node.line - 1]

@@ -1,4 +1,4 @@
-"""Apply the defaults for new networks (current versions and hardened pods) to an import, which is not deployed yet.
+"""Apply the defaults for new networks (current versions and hardened pods) to an imported, undeployed network.
 
 This is a separate step because `read_network_yaml` returns the network that Bevel's playbooks would deploy.
 """
@@ -45,8 +45,9 @@ def use_current_defaults(imported: Imported) -> Imported:
 
 
 def _choose_version(stated: Network) -> Network:
-    """Resolve the defaults and switch to the current version, unless the file's version is newer or its settings
-    require it.
+    """Resolve the defaults and switch to the platform's current version.
+
+    The version in the file is kept if it is newer, or if the file's settings are not valid with the current version.
     """
     settings = {name: getattr(stated.platform, name) for name in stated.platform.model_fields_set - {"version"}}
     unversioned = stated.model_copy(update={"platform": type(stated.platform).model_construct(**settings)})

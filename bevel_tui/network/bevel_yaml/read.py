@@ -79,8 +79,8 @@ def read_comment(line: str) -> str | None:
 class Imported:
     """The result of importing a network.yaml: the Network, and the sorted and merged notes for the user.
 
-    `mirror` is the private registry from which the playbooks would pull Bevel's images. `file_version` is the version
-    in the file, which `network` does not use if nodes cannot start with it.
+    `mirror` is the private registry from which the playbooks would pull Bevel's images. `file_version` is the platform
+    version in the file. If nodes cannot start with that version, `network` uses a different one.
     """
 
     network: Network

@@ -183,7 +183,10 @@ def _choose_suffix(writing: YamlWriting, organization: Organization, cluster: Cl
 
 
 def _note_lost_domain(writing: YamlWriting, index: int) -> None:
-    """Report a domain that would not survive a re-import, which gives each cluster its first organization's domain."""
+    """Report an organization's domain setting if importing the exported file would not reproduce it.
+
+    An import gives each cluster the domain of its first organization.
+    """
     network = writing.network
     organization = network.organizations[index]
     path: YamlPath = ("organizations", index, "domain")

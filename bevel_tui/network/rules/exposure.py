@@ -13,7 +13,10 @@ from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, war
 
 
 def check_open_organizations(network: Network) -> Iterator[PresetProblem]:
-    """Warn about open organizations, and refuse to close adopted ones, because their releases keep their values."""
+    """Warn about organizations that use Bevel's insecure defaults, and refuse `exposure: closed` for adopted ones.
+
+    An adopted organization cannot be closed, because bevel-tui keeps the existing values of its releases.
+    """
     for index, organization in enumerate(network.organizations):
         path = ("organizations", index, "exposure")
         if organization.state == "existing" and organization.exposure == "closed":

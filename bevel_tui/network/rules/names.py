@@ -95,7 +95,10 @@ def check_storage_word(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_unique_hosts(network: Network) -> Iterator[PresetProblem]:
-    """Check that each host and port maps to only one backend. Only Fabric includes the namespace in its hostnames."""
+    """Check that each host and port maps to only one backend.
+
+    Nodes of different organizations can collide, because only Fabric includes the namespace in its hostnames.
+    """
     owners: dict[tuple[str, int], str] = {}
     ports = names_and_ports.p2p_ports(network)
     for i, organization in enumerate(network.organizations):
@@ -112,8 +115,9 @@ def check_unique_hosts(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_preserved_names(network: Network) -> Iterator[PresetProblem]:
-    """Check that preserved names and ports refer to existing releases, since a deployment would otherwise install new
-    ones.
+    """Check that the keys of `release_names` and `release_ports` match the organization's releases.
+
+    If a key does not match, a deployment would install a new release instead of keeping the existing one.
     """
     for i, organization in enumerate(network.organizations):
         if not organization.release_names and not organization.release_ports:

@@ -95,7 +95,10 @@ def check_labels(network: Network) -> Iterator[PresetProblem]:
 
 
 def check_platform(network: Network) -> Iterator[PresetProblem]:
-    """Refuse policies and budgets on platforms that do not support them, and warn that adopted nodes keep their pods."""
+    """Refuse network policies and disruption budgets on platforms that do not support them.
+
+    Also warn that pod settings do not change the running nodes of adopted organizations, except for their volumes.
+    """
     record = platform(network.platform.type)
     adopted = [organization.name for organization in network.organizations if organization.state == "existing"]
     for path, pods in _list_pods(network):

@@ -78,7 +78,8 @@ def place(problem: PresetProblem) -> YamlPath:
 class Draft:
     """The wizard's answers, keyed by their path in the preset.
 
-    Paths that start with `SWITCH` are switches. The path of a per-cluster switch ends with the cluster's index.
+    Paths that start with `SWITCH` are switches, which are answers that are not stored directly in the preset. The path
+    of a per-cluster switch ends with the cluster's index.
     """
 
     def __init__(self) -> None:
@@ -172,7 +173,7 @@ class Draft:
     def organizations(self) -> Sequence[Mapping[str, object]]:
         """The answers for each organization, without proposals.
 
-        If there are none, the proposed number of empty entries.
+        If there are no organizations yet, the list is filled with the proposed number of empty entries.
         """
         organizations: list[dict[str, Any]] = self._tree["organizations"]
         if not organizations and self.clusters:
@@ -197,8 +198,10 @@ class Draft:
         return [str(self.get((key, index, "name"))) for index in range(count)]
 
     def _propose_switch(self, name: str) -> str:
-        """Return a switch's default. Real clusters default to a token, or anyone who can reach the gateway could send
-        transactions.
+        """Return the default answer for a switch.
+
+        On real clusters, JSON-RPC requires a token by default, because otherwise anyone who can reach the gateway could
+        send transactions.
         """
         needs_token = name == "reach" and platform(self.platform).can_restrict_rpc and not proposals.is_trial(self)
         return "token" if needs_token else SWITCHES[name][0]
@@ -372,7 +375,7 @@ class Draft:
     def reach(self) -> str:
         """Who may connect to the network.
 
-        A JSON-RPC answer is ignored, but kept, while the platform does not support it.
+        An answer that restricts JSON-RPC is ignored if the chosen platform does not support it, but stays in the draft.
         """
         answer = str(self.get((SWITCH, "reach")))
         if answer in RPC_ANSWERS and not platform(self.platform).can_restrict_rpc:

@@ -155,14 +155,14 @@ def field(path: YamlPath, platform: str = "", *, advanced: bool = False) -> Fiel
 
     Raises KeyError if presets have no such option.
     """
-    nodes = _schema_nodes(path)
+    nodes = _list_schema_nodes(path)
     if path[0] == "platform" and len(path) == 2 and path[1] != "type":
         own = schema.list_settings(platform).part(str(path[1]))
         nodes = [node for node in nodes if own and node.get("description") == own.get("description")][:1]
     if not nodes:
         raise KeyError(path)
     node = nodes[0]
-    (kind, choices) = _field_kind(nodes)
+    (kind, choices) = _find_field_kind(nodes)
     return Field(
         path,
         _choose_label(path, platform),
@@ -177,7 +177,7 @@ def field(path: YamlPath, platform: str = "", *, advanced: bool = False) -> Fiel
 
 
 @cache
-def _schema_nodes(path: YamlPath) -> list[JsonView]:
+def _list_schema_nodes(path: YamlPath) -> list[JsonView]:
     return schema.at(path)
 
 
@@ -187,7 +187,7 @@ def _choose_label(path: YamlPath, platform: str) -> str:
     return _LABELS_AT.get(path) or platform_labels.get(name) or _LABELS.get(name) or name.replace("_", " ").capitalize()
 
 
-def _field_kind(nodes: list[JsonView]) -> tuple[Kind, tuple[str, ...]]:
+def _find_field_kind(nodes: list[JsonView]) -> tuple[Kind, tuple[str, ...]]:
     node = nodes[0]
     values = (value for each in nodes for value in each.get("enum", [each.get("const")]))
     choices = tuple(str(value) for value in values if value is not None)

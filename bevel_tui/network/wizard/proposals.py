@@ -97,7 +97,7 @@ def _propose_domain(draft: Answers, index: int) -> str | None:
     """
     name = draft.get(("clusters", index, "name"))
     row = draft.facts(index)
-    number = _network_number(draft)
+    number = _choose_network_number(draft)
     if row and (row.simulated or row.is_planned):
         return f"{name}{number if number > 1 else ''}.example.test"
     for other, cluster in enumerate(draft.clusters):
@@ -110,8 +110,8 @@ def _propose_domain(draft: Answers, index: int) -> str | None:
 def propose_gateway(draft: Answers) -> str:
     """Propose ``none`` for a single cluster, and the recommended gateway otherwise.
 
-    With a transaction manager, propose the gateway that Bevel's charts support, because only the charts have routes for
-    it.
+    If the network has a transaction manager, propose the gateway that Bevel's charts support, because only those charts
+    define routes for transaction managers.
     """
     if len(draft.clusters) < 2:
         return "none"
@@ -126,7 +126,7 @@ def _propose_p2p_ports(draft: Answers) -> str | None:
     Nodes that connect by IP address without a gateway get node ports, and each additional network gets its own range.
     """
     has_gateway = draft.gateway != "none"
-    number = _network_number(draft)
+    number = _choose_network_number(draft)
     by_node_port = registry.platform(draft.platform).nodes_by_address and not has_gateway
     if not by_node_port and (number == 1 or not has_gateway):
         return None
@@ -161,7 +161,7 @@ def proposal(draft: Answers, path: YamlPath) -> object:
 def _propose_for_network(draft: Answers, path: YamlPath) -> object:
     match path:
         case ("name",):
-            return free_name(f"{draft.platform}-network", _existing_networks(draft))
+            return free_name(f"{draft.platform}-network", _list_existing_networks(draft))
         case ("defaults",):
             return registry.platform(draft.platform).new_defaults(_build_stub_network(draft))
         case ("pods", "size") if draft.is_new:
@@ -251,7 +251,7 @@ def _propose_for_organization(draft: Answers, index: int, key: str) -> object:
     if key == "name" and index < len(organizations):
         # consider only earlier organizations, so that typing one name does not change the others
         earlier_names = [draft.get(("organizations", i, "name")) for i in range(index)]
-        number = _network_number(draft)
+        number = _choose_network_number(draft)
         if number > 1:  # an existing network has probably taken the usual names
             letter = ascii_lowercase[index] if index < len(ascii_lowercase) else f"x{index}"
             return free_name(f"member{number}{letter}", earlier_names)
@@ -261,17 +261,17 @@ def _propose_for_organization(draft: Answers, index: int, key: str) -> object:
     return None
 
 
-def _existing_networks(draft: Answers) -> set[str]:
+def _list_existing_networks(draft: Answers) -> set[str]:
     """Return the names of the other networks on the selected clusters."""
     return {name for row in _list_facts(draft) if row for name in row.networks} - {draft.find_answer(("name",))}
 
 
-def _network_number(draft: Answers) -> int:
+def _choose_network_number(draft: Answers) -> int:
     """Return a number that no network on the selected clusters uses, starting at 1.
 
     Proposed names include this number so that they stay unique, even after some earlier networks have been removed.
     """
-    names = _existing_networks(draft)
+    names = _list_existing_networks(draft)
     numbers = [int(match[0]) for name in names if (match := re.search(r"[0-9]{1,3}$", name))]
     return max([len(names), *numbers]) + 1
 

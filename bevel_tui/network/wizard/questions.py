@@ -141,7 +141,10 @@ def _ask_for_ingress(draft: Draft, index: int) -> Iterator[Field]:
 
 
 def _ask_for_public_address(draft: Draft, index: int) -> Iterator[Field]:
-    """Yield the Service type and public address questions, as advanced ones unless they seem necessary or are answered."""
+    """Yield the questions about the gateway's Service type and public address.
+
+    They are advanced questions, unless the cluster seems to need them or the user has already answered them.
+    """
     row = draft.facts(index)
     service_path = ("clusters", index, "gateway_service")
     address_path = ("clusters", index, "gateway_address")
@@ -193,7 +196,7 @@ def organization(draft: Draft, index: int) -> FieldGroup:
     root: YamlPath = ("organizations", index)
     cluster_field = replace(field((*root, "cluster")), kind="choice", choices=tuple(draft.list_names("clusters")))
     roles = role_field(draft.platform)
-    nodes = [field((*root, roles, key), advanced=key not in _COUNTED) for key in _role_keys(roles)]
+    nodes = [field((*root, roles, key), advanced=key not in _COUNTED) for key in _list_role_keys(roles)]
     advanced_fields = [field((*root, key), advanced=True) for key in ("subject", "namespace", "managed", "state")]
     asked = (field((*root, "name")), cluster_field, *nodes, *advanced_fields)
     return FieldGroup(str(draft.get((*root, "name"))), asked, "founder" if index == 0 else "", index)
@@ -205,13 +208,13 @@ _COUNTED = {
 }  # fmt: skip
 
 
-def _role_keys(field_name: str) -> list[str]:
+def _list_role_keys(field_name: str) -> list[str]:
     return [key for key in schema.at(("organizations", 0, field_name))[0].part("properties") if key != "users"]
 
 
 def counted(draft: Draft) -> tuple[str, ...]:
     """Return the node count fields that appear as table columns."""
-    return tuple(key for key in _role_keys(role_field(draft.platform)) if key in _COUNTED)
+    return tuple(key for key in _list_role_keys(role_field(draft.platform)) if key in _COUNTED)
 
 
 # ---------------------------------------------------------------- DNS, secrets, images, charts
@@ -300,7 +303,7 @@ def unasked(draft: Draft) -> tuple[str, ...]:
     asked_paths = {asked.path for section in SECTIONS for asked in section.list_fields(draft)}
     unasked_parts = (
         ".".join(str(part) for part in path if not isinstance(part, int))
-        for path in _unasked_paths(draft.document(), (), asked_paths)
+        for path in _list_unasked_paths(draft.document(), (), asked_paths)
         # the wizard asks about the gateway and DNS only when they are relevant
         if path[0] not in ("apiVersion", "kind", "defaults", "gateway", "dns")
         and path[-1] not in ("context", "kubeconfig", "service_names")
@@ -309,7 +312,7 @@ def unasked(draft: Draft) -> tuple[str, ...]:
     return tuple(dict.fromkeys(unasked_parts))
 
 
-def _unasked_paths(node: object, path: YamlPath, asked_paths: set[YamlPath]) -> Iterator[YamlPath]:
+def _list_unasked_paths(node: object, path: YamlPath, asked_paths: set[YamlPath]) -> Iterator[YamlPath]:
     """Yield the shortest paths that have a value but no question, either for the path itself or for anything under it."""
     if path in asked_paths or node in (None, {}, [], ()):
         return
@@ -318,12 +321,14 @@ def _unasked_paths(node: object, path: YamlPath, asked_paths: set[YamlPath]) -> 
         yield path
         return
     for key, value in items:
-        yield from _unasked_paths(value, (*path, key), asked_paths)
+        yield from _list_unasked_paths(value, (*path, key), asked_paths)
 
 
 def section_of(problem: PresetProblem, draft: Draft) -> Section:
-    """Return the section in which a problem can be fixed: the first that has the field, or else the one for that part
-    of the preset.
+    """Return the section in which a problem can be fixed.
+
+    This is the first section that asks for the problem's field, or else the section that covers that part of the
+    preset.
     """
     path = place(problem)
     if problem.code == "domain-missing":

@@ -1,7 +1,7 @@
 """Present the settings of a running network as a flat list, and determine which of them cannot be changed.
 
-There is no hard-coded list of permanent settings. Instead, other values are tried against the change rules. All
-functions are pure.
+There is no hard-coded list of permanent settings. Instead, a setting counts as permanent if the change rules refuse
+every other value for it. All functions are pure.
 """
 
 from __future__ import annotations
@@ -41,7 +41,8 @@ class Setting:
     def is_common(self) -> bool:
         """Whether operators often change this setting.
 
-        This covers main questions and ledger settings, but not names or locations.
+        This is true for the wizard's basic (not advanced) questions and for ledger settings, but not for names or
+        locations.
         """
         path = self.field.path
         if not self.text:

@@ -190,7 +190,7 @@ class _ClusterReader:
         if release is None or release.chart not in self._platforms or not self._is_wanted(release):
             return
         adoption = platform(self._platforms[release.chart]).adoption()
-        self._releases.append(await _with_tags(self._client, release, adoption))
+        self._releases.append(await _add_running_tags(self._client, release, adoption))
         files = values_files(application)
         if files:
             self._values_files[f"{self._context}/{release.namespace}/{release.name}"] = files
@@ -256,10 +256,13 @@ async def _is_in_cluster(client: ClusterClient, record: KubeObject) -> bool:
     return False
 
 
-async def _with_tags(client: ClusterClient, release: RevisionValues, adoption: Adoption | None) -> RevisionValues:
-    """Return the release with the running image tags as its defaults.
+async def _add_running_tags(
+    client: ClusterClient, release: RevisionValues, adoption: Adoption | None
+) -> RevisionValues:
+    """Return the release with the running image tags as its default values.
 
-    The Application may not include the chart's default values, which are in Git.
+    The tags are read from the cluster because an Argo CD Application may not include the chart's default values, which
+    are in Git.
     """
     step = ReleaseStep(
         id=release.name,

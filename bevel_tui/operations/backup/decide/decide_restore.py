@@ -1,8 +1,8 @@
 """Decide which objects a restore creates, or why it must be refused.
 
-After a data loss, the organization's own objects are gone, so they cannot reveal that a backup is the wrong one. The
-backup is therefore also checked against the network's records, which outlive the namespace and show which network and
-keys were deployed, and against the fingerprints on the namespace and its claims.
+After a data loss, the organization's own objects are gone, so comparing them with a backup cannot show that it is the
+wrong backup. Two other sources are therefore checked as well: the network's records, which outlive the namespace and
+show which network and keys were deployed, and the key fingerprints on the namespace and its claims.
 """
 
 from __future__ import annotations
@@ -50,10 +50,11 @@ class NodesInSourceCluster(Question[SourceClusterNodes]):
 
 @dataclass(frozen=True, slots=True)
 class RestoreProposal:
-    """The objects that a restore will create, and the loss gate's permit for creating them.
+    """The objects that a restore will create, and the permit from `loss_gate` to create them.
 
-    `outdated` holds the stale records of a cluster that used to be a member, with the data to write to them. Once
-    written, they count as restored, so the next deployment can move back to that cluster.
+    `outdated` is set if the target cluster used to be part of the network and still has stale records. It holds those
+    records, with the data to write to them. Once written, they count as restored, so the next deployment can move back
+    to that cluster.
     """
 
     missing: tuple[Object, ...]
@@ -78,9 +79,9 @@ def decide_restore(backup: Backup, allowed: Collection[str], running: ObservedSt
 
 
 def _list_outdated_records(backup: Backup, running: ObservedState) -> list[Object]:
-    """Return the target cluster's records if another cluster has replaced it.
+    """Return the target cluster's network records if the network has since moved to another cluster.
 
-    If the backup was taken after a later move, the returned records contain the backup's data.
+    If the backup was taken after a move that these records do not reflect, their data is replaced with the backup's.
     """
     site = running.placement.standings[backup.cluster].site
     own = site.homes.get(backup.cluster)

@@ -1,9 +1,11 @@
 """Decide which volumes a restore creates, and which StorageClasses they use.
 
-A volume that used one of the old cluster's StorageClasses gets a class of the new cluster. The other volumes use their
-release's own StorageClass, which the deployment creates later from the new cluster's settings. The old class cannot be
-reused, because its driver, zones and encryption keys may not exist in the new cluster. Instead, a temporary class with
-the same name provisions the volumes and is deleted once they are bound.
+A volume that used one of the old cluster's own StorageClasses gets one of the new cluster's classes.
+
+The other volumes used a StorageClass that belongs to their release. The deployment recreates that class from the new
+cluster's settings, but only after the restore. The class in the backup cannot be reused, because its driver, zones and
+encryption keys may not exist in the new cluster. The restore therefore creates a temporary class with the same name to
+provision the volumes, and deletes it once they are bound.
 """
 
 from __future__ import annotations

@@ -139,7 +139,8 @@ def _find_nodes(proposal: Proposal, organization: Organization) -> list[VolumeNo
 def _list_claim_names(proposal: Proposal, organization: Organization) -> set[str]:
     """Return the names of the organization's claims, or an empty set if the user may not list them.
 
-    Permission to get claims by name is enough to back up the claims that the nodes are known to have.
+    A backup still works without the list permission, because the claims that the nodes are known to have can be read by
+    name.
     """
     namespace = namespace_of(proposal.network, organization)
     claims = proposal.running.list_if_allowed(organization.cluster, "v1", "PersistentVolumeClaim", namespace)

@@ -82,7 +82,11 @@ def _read_comparable_values(obj: KubeObject) -> dict[str, bytes]:
     values = {key: _decode_value(text) for key, text in obj.mapping("binaryData").items()}
     for key, text in obj.data.items():
         values[key] = _decode_value(text) if obj.kind == "Secret" else text.encode()
-    return {key: _CERTIFICATE.sub(_public_key, value) for key, value in values.items() if not key.endswith(BEFORE)}
+    return {
+        key: _CERTIFICATE.sub(_convert_to_public_key, value)
+        for key, value in values.items()
+        if not key.endswith(BEFORE)
+    }
 
 
 def _decode_value(text: str) -> bytes:
@@ -92,7 +96,7 @@ def _decode_value(text: str) -> bytes:
         return text.encode()
 
 
-def _public_key(certificate: re.Match[bytes]) -> bytes:
+def _convert_to_public_key(certificate: re.Match[bytes]) -> bytes:
     try:
         return read_public_key(certificate[0])
     except ValueError:
