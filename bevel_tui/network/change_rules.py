@@ -131,7 +131,8 @@ def _evaluate_move(recorded_state: PermanentFacts, name: str, change: tuple[str,
         reason = f"the genesis and all other organizations use this value to refer to {name}"
         return Effect(*change, "found", GENESIS, reason)
     rules = platform(recorded_state.founding.platform.type).change_rules()
-    if rules and (binding := rules.bound(recorded_state, name)):
+    binding = rules.bound(recorded_state, name) if rules else None
+    if binding:
         return Effect(*change, "never", "", binding)
     reason = f"the nodes of {name} are recreated in the new location, with new keys and an empty ledger"
     return Effect(*change, "move", name, reason)

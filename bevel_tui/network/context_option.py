@@ -78,7 +78,8 @@ def has_edits(preset: Network, deployed: Network, *, assume_folders_changed: boo
     """
     deployed = resolve_defaults(deployed)
     wanted = resolve_defaults(use_recorded_domains(preset, (deployed,)), deployed)
-    if not assume_folders_changed and (sources := platform(wanted.platform.type).sources()):
+    sources = None if assume_folders_changed else platform(wanted.platform.type).sources()
+    if sources:
         wanted = sources.forget_versions(wanted)
         deployed = sources.forget_versions(deployed)
     return wanted.model_dump() != use_operator_settings(preset, deployed).model_dump()

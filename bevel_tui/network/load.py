@@ -68,8 +68,10 @@ def load_document(path_or_name: str, *, domains: Iterable[str] = ()) -> Document
     is_file = path_or_name != "-" and os.path.isfile(path)  # noqa: PTH113 - it never raises
     folder = path.absolute().parent if is_file else Path()
     document = parse_document(text, source=path_or_name, domains=domains, folder=folder)
-    if path_or_name != "-" and not is_file and (earlier_text := shipped.remove_new_settings(text)) != text:
-        return replace(document, network=document.network.with_earlier_settings(parse(earlier_text).platform))
+    if path_or_name != "-" and not is_file:
+        earlier_text = shipped.remove_new_settings(text)
+        if earlier_text != text:
+            return replace(document, network=document.network.with_earlier_settings(parse(earlier_text).platform))
     return document
 
 

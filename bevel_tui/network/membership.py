@@ -120,7 +120,10 @@ def _identify_members(
         if remaining.pop(key, None) is not None:
             members.append(recorded.get(node) or Member(*node, is_recorded=False))
     for member in recorded.values():
-        if member.node not in node_keys and (guess := _guess_key(member, remaining, joining)) is not None:
+        if member.node in node_keys:
+            continue
+        guess = _guess_key(member, remaining, joining)
+        if guess is not None:
             del remaining[guess]
             members.append(member)
     return members + [Member("", name or key, is_recorded=False) for key, name in remaining.items()]

@@ -106,7 +106,8 @@ def _list_image_changes(node: NodeChange) -> Iterator[tuple[ImageChange, bool]]:
         earlier = [
             (old, (name, old) in node.opened) for name, old in sorted(node.opened | node.possible) if name == container
         ]
-        changes = [(change, is_certain) for old, is_certain in earlier if (change := compare_images(old, image))]
+        comparisons = ((compare_images(old, image), is_certain) for old, is_certain in earlier)
+        changes = [(change, is_certain) for change, is_certain in comparisons if change]
         newer = [pair for pair in changes if pair[0].is_downgrade]
         if newer:
             yield max(newer, key=lambda pair: (bool(pair[0].conversion), pair[1]))

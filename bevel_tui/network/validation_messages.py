@@ -234,7 +234,8 @@ def _explain_unknown_key(path: YamlPath, detail: ErrorDetails) -> PresetProblem:
         parents = [branches[tag]]
     known_keys = dict.fromkeys(name for parent in parents for name in parent.part("properties"))
     nearest_key = find_nearest(key, sorted(known_keys))
-    if nearest_key is None and (section := _find_section_of(key, path[:-1], known_keys)):
+    section = _find_section_of(key, path[:-1], known_keys) if nearest_key is None else None
+    if section:
         return error("unknown-key", path, f"unknown key `{printable(key)}` here; it belongs under `{section}:`")
     return error(
         "unknown-key", path, f"unknown key `{printable(key)}`{suggest_word(key, known_keys)}", nearest_key or ""

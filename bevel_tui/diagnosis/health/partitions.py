@@ -39,7 +39,8 @@ class NodeReport(NamedTuple):
 
 def list_reports(states: Sequence[NodeState], channel: str) -> list[NodeReport]:
     """Return a report for each node that has metrics for a channel."""
-    return [NodeReport(state, figures) for state in states if (figures := state.find_figures(channel))]
+    pairs = ((state, state.find_figures(channel)) for state in states)
+    return [NodeReport(state, figures) for state, figures in pairs if figures]
 
 
 def list_peer_reports(states: Sequence[NodeState], channel: str) -> list[NodeReport]:

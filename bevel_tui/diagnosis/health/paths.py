@@ -60,8 +60,10 @@ class PathEvaluator:
                 yield BrokenLink(
                     "program" if state.unresponsive_processes else "pod", state, describe_failures([state])
                 )
-            elif self._shape.metrics is not None and state.state != "absent" and (link := self._find_link(state)):
-                yield link
+            elif self._shape.metrics is not None and state.state != "absent":
+                link = self._find_link(state)
+                if link:
+                    yield link
 
     def _find_link(self, state: NodeState) -> BrokenLink | None:
         finders = [

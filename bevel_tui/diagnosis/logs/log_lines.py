@@ -143,8 +143,10 @@ def clean_log_lines(lines: Iterable[str]) -> list[str]:
         if not is_usage and has_message(line):
             indentation = " " if kept_lines and _is_error_detail(line, kept_lines[-1]) else ""
             kept_lines.append(indentation + _DETAIL.sub(" ", line.rstrip()))
-        elif kept_lines and _RUNTIME_ERROR.search(kept_lines[-1]) and (frame := _FUNCTION.match(line)):
-            kept_lines[-1] = f"{kept_lines[-1].rstrip('.')} in {frame['function']}"
+        elif kept_lines and _RUNTIME_ERROR.search(kept_lines[-1]):
+            frame = _FUNCTION.match(line)
+            if frame:
+                kept_lines[-1] = f"{kept_lines[-1].rstrip('.')} in {frame['function']}"
     return kept_lines
 
 
@@ -366,7 +368,8 @@ def _join_entry_lines(lines: Iterable[str]) -> list[str]:
     entries: list[str] = []
     lines_left = 0
     for line in lines:
-        if line.startswith(_GRPC_ERROR) and (start := _find_open_entry(entries)) is not None:
+        start = _find_open_entry(entries) if line.startswith(_GRPC_ERROR) else None
+        if start is not None:
             entries[start:] = [entries[start].removesuffix(" to {") + line.removeprefix("}. Err")]
         elif not lines_left or _starts_entry(line):
             entries.append(line)

@@ -72,7 +72,8 @@ def _find_storage_class(quotation: QuotedMessage) -> str:
     claims = [finding.name] if finding.kind == "PersistentVolumeClaim" else []
     for claim_name in (*claims, *list_claim_names(quotation.pod)):
         claim = quotation.cluster.find("PersistentVolumeClaim", finding.namespace, claim_name)
-        if claim and (storage_class := claim.spec.text("storageClassName")):
+        storage_class = claim.spec.text("storageClassName") if claim else ""
+        if storage_class:
             return storage_class
     return ""
 
@@ -153,7 +154,8 @@ def find_statements(message: str) -> tuple[tuple[Entry, str], ...]:
     statements: list[tuple[Entry, str]] = []
     for clause, context in _list_clauses(message):
         if not _LEDGER.search(context):
-            statements += [(each, what) for each in load_table("statements") if (what := _find_subject(each, clause))]
+            subjects = ((each, _find_subject(each, clause)) for each in load_table("statements"))
+            statements += [(each, what) for each, what in subjects if what]
     return tuple((each, what) for each, what in statements if not _is_explained_symptom(each, message))
 
 

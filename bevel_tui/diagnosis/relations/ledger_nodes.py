@@ -323,7 +323,8 @@ def _list_job_ends(snapshot: Snapshot, network: NetworkFacts) -> Iterator[float]
     for cluster in snapshot.clusters:
         for key in (key for step in network.steps if step.cluster == cluster.cluster for key in step.renders):
             job = cluster.find(*key.split("/")) if key.startswith("Job/") else None
-            if job is not None and (ended := job.status.time("completionTime")):
+            ended = job.status.time("completionTime") if job is not None else None
+            if ended:
                 yield snapshot.taken - _measure_age(cluster, ended)
 
 

@@ -109,7 +109,8 @@ def may_be_deployed(snapshot: Snapshot, network: NetworkFacts) -> bool:
 
 def _has_workloads(snapshot: Snapshot, network: NetworkFacts, kinds: Container[str]) -> bool:
     for step in network.steps:
-        if step.organization and (cluster := snapshot.cluster(step.cluster)) and has_rendered(cluster, step, kinds):
+        cluster = snapshot.cluster(step.cluster) if step.organization else None
+        if cluster and has_rendered(cluster, step, kinds):
             return True
     return False
 
@@ -117,7 +118,8 @@ def _has_workloads(snapshot: Snapshot, network: NetworkFacts, kinds: Container[s
 def list_rendered(cluster: ClusterSnapshot, step: SnapshotStep, kind: WorkloadKind) -> list[Workload]:
     """Return a step's workloads of one kind, skipping any that do not exist."""
     keys = (split_key(key) for key in step.renders if key.startswith(f"{kind}/"))
-    return [workload for _, namespace, name in keys if (workload := cluster.find(kind, namespace, name))]
+    workloads = (cluster.find(kind, namespace, name) for _, namespace, name in keys)
+    return [workload for workload in workloads if workload]
 
 
 def has_rendered(cluster: ClusterSnapshot, step: SnapshotStep, kinds: Container[str] = PROGRAMS) -> bool:

@@ -114,7 +114,8 @@ def list_blamed_services(
 ) -> Iterator[tuple[ClusterSnapshot, str, str]]:
     """Yield the cluster, namespace and name of each Service that is blamed, or that serves a blamed host in any cluster."""
     for kind, namespace, name in map(split_key, blames):
-        if kind == "Service" and (cluster := snapshot.cluster(cluster_name)):
+        cluster = snapshot.cluster(cluster_name) if kind == "Service" else None
+        if cluster:
             yield cluster, namespace, name
         for cluster in snapshot.clusters if kind == "Host" else ():
             endpoints = snapshot.list_endpoints(cluster.cluster)

@@ -104,7 +104,8 @@ def _derive_remedy(cluster: ClusterSnapshot, finding: Finding) -> Remedy | None:
         return None  # a network's releases do not provide what cluster add-ons are missing
     quotation = QuotedMessage(cluster, finding, text, find_reporting_pod(cluster, finding))
     for codes, derive in _DERIVATIONS:
-        if finding.code in codes and (remedy := derive(quotation)):
+        remedy = derive(quotation) if finding.code in codes else None
+        if remedy:
             return remedy
     return derive_from_statement(quotation) if _has_general_remedy(finding) else None
 

@@ -88,7 +88,8 @@ def report_missing_access(cluster: ClusterSnapshot) -> Iterator[Finding]:
     if access.state not in _ACCESS_PROBLEMS:
         return
     code, cause, remedy = _ACCESS_PROBLEMS[access.state]
-    if code == "API-DOWN" and (kubeconfig := find_local_kubeconfig(cluster.context)):
+    kubeconfig = find_local_kubeconfig(cluster.context) if code == "API-DOWN" else None
+    if kubeconfig:
         remedy = f"Start the clusters on this machine with `bevel-tui deploy {kubeconfig.parent.name} --local`."
     command = "kubectl config get-contexts" if code == "CTX-MISSING" else kubectl(None, "version")
     evidence = (access.message, f"server {access.server}" if access.server else "")

@@ -98,7 +98,10 @@ def report_wrong_names(snapshot: Snapshot) -> Iterator[Finding]:
         }
         for kind, route, secret, hosts in _list_tls_secrets(cluster) if facts else ():
             fact = facts.get((route.namespace or "", secret))
-            if fact and (missing := _list_uncovered_hosts(fact, hosts)):
+            if not fact:
+                continue
+            missing = _list_uncovered_hosts(fact, hosts)
+            if missing:
                 item = ClusterItem(cluster.cluster, "Secret", fact.namespace, secret)
                 yield locate(cluster, kind, route).report(
                     "TLS-NAMES",

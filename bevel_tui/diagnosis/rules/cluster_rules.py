@@ -183,7 +183,8 @@ _API = LazyRegex(r"(?P<group>[a-z0-9-]+(?:\.[a-z0-9-]+)+)/(?P<version>v\d\w*)")
 
 def _explain_blocked_deletion(kind: str, message: str, space: str) -> tuple[str, str, str]:
     """Return the cause, remedy and kubectl arguments for a condition that blocks the deletion of a namespace."""
-    if kind in _DELETION_CONDITIONS[:2] and (api := _API.search(message)):
+    api = _API.search(message) if kind in _DELETION_CONDITIONS[:2] else None
+    if api:
         service = f"{api['version']}.{api['group']}"
         return (
             f"the server for API {api['group']}/{api['version']} is not responding",

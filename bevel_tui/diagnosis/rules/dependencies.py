@@ -109,7 +109,8 @@ def list_node_services(snapshot: Snapshot, node: ClusterItem) -> Iterator[tuple[
     """Yield ``(cluster, service)`` for each Service of a ledger node."""
     cluster = snapshot.cluster(node.cluster)
     for endpoint in (endpoint for endpoint in snapshot.list_endpoints(node.cluster) if _is_endpoint_of(endpoint, node)):
-        if cluster and (service := cluster.find("Service", endpoint.service_namespace, endpoint.service_name)):
+        service = cluster.find("Service", endpoint.service_namespace, endpoint.service_name) if cluster else None
+        if cluster and service:
             yield cluster, service
 
 
@@ -492,7 +493,8 @@ def _list_kustomizations(cluster: ClusterSnapshot, missing: ClusterItem) -> Iter
 
 
 def _list_other_dependencies(cluster: ClusterSnapshot, subject: ClusterItem, obj: KubeObject) -> Iterator[ClusterItem]:
-    if subject.kind == "ExternalSecret" and (store := find_store(obj)):
+    store = find_store(obj) if subject.kind == "ExternalSecret" else None
+    if store:
         yield ClusterItem(subject.cluster, store.kind, store.namespace or "", store.name)
     elif subject.kind == "HelmRelease":  # the HelmRelease is out of date if a Kustomization's error mentions it
         for kustomization in cluster.of("Kustomization"):

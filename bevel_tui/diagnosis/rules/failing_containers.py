@@ -365,7 +365,8 @@ def _explain_wrong_address(failure: str, log: list[str]) -> tuple[str, str, tupl
         remedy = "The kubelet connects to the pod's address, so configure the container to listen on 0.0.0.0."
         return f" It only listens on the loopback address: {quote(extract_message(line))}", remedy, (line,)
     # a liveness or startup probe may have killed the container before it opened all its ports
-    if failure.startswith("Readiness") and (addresses := _list_other_addresses(log, port)):
+    addresses = _list_other_addresses(log, port) if failure.startswith("Readiness") else []
+    if addresses:
         remedy = f"Configure the container to listen on 0.0.0.0:{port}, or correct the probe's port. If this address is already set, check the setting's name."
         return f" Its log shows that it listens on {', '.join(addresses)}, not on port {port}.", remedy, ()
     return None
@@ -413,15 +414,18 @@ def report_unready_pods(snapshot: ClusterSnapshot, pending: Pending) -> Iterator
             continue
         restarts = max((container.restarts for container in pod.all_statuses), default=0)
         ready = pod.condition("Ready")
-        if restarts and (kill := _find_probe_kill(snapshot, pod)):
+        kill = _find_probe_kill(snapshot, pod) if restarts else None
+        if kill:
             finding = _report_probe_kill(snapshot, pod, kill)
             if not pod.is_ready or is_newly_ready(snapshot, pod, _RECOVERY_SECONDS):
                 yield finding
             elif restarts >= _REPEATED_KILLS:
                 warning = finding.model_copy(update={"severity": "warning"})
                 yield warning.with_facts(replace(finding.facts, is_from_ready_pod=True))
-        elif ready.is_false and (unready_for := age(snapshot, ready.changed_at)) >= UNREADY:
-            yield from _report_failing_probe(snapshot, pod, unready_for)
+        elif ready.is_false:
+            unready_for = age(snapshot, ready.changed_at)
+            if unready_for >= UNREADY:
+                yield from _report_failing_probe(snapshot, pod, unready_for)
 
 
 def _report_failing_probe(snapshot: ClusterSnapshot, pod: Pod, unready_for: float) -> Iterator[Finding]:

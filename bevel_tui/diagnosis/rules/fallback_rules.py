@@ -215,10 +215,10 @@ def _list_certificate_errors(snapshot: ClusterSnapshot, kind: str, obj: KubeObje
     if obj.is_ready or state in {"valid", "ready"}:
         return
     message = obj.condition("Denied").message or obj.status.text("reason") or obj.condition("Ready").message
-    if _ISSUING.match(message) and (
-        failure := issuing if issuing.is_false else _find_recent_warning(snapshot, obj, kind)
-    ):
-        message = failure.message or message
+    if _ISSUING.match(message):
+        failure = issuing if issuing.is_false else _find_recent_warning(snapshot, obj, kind)
+        if failure:
+            message = failure.message or message
     if message:
         yield ObjectCondition({"type": "state", "status": state, "message": message})
 
@@ -261,9 +261,9 @@ def _report_pod_states(snapshot: ClusterSnapshot) -> Iterator[Finding]:
         is_gated = ready.is_false and ready.reason not in _CONTAINER_REASONS
         if is_gated and ready.message and age(snapshot, ready.changed_at) >= _ERROR_AFTER_SECONDS:
             yield _report_gated_pod(snapshot, pod, ready)
-        elif waiting := [
-            container for container in pod.all_statuses if container.waiting.reason not in _STARTUP_REASONS
-        ]:
+            continue
+        waiting = [container for container in pod.all_statuses if container.waiting.reason not in _STARTUP_REASONS]
+        if waiting:
             state = waiting[0].waiting
             subject = f"Container {waiting[0].name} is waiting ({state.reason})"
             yield _report_cluster_message(

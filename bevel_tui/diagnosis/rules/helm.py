@@ -59,7 +59,10 @@ def report_failed_releases(snapshot: ClusterSnapshot, pending: Pending) -> Itera
     for release in snapshot.releases:
         item = ClusterItem(snapshot.cluster, "Release", release.namespace, release.name)
         helm = f"helm --kube-context CONTEXT -n {release.namespace}"
-        if release.status in _PENDING and (since := age(snapshot, release.modified)) >= _INTERRUPTED_AFTER_SECONDS:
+        if release.status in _PENDING:
+            since = age(snapshot, release.modified)
+            if since < _INTERRUPTED_AFTER_SECONDS:
+                continue
             yield item.report(
                 "HELM-PENDING",
                 f"Release {release.name} has been {release.status} for {since / 60:.0f} minutes.",
@@ -246,7 +249,10 @@ def report_failed_run(snapshot: Snapshot) -> Iterator[Finding]:
     for result in (check for check in snapshot.checks if check.id == "last-run"):
         network = networks.get(result.facts.get("network", ""))
         cluster = snapshot.cluster(result.cluster)
-        if network and cluster and (step := _find_failed_step(snapshot, network, cluster, result)):
+        if not network or not cluster:
+            continue
+        step = _find_failed_step(snapshot, network, cluster, result)
+        if step:
             yield locate_release(step).report(
                 "RUN-FAILED",
                 f"The last deployment of network {network.name} failed at {result.target}: {result.summary}.",

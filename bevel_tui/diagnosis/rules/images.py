@@ -143,7 +143,8 @@ def _explain_pull(message: str, pod: Pod, image: str) -> tuple[Problem, str]:
     cause = explanation.cause
     if not is_known:
         cause = f"the node reports an error ({cause})" if _has_reason(message) else "the registry did not send it"
-    if explanation.code == "POD-IMG-TIMEOUT" and (response := _ERROR_RESPONSE.search(message)):
+    response = _ERROR_RESPONSE.search(message) if explanation.code == "POD-IMG-TIMEOUT" else None
+    if response:
         explanation = replace(explanation, remedy=_advise_on_response(response))
     cause = re.sub(r'(?:Failed to pull|Back-off pulling) image "IMAGE": (?:ErrImagePull: )?', "", cause)
     return replace(explanation, cause=cause), explain_pull(quotes=False).cause if is_known else ""

@@ -77,7 +77,10 @@ def report_lingering_sidecars(snapshot: ClusterSnapshot, pending: Pending) -> It
     """Report JOB-HELD if a Job's containers have succeeded, but an injected sidecar is still running."""
     for pod in snapshot.of("Pod"):
         job = pod.owner
-        if job.kind != "Job" or pod.phase != "Running" or not (proxy := _find_lingering_sidecar(snapshot, pod)):
+        if job.kind != "Job" or pod.phase != "Running":
+            continue
+        proxy = _find_lingering_sidecar(snapshot, pod)
+        if not proxy:
             continue
         hint = "see the service mesh's documentation"
         arguments = f"describe pod {pod.name}"

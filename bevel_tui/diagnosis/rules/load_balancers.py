@@ -85,17 +85,17 @@ def report_wrong_service_types(snapshot: Snapshot) -> Iterator[Finding]:
         namespace, _, name = check.target.partition("/")
         service = cluster.find("Service", namespace, name) if cluster and check.code == "lb-no-address" else None
         wanted = check.facts.get(SERVICE_TYPE_FACT, "LoadBalancer")
-        if cluster is None or service is None or (service_type := service.type) == wanted:
+        if cluster is None or service is None or service.type == wanted:
             continue
         if wanted == "NodePort":
-            cause = f"The gateway's Service {name} is of type {service_type} instead of NodePort."
+            cause = f"The gateway's Service {name} is of type {service.type} instead of NodePort."
             yield locate(cluster, "Service", service).report(
                 "SVC-LBPEND", cause, "Undo any manual changes to the Service, then deploy again."
             )
             continue
         yield locate(cluster, "Service", service).report(
             "SVC-LBPEND",
-            f"The gateway's Service {name} is of type {service_type} instead of LoadBalancer, so it has no address.",
+            f"The gateway's Service {name} is of type {service.type} instead of LoadBalancer, so it has no address.",
             "Set the type to LoadBalancer. If the gateway gets a new address, deploy again.",
             command=kubectl(namespace, f"""patch service {name} -p '{{"spec":{{"type":"LoadBalancer"}}}}'"""),
         )

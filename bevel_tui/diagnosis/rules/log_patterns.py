@@ -227,8 +227,10 @@ def _find_target(entry: Entry, match: re.Match[str]) -> str | None:
     if permission:
         groups["other"] = f"{permission['verb']} {permission['resource']}"
     target = groups.get("host") or groups.get("address") or groups.get("port") or groups.get("other")
-    if target is None and entry.code == "CERT-UNKNOWN" and (address := _ADDRESS.search(match.string)):
-        return address[0]
+    if target is None and entry.code == "CERT-UNKNOWN":
+        address = _ADDRESS.search(match.string)
+        if address:
+            return address[0]
     return target
 
 

@@ -168,8 +168,10 @@ def _list_volume_events(snapshot: ClusterSnapshot, pod: Pod) -> list[KubeEvent]:
 def report_volume_errors(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report MOUNT-FAIL and POD-ATTACH for pending pods with recent volume errors."""
     for pod in snapshot.of("Pod"):
-        if pod.phase == "Pending" and not pod.is_being_deleted and (finding := _report_volume_error(snapshot, pod)):
-            yield finding
+        if pod.phase == "Pending" and not pod.is_being_deleted:
+            finding = _report_volume_error(snapshot, pod)
+            if finding:
+                yield finding
 
 
 def _report_volume_error(snapshot: ClusterSnapshot, pod: Pod) -> Finding | None:

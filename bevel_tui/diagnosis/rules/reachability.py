@@ -180,11 +180,13 @@ def _refine_remedy(snapshot: Snapshot, finding: Finding, result: CheckResult) ->
     """Refine the finding for a failed check, using the cluster's objects and the results of other checks."""
     if result.code == "protocol-backend" and finding.facts.http_status == _GATEWAY_TIMEOUT:
         return replace_remedy(extend_cause(finding, "The gateway timed out."), _CHECK_BACKEND)
-    if finding.code == "DNS-RECORD" and (filters := _read_record_filters(snapshot, finding.cluster)):
+    filters = _read_record_filters(snapshot, finding.cluster) if finding.code == "DNS-RECORD" else ""
+    if filters:
         remedy = "If these options prevent external-dns from creating the record, remove them."
         finding = extend_cause(finding, f"external-dns is running with {filters}.")
         return replace_remedy(finding, f"{remedy} Otherwise: {finding.remedy}")
-    if result.code in _CHANGED_ROUTE_ERRORS and (restoration := _advise_on_changed_route(snapshot, result)):
+    restoration = _advise_on_changed_route(snapshot, result) if result.code in _CHANGED_ROUTE_ERRORS else None
+    if restoration:
         return replace_remedy(finding, *restoration)
     if finding.code in CONNECTED and is_timed_out(finding) and _has_passed_elsewhere(snapshot, result):
         finding = extend_cause(finding, "Other hosts behind the gateway are responding.")
@@ -377,15 +379,21 @@ def _locate_check(snapshot: Snapshot, result: CheckResult, code: str) -> Cluster
     place = partial(ClusterItem, result.cluster)
     host, port = split_target(result.target)
     endpoints = snapshot.list_endpoints(result.cluster)
-    if code == "SVC-PORT" and (gateway := next((e.gateway for e in endpoints if e.gateway), "")):
-        return place("Service", *gateway.split("/", 1))
+    if code == "SVC-PORT":
+        gateway = next((e.gateway for e in endpoints if e.gateway), "")
+        if gateway:
+            return place("Service", *gateway.split("/", 1))
     if result.id == "route-backend":
         service_name, _, service_namespace = host.partition(".")
         return place("Service", service_namespace, service_name)
-    if code.startswith("LEDGER-") and (endpoint := next((e for e in endpoints if e.host == host), None)):
-        return locate_node(snapshot, endpoint)
-    if code.startswith("DNS-") and (domain := _find_domain(snapshot, result.cluster, host)):
-        return place("Domain", "", domain)
+    if code.startswith("LEDGER-"):
+        endpoint = next((e for e in endpoints if e.host == host), None)
+        if endpoint:
+            return locate_node(snapshot, endpoint)
+    if code.startswith("DNS-"):
+        domain = _find_domain(snapshot, result.cluster, host)
+        if domain:
+            return place("Domain", "", domain)
     return place("Host", "", _name_address(host, port, endpoints) if is_address(host) else host)
 
 

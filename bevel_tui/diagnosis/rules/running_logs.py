@@ -148,7 +148,8 @@ def report_unrecognized_log_errors(
         complaints = {}
         for container, (log, known) in logs.items():
             new_lines = [line for line in log if (f"{pod.namespace}/{pod.name}", line) not in past_lines]
-            if not known and (ongoing_problems := _list_ongoing_problems(new_lines, snapshot.now)):
+            ongoing_problems = [] if known else _list_ongoing_problems(new_lines, snapshot.now)
+            if ongoing_problems:
                 complaints[container] = ongoing_problems
         if complaints:
             yield _report_logged_problems(snapshot, pod, complaints)
@@ -237,7 +238,8 @@ def _report_logged_problems(snapshot: ClusterSnapshot, pod: Pod, complaints: dic
 
 def _find_unfinalized_line(lines: tuple[str, ...]) -> str:
     """Return the latest progress line if the chain is producing blocks without finalizing them, or an empty string."""
-    progress_lines = [(match, line) for line in lines if (match := _FINAL.search(line))]
+    matches = ((_FINAL.search(line), line) for line in lines)
+    progress_lines = [(match, line) for match, line in matches if match]
     if len(progress_lines) < 2:
         return ""
     first, _ = progress_lines[0]

@@ -199,8 +199,10 @@ def _list_haproxy_classes(snapshot: Snapshot) -> Iterator[tuple[ClusterSnapshot,
         for key in (key for key in step.renders if key.startswith("IngressClass/")):
             workloads = (one for _, one in list_objects(cluster, ("DaemonSet", "Deployment")))
             programs = {(one.namespace, one.labels.get("app.kubernetes.io/name")) for one in workloads}
-            if (step.namespace, "haproxy-ingress") in programs and (obj := cluster.find(*split_key(key))):
-                yield cluster, obj
+            if (step.namespace, "haproxy-ingress") in programs:
+                obj = cluster.find(*split_key(key))
+                if obj:
+                    yield cluster, obj
 
 
 def report_ignored_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
@@ -295,9 +297,11 @@ def report_refused_routes(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
     for kind, obj in list_objects(snapshot, GATEWAY_API_ROUTES):
         route = next(read_routes(kind, [obj]), None)
         item = locate(snapshot, kind, obj)
-        if route and age(snapshot, obj.created_at) >= _ROUTE_GRACE_SECONDS and (refusal := describe_refusal(obj)):
-            cause = f"Gateway {route.gateway} has not accepted {kind} {obj.name}: {end_sentence(refusal)}"
-            yield item.report("GW-REFUSED", cause, advise_listener(route), command=item.kubectl("describe"))
+        if route and age(snapshot, obj.created_at) >= _ROUTE_GRACE_SECONDS:
+            refusal = describe_refusal(obj)
+            if refusal:
+                cause = f"Gateway {route.gateway} has not accepted {kind} {obj.name}: {end_sentence(refusal)}"
+                yield item.report("GW-REFUSED", cause, advise_listener(route), command=item.kubectl("describe"))
 
 
 def report_host_conflicts(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:

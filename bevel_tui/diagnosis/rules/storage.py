@@ -276,7 +276,8 @@ def report_failed_resizes(snapshot: ClusterSnapshot, pending: Pending) -> Iterat
     """Report PVC-RESIZE, quoting the resizer's latest error, for claims that request more than their current capacity."""
     for claim in snapshot.of(_CLAIM):
         is_too_small = claim.phase == "Bound" and not has_requested_size(claim)
-        if is_too_small and (messages := _list_messages(snapshot, claim, "VolumeResizeFailed")):
+        messages = _list_messages(snapshot, claim, "VolumeResizeFailed") if is_too_small else []
+        if messages:
             current, requested = _read_sizes(claim)
             effect = f"The claim {claim.name} cannot be expanded from {current} to {requested}"
             yield report_message("resize", snapshot, claim, messages[-1], effect)

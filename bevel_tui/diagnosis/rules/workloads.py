@@ -171,11 +171,15 @@ def _report_rejection(
     remedy = explanation.remedy
     if refusal is _UNKNOWN_REJECTION:
         remedy = find_remedy(message) or remedy
-    elif refusal.code == "WL-CREATE" and (hook := _HOOK.search(message)):
-        titles = (f" ({config_kind} {config.name})" for config_kind, config in _find_webhook_configs(snapshot, hook[0]))
-        call = explain_failed_call(message, hook["webhook"] + next(titles, ""))
-        why = call.cause
-        remedy = call.remedy
+    elif refusal.code == "WL-CREATE":
+        hook = _HOOK.search(message)
+        if hook:
+            titles = (
+                f" ({config_kind} {config.name})" for config_kind, config in _find_webhook_configs(snapshot, hook[0])
+            )
+            call = explain_failed_call(message, hook["webhook"] + next(titles, ""))
+            why = call.cause
+            remedy = call.remedy
     return item.report(
         refusal.code,
         f"{kind} {obj.name} cannot create its pods: {why}.",

@@ -114,7 +114,10 @@ def read_registry(reading: YamlImport, own_images: str | None) -> dict[str, obje
     if bool(username) != bool(password):
         (username or password).note("doubt", "username and password must both be set; the credentials are not imported")
         return None
-    if not username or (server := _read_server(docker, own_images)) is None:
+    if not username:
+        return None
+    server = _read_server(docker, own_images)
+    if server is None:
         return None
     login = {
         "username": reading.secret(username, "DOCKER_USERNAME"),

@@ -152,11 +152,14 @@ def check_amounts(network: Network) -> Iterator[PresetProblem]:
             for name, maximum in _MAX_REQUESTS.items():
                 limit = getattr(resources.limits, name)
                 request = getattr(resources.requests, name)
-                if limit and quantity(limit) < quantity(minimum := _find_min_limit(network, path, field, name)):
-                    message = (
-                        f"containers with a {name} limit of {limit} will hardly start; they need at least {minimum}"
-                    )
-                    yield warning("amount-unlikely", (*path, field, "limits", name), message)
+                if limit:
+                    amount = quantity(limit)
+                    minimum = _find_min_limit(network, path, field, name)
+                    if amount < quantity(minimum):
+                        message = (
+                            f"containers with a {name} limit of {limit} will hardly start; they need at least {minimum}"
+                        )
+                        yield warning("amount-unlikely", (*path, field, "limits", name), message)
                 if request and quantity(request) > quantity(maximum):
                     message = f"hardly any Kubernetes node has room for a {name} request of {request}; check its unit"
                     yield warning("amount-unlikely", (*path, field, "requests", name), message)

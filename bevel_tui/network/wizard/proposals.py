@@ -272,7 +272,8 @@ def _choose_network_number(draft: Answers) -> int:
     Proposed names include this number so that they stay unique, even after some earlier networks have been removed.
     """
     names = _list_existing_networks(draft)
-    numbers = [int(match[0]) for name in names if (match := re.search(r"[0-9]{1,3}$", name))]
+    matches = (re.search(r"[0-9]{1,3}$", name) for name in names)
+    numbers = [int(match[0]) for match in matches if match]
     return max([len(names), *numbers]) + 1
 
 

@@ -284,7 +284,8 @@ async def plan_rounds(
     Peers go in the first round, so that the voters' copies contain every block that the peers have. Nodes that no
     service depends on, such as a CA, get one lane per organization.
     """
-    by_ledger_node = {ledger_node: node for node in nodes if (ledger_node := stops.find_node(node.id))}
+    pairs = ((stops.find_node(node.id), node) for node in nodes)
+    by_ledger_node = {ledger_node: node for ledger_node, node in pairs if ledger_node}
     ledger_lanes, _ = await stops.plan_lanes(list(by_ledger_node))
     lanes = [[by_ledger_node[ledger_node] for ledger_node in lane] for lane in ledger_lanes]
     other_lanes: dict[str, list[VolumeNode]] = {}

@@ -135,8 +135,10 @@ def _assign_cluster_classes(
 
 def _list_usable_classes(volume: SavedVolume, classes: Sequence[_StorageClass]) -> tuple[list[str], list[str]]:
     """Return the names of the classes that can provision the volume, and the subset that may be used as a fallback."""
-    if volume.snapshot and (names := [item.name for item in classes if item.provisioner == volume.snapshot["driver"]]):
-        return names, names
+    if volume.snapshot:
+        names = [item.name for item in classes if item.provisioner == volume.snapshot["driver"]]
+        if names:
+            return names, names
     # with Kubernetes' legacy drivers, a class and its volumes have different provisioners
     return [item.name for item in classes], [item.name for item in classes if item.is_default]
 

@@ -285,7 +285,8 @@ def _describe_volume(running: ObservedState, node: VolumeNode, claim: KubeObject
     saved_claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": spec}
     name = claim.spec.text("storageClassName")
     saved_class = None
-    if name and (live := _get_if_allowed(running, node.cluster, ObjectRef(_CLASS, "StorageClass", name))):
+    live = _get_if_allowed(running, node.cluster, ObjectRef(_CLASS, "StorageClass", name)) if name else None
+    if live:
         saved_class = {**live, "apiVersion": _CLASS, "kind": "StorageClass", "metadata": _select_metadata(live)}
     return SavedVolume(release=node.release, claim=saved_claim, storage_class=saved_class)
 
