@@ -176,7 +176,7 @@ def build_hooks(speed: float) -> Hooks:
 
         run = Deployment(
             start_clusters=start_local if setup.is_local else None,
-            network=setup.aim(network),
+            network=setup.adapt_network(network),
             options=setup.make_confirmed_options(),
             preset=str(setup.saved) if setup.saved is not None else None,
             rehearsal=rehearsal,

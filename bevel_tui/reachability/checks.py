@@ -297,7 +297,9 @@ class _ClusterChecks:
             return await self.edge("dns-address", host, lambda: self.names.literal(endpoint), gateway)
         zone = await self._zone(host) if gateway.passed else gateway
         resolution = await self.edge("dns-resolves", host, lambda: self.names.resolves(host), zone)
-        return await self.edge("dns-address", host, lambda: self.names.leads(host, resolution), resolution)
+        return await self.edge(
+            "dns-address", host, lambda: self.names.check_gateway_address(host, resolution), resolution
+        )
 
     async def _zone(self, host: str) -> CheckOutcome:
         """Check the host's DNS zone. Hosts in the same zone share one check."""

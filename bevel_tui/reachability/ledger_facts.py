@@ -29,7 +29,7 @@ _INTERVAL = "longest-interval"
 _UNLISTED = "unlisted"
 
 
-def make_figures(
+def build_channel_metrics(
     node: LedgerMetrics, channel: str, length: int | None, peers: int | None, raft: Sequence[int]
 ) -> LedgerMetrics:
     """Return a node's metrics for one channel.
@@ -97,9 +97,9 @@ def read_facts(facts: Mapping[str, str], node: LedgerMetrics = UNNAMED) -> list[
 def _read_channels(facts: Mapping[str, str], node: LedgerMetrics) -> list[LedgerMetrics]:
     first, last, peers, consenters = (_split_fact(facts, name) for name in (_FIRST, _LAST, _KNOWN_PEERS, _CONSENTERS))
     node = replace(node, asked=float(facts.get(_LAST_AT, node.asked)))
-    all_figures = [make_figures(node, channel, None, None, raft) for channel, raft in consenters.items()]
+    all_figures = [build_channel_metrics(node, channel, None, None, raft) for channel, raft in consenters.items()]
     for channel, (length,) in last.items():
-        figures = make_figures(node, channel, length, peers[channel][0] if channel in peers else None, ())
+        figures = build_channel_metrics(node, channel, length, peers[channel][0] if channel in peers else None, ())
         is_unchanged = first.get(channel) == [length]
         all_figures.append(replace(figures, since=node.asked - float(facts[_FIRST_AT])) if is_unchanged else figures)
     return all_figures

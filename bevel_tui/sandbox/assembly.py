@@ -74,7 +74,7 @@ class Descriptions:
             speed=self.world.clock.speed,
             dns=self.world.names.address,
             dial=dict(self.world.dial),
-            external_dns=not self.world.active_faults.unannounced(site.name),
+            external_dns=not self.world.active_faults.is_external_dns_disabled(site.name),
             load_balancer=not self.world.active_faults.is_load_balancer_disabled(site.name),
         )
         data = {CONFIGMAP_KEY: simulation.model_dump_json(indent=1)}

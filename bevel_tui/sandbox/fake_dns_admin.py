@@ -124,7 +124,7 @@ class DnsAdministrator:
 
     async def _create_records(self, domain: str, gateway_addresses: tuple[str, ...], ttl: int) -> None:
         await self.world.clock.sleep(RECORD_DELAY_SECONDS)
-        while (fault_effect := self.world.active_faults.typing(domain)) is not None:
+        while (fault_effect := self.world.active_faults.find_dns_effect(domain)) is not None:
             for name in (domain, f"*.{domain}") if fault_effect.address else ():
                 self.world.names.set(name, "A", (fault_effect.address,), ttl=ttl)
             await self.world.clock.sleep(RECORD_DELAY_SECONDS)

@@ -99,7 +99,7 @@ class FakeExternalDns:
                 for service in site.view.all("Service")
                 for name in _announced_names(controller, service)
                 if controller.manages_domain(name.removeprefix("*."))
-                and not controller.overlooks(_service_key(service))
+                and not controller.find_exclusion_reason(_service_key(service))
             }
             created_names = self._created_names.setdefault(controller.owner, set())
             should_delete = "sync" in (controller.option("policy") or ("sync",)) and not controller.blind
@@ -115,7 +115,7 @@ class FakeExternalDns:
         if site.name in self._installed or _will_install_external_dns(site):
             controllers = find_controllers(site.view.all("Deployment"))
             return [controller for controller in controllers if controller.ready]
-        if self.world.active_faults.unannounced(site.name):
+        if self.world.active_faults.is_external_dns_disabled(site.name):
             return []
         arguments = ("--source=service", f"--txt-owner-id=sandbox-{site.name}")
         return [ExternalDnsController("", "external-dns", True, arguments, "")]
@@ -132,7 +132,7 @@ class FakeExternalDns:
         if (names.values(name, "A") and name not in created_names) or owners - {controller.owner, None}:
             return False
         ttl = _record_ttl(service)
-        fault_effect = self.world.active_faults.typing(name.removeprefix("*."))
+        fault_effect = self.world.active_faults.find_dns_effect(name.removeprefix("*."))
         if fault_effect is not None:
             if fault_effect.address:
                 names.set(name, "A", (fault_effect.address,), ttl=ttl)

@@ -218,7 +218,7 @@ def test_remedies_name_the_forwarding_and_the_field():
 )
 def test_wizard_asks_only_where_needed(cluster, facts, asked):
     draft = Draft.of(make_network("haproxy", cluster))
-    draft.learn(SurveyRow(context="east", server="https://east", **facts))
+    draft.record_survey_row(SurveyRow(context="east", server="https://east", **facts))
     fields = [field for group in questions.gateway(draft) for field in group.fields if not field.advanced]
     assert [field.path[-1] for field in fields if str(field.path[-1]).startswith("gateway_")] == asked
 

@@ -48,7 +48,7 @@ class Script:
     async def find_private_view(self, public: Lookup) -> None:
         return None
 
-    async def here(self, lookup: Lookup) -> tuple[Answer, ...]:
+    async def query_resolvers(self, lookup: Lookup) -> tuple[Answer, ...]:
         assert lookup.outcome == "answer", "no resolver may be asked for what an authority does not have"
         if self.resolvers is None:
             return ()

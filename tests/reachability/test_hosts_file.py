@@ -47,7 +47,7 @@ async def test_a_check_names_the_hosts_file(tmp_path: Path) -> None:
     assert await names.zone_of("ca.example.test") is None
     resolved = await names.resolves("ca.example.test")
     assert resolved.status == "ok" and str(resolver.hosts_file) in resolved.words
-    target = await names.leads("ca.example.test", resolved)
+    target = await names.check_gateway_address("ca.example.test", resolved)
     assert target.code == "dns-wrong-address" and f"192.0.2.7 ca.example.test to {resolver.hosts_file}" in str(
         target.remedy
     )

@@ -388,7 +388,7 @@ async def test_a_resolver_that_validates_tells_what_the_zone_did(net):
     resolver = net.resolver()
     lookup = await resolver.lookup(host("expired"))
     assert lookup.addresses == (GATEWAY,), "authorities answer all the same"
-    (answer,) = await resolver.here(lookup)
+    (answer,) = await resolver.query_resolvers(lookup)
     assert answer.outcome == "servfail"
     unchecked = await resolver.wire.query(answer.server, answer.name, "A", recursion=True, unchecked=True)
     assert unchecked.message is not None

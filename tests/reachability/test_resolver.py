@@ -148,14 +148,14 @@ async def test_recursive_resolvers_are_asked_only_for_existing_names(name_server
     async with hierarchy(name_server) as (resolver, recursive, _, one, two):
         lookup = await resolver.lookup("rpc.east.example.test")
         with pytest.raises(ValueError, match="no recursive resolver"):
-            await resolver.here(lookup)
+            await resolver.query_resolvers(lookup)
         assert "rpc.east.example.test" not in recursive.names()
         for server in (one, two):
             server.zone("example.test", "*.east 60 IN A 192.0.2.7\n")
         recursive.zone("example.test", "*.east 60 IN A 192.0.2.7\n")
         lookup = await resolver.lookup("rpc.east.example.test")
         assert lookup.outcome == "answer"
-        (here,) = await resolver.here(lookup)
+        (here,) = await resolver.query_resolvers(lookup)
         assert here.addresses == ("192.0.2.7",)
         assert "rpc.east.example.test" in recursive.names()
 

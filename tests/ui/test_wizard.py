@@ -215,7 +215,7 @@ async def test_the_review_follows_clusters_that_answer_late(monkeypatch: pytest.
         await press(pilot, "ctrl+r")
         shows(pilot, "Some answers have errors")
         for context in setup.draft.contexts:
-            setup.learn(replace(setup.rows[context], simulated=True))
+            setup.record_survey_row(replace(setup.rows[context], simulated=True))
         await pilot.pause(0.8)
         shows(pilot, "example.test")
 
@@ -528,7 +528,7 @@ def test_a_setup_without_answers_has_nothing_to_lose() -> None:
 def test_simulated_clusters_are_known_as_such_before_they_answer() -> None:
     setup = Setup()
     setup.simulated = SimpleNamespace(kubeconfig=Path("kubeconfig"))  # type: ignore[assignment]
-    setup.learn(SurveyRow(context="bevel-east", server="https://127.0.0.1:1", state="waiting"))
+    setup.record_survey_row(SurveyRow(context="bevel-east", server="https://127.0.0.1:1", state="waiting"))
     assert setup.rows["bevel-east"].simulated
 
 

@@ -207,7 +207,7 @@ class Lease:
                 return last_holder
         raise self._make_held_error("someone", None)
 
-    async def ours(self) -> bool:
+    async def is_still_held(self) -> bool:
         """Read the Lease and return whether this run still holds it. May raise ApiError."""
         return (await self._read()).holder == self._identity
 

@@ -263,7 +263,7 @@ class Draft:
 
     # ------------------------------------------------------------ clusters
 
-    def learn(self, row: SurveyRow) -> None:
+    def record_survey_row(self, row: SurveyRow) -> None:
         """Store a cluster's survey result, which is used to propose values for that cluster."""
         self._cached_result = None
         self._facts[row.context] = row

@@ -113,7 +113,9 @@ def _check_clusters(proposal: Proposal) -> Proposal:
 
 def _decide_deployment(proposal: Proposal) -> Proposal:
     proposal = name_listeners(relax_budgets(proposal))
-    proposal = replace(proposal, effects=(*proposal.effects, *remaining_organizations.list_lasting_stops(proposal)))
+    proposal = replace(
+        proposal, effects=(*proposal.effects, *remaining_organizations.warn_about_stopped_services(proposal))
+    )
     present = removals.select_present(proposal, proposal.removals.steps, purge=True)
     effects = [
         *network_state.list_state_effects(proposal),
@@ -149,7 +151,10 @@ def _decide_destroy(proposal: Proposal) -> Proposal:
     other_ledger = cluster_rules.list_other_ledger(proposal)
     if other_ledger:
         return proposal.evaluate(other_ledger)
-    effects = (*removals.list_unnamed(proposal, present), *remaining_organizations.list_departure_effects(proposal))
+    effects = (
+        *removals.warn_about_unlisted_organizations(proposal, present),
+        *remaining_organizations.list_departure_effects(proposal),
+    )
     proposal = _apply_loss_gate(
         replace(proposal, effects=effects), [*effects, *removals.list_for_destroy(proposal, present)]
     )

@@ -152,7 +152,7 @@ def _infer_recorded_state(proposal: Proposal, preset: Network) -> tuple[Proposal
     is_running = bool(created or has_bevel_defaults)
     stated = preset.model_copy(update={"clusters": proposal.network.clusters})
     network = infer_defaults(stated, running) if is_running else proposal.network
-    presumed = replace(RecordedState.of(network, proposal.shared.taken()), created=created)
+    presumed = replace(RecordedState.of(network, proposal.shared.list_used_ports()), created=created)
     recorded_state = update_from_live_nodes(presumed, running) if proposal.command.goal.changes_releases else presumed
     if recorded_state is not presumed:
         network = resolve_defaults(stated, recorded_state.deployed, recorded_state.founding)
@@ -172,7 +172,7 @@ def _plan_new_network(proposal: Proposal) -> Proposal:
     if command.goal.runs_preset:
         proposal = choose_small_sizes(proposal)
         refuse_new_network(proposal.network, has_own_charts=command.has_own_charts)
-    taken_ports = proposal.shared.taken()
+    taken_ports = proposal.shared.list_used_ports()
     new_record = RecordedState.of(proposal.network, taken_ports)
     # a new network is only replanned if other networks use its ports, or if its platform plans from the recorded state
     is_changed = any(taken_ports.values()) or new_record.ledger is not None
@@ -284,7 +284,7 @@ def _list_closing(proposal: Proposal) -> set[str]:
 
 def _plan_next_state(proposal: Proposal, recorded_state: RecordedState) -> Proposal:
     network = proposal.network
-    taken_ports = proposal.shared.taken()
+    taken_ports = proposal.shared.list_used_ports()
     if starts_new_ledger(proposal.effects) and GENESIS in proposal.command.allowed:
         network = resolve_defaults(network, founding=network)
         new_record = RecordedState.of(network, taken_ports)

@@ -58,7 +58,7 @@ def list_partial_changes(proposal: Proposal, removed: Iterable[Step]) -> list[Ef
     return [Effect(action="change-part", subject=change, words=words)] if change else []
 
 
-def list_lasting_stops(proposal: Proposal) -> list[Effect]:
+def warn_about_stopped_services(proposal: Proposal) -> list[Effect]:
     """Return a warning if a ledger service will still be down after the deployment.
 
     This happens if the service needs stopped nodes of other organizations, which this run does not start.

@@ -118,7 +118,7 @@ def list_for_destroy(proposal: Proposal, present: Sequence[Step]) -> list[Effect
     return [*effects, _describe_records(clusters if purge else ())]
 
 
-def list_unnamed(proposal: Proposal, present: Sequence[Step]) -> list[Effect]:
+def warn_about_unlisted_organizations(proposal: Proposal, present: Sequence[Step]) -> list[Effect]:
     """Return a warning for each organization that `destroy` removes even though it is not in the preset."""
     named = {None, *(organization.name for organization in proposal.network.organizations)}
     outcome = "deleted with its data" if proposal.command.purge else "stopped"

@@ -88,7 +88,7 @@ class OtherNetworks:
         }
         return replace(self, storage_classes=stay)
 
-    def taken(self) -> dict[str, set[int]]:
+    def list_used_ports(self) -> dict[str, set[int]]:
         """Return the gateway ports that other networks use or have reserved, by cluster."""
         ports: dict[str, set[int]] = {}
         for cluster, neighbours in (*self.neighbours.items(), *self.stopped.items()):

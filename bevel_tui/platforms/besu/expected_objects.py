@@ -16,7 +16,7 @@ from bevel_tui.platforms.besu.genesis import ADDITIONS_VALUE, GENESIS_ADDITIONS
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
-from bevel_tui.platforms.common.shared_names import whole_name
+from bevel_tui.platforms.common.shared_names import untruncated_name
 from bevel_tui.platforms.ethereum.expected import expected_objects as ethereum
 from bevel_tui.platforms.ethereum.expected.expected_objects import (
     ADD_PEER_FUNCTION,
@@ -104,7 +104,7 @@ def _genesis_script(chart: Chart) -> list[str]:
 def _make_node(chart: Chart) -> list[MutableObject]:
     release = chart.release
     namespace = chart.namespace
-    name = whole_name("besu-node", release)
+    name = untruncated_name("besu-node", release)
     privacy = chart.on("tessera.enabled")
     service = ethereum.service(chart, name)
     node_set = _node_set(chart, name, privacy)

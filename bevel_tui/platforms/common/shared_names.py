@@ -88,10 +88,10 @@ def full_name(chart: str, release: str) -> str:
     The chart's name is prepended unless the release name already contains it. For a subchart, `chart` is its alias
     (``tessera``, ``storage``). [besu-node/templates/_helpers.tpl and others]
     """
-    return whole_name(chart, release)[:LABEL].removesuffix("-")
+    return untruncated_name(chart, release)[:LABEL].removesuffix("-")
 
 
-def whole_name(chart: str, release: str) -> str:
+def untruncated_name(chart: str, release: str) -> str:
     """Return `full_name` without truncating it to 63 characters, to detect names that are too long."""
     return release if chart in release else f"{chart}-{release}"
 

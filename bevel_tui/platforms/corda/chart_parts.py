@@ -13,7 +13,7 @@ from bevel_tui.platforms.common.ledger_manifests import (
     build_job,
     list_vault_variables,
 )
-from bevel_tui.platforms.common.shared_names import whole_name
+from bevel_tui.platforms.common.shared_names import untruncated_name
 from bevel_tui.records.objects import MutableObject
 
 HOOKS_IMAGE = "ghcr.io/hyperledger/bevel-build:jdk8-stable"
@@ -43,7 +43,7 @@ def fullname(chart: Chart) -> str:
 
     As in _helpers.tpl, the release name is prefixed with the chart name unless it already contains it.
     """
-    return whole_name(chart.step.chart, chart.release)
+    return untruncated_name(chart.step.chart, chart.release)
 
 
 def has_tls(chart: Chart) -> bool:

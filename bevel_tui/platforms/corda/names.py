@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 from bevel_tui.platforms.common.naming import NamedHost, NamedRelease, PortMap, ReleaseRole
 from bevel_tui.platforms.common.organizations import default_subject, domain_of, founder, namespace_of
-from bevel_tui.platforms.common.shared_names import LABEL, STATEFUL_SET, whole_name, with_preserved_names
+from bevel_tui.platforms.common.shared_names import LABEL, STATEFUL_SET, untruncated_name, with_preserved_names
 from bevel_tui.platforms.corda.settings import Corda, CordaEnterprise, CordaRoles
 from bevel_tui.records.fields import Subject
 from bevel_tui.records.network import Network, Organization
@@ -207,7 +207,7 @@ def object_names(network: Network, release: NamedRelease) -> Iterator[tuple[str,
 
     Job names have the limit of a label value, because they are used as labels on the Job's pods.
     """
-    full_object_name = whole_name(release.chart, release.name)
+    full_object_name = untruncated_name(release.chart, release.name)
     match release.chart:
         case "corda-network-service" | "corda-node":
             longest = "doorman" if release.role == "network-service" else "db"

@@ -14,7 +14,7 @@ from dataclasses import replace
 from bevel_tui.platforms.common import release_steps
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import founder, is_joining, namespace_of, place_handoff
-from bevel_tui.platforms.common.shared_names import whole_name
+from bevel_tui.platforms.common.shared_names import untruncated_name
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id
 from bevel_tui.platforms.corda import expected_objects, names, notary_registration
 from bevel_tui.platforms.corda.chart_parts import AUTHORITY_DAYS, DOORMAN_TLS, NMS_TLS
@@ -255,7 +255,7 @@ class _OpenSourcePlanner(CordaPlanner):
             **place_handoff(network, organization, first),
             needs=(self.id(organization, notary.name), namespace_id(first.cluster, namespace_of(network, first))),
             estimate=0.2,
-            source=self.locate(organization, "Pod", f"{whole_name(notary.chart, notary.name)}-0"),
+            source=self.locate(organization, "Pod", f"{untruncated_name(notary.chart, notary.name)}-0"),
             key=notary_registration.NODE_INFO,
             log=ContainerLog(NODE_INFO_CONTAINER, r"nodeInfo: ([A-Za-z0-9+/]+=*)"),
             target_object=self.locate(first, "ConfigMap", name),

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.ledger_manifests import build_host
-from bevel_tui.platforms.common.shared_names import whole_name
+from bevel_tui.platforms.common.shared_names import untruncated_name
 from bevel_tui.platforms.corda import chart_parts
 from bevel_tui.records.objects import MutableObject
 
@@ -89,7 +89,7 @@ def _make_service(
     """Build the ConfigMap, Service and StatefulSet of a CENM service."""
     own_chart = part == "networkmap"
     name, path = (f"cenm-{part}", "image") if own_chart else (part, f"{part}.image")
-    fullname = whole_name(name, chart.release)
+    fullname = untruncated_name(name, chart.release)
     image = _read_image(chart, f"{path}.{part}", "identitymanager" if part == "idman" else part)
     server = manifest_builders.container(part, image, script=script, mounts={"cenm-certs": "/certs", **mounts})
     log_reader = manifest_builders.container(
@@ -175,7 +175,7 @@ def _make_auth(chart: Chart) -> Sequence[MutableObject]:
 
 
 def _make_gateway(chart: Chart) -> Sequence[MutableObject]:
-    fullname = whole_name("gateway", chart.release)
+    fullname = untruncated_name("gateway", chart.release)
     image = _read_image(chart, "gateway.image.gateway", "gateway")
     script = [f"./setupAuth.sh gateway.{chart.namespace} {PORTS['gateway']['gateway']}"]
     mounts = {"gateway-conf": "/opt/cenm/CM-FILES/setupAuth.sh#setupAuth.sh"}

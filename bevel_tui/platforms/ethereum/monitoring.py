@@ -94,7 +94,7 @@ def plan_steps(
     if step is None:
         return ()
     if len({owner.cluster for owner in network.organizations if _count_nodes(network, owner)}) > 1:
-        step = monitoring_chart.add_verdict_facts(step, partitionPause=max(60, math.ceil(longest_pause(network))))
+        step = monitoring_chart.add_ledger_alert_values(step, partitionPause=max(60, math.ceil(longest_pause(network))))
     return (monitoring_chart.finish_step(step, build_manifests(step)),)
 
 

@@ -7,7 +7,7 @@ from typing import Literal
 
 from bevel_tui.platforms.common.naming import NamedHost, NamedRelease, PortMap
 from bevel_tui.platforms.common.organizations import domain_of, is_joining, namespace_of
-from bevel_tui.platforms.common.shared_names import LABEL, STATEFUL_SET, whole_name, with_preserved_names
+from bevel_tui.platforms.common.shared_names import LABEL, STATEFUL_SET, untruncated_name, with_preserved_names
 from bevel_tui.platforms.ethereum.besu_settings import BesuRoles
 from bevel_tui.platforms.ethereum.quorum_settings import QuorumRoles
 from bevel_tui.platforms.ethereum.settings import read_settings
@@ -114,9 +114,9 @@ def object_names(network: Network, release: NamedRelease) -> Iterator[tuple[str,
     """
     if release.chart not in NODE_CHARTS:
         return
-    full_names = [whole_name(release.chart, release.name)]
+    full_names = [untruncated_name(release.chart, release.name)]
     if has_tessera(network, release):
-        full_names.append(whole_name("tessera", release.name))
+        full_names.append(untruncated_name("tessera", release.name))
     for full_object_name in full_names:
         yield "StatefulSet", full_object_name, STATEFUL_SET
         yield "Job", f"{full_object_name}-pre-install-hook", LABEL

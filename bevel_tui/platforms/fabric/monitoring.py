@@ -40,7 +40,7 @@ def plan_steps(network: Network, planned: Sequence[Step]) -> Iterator[ReleaseSte
         targets = monitoring_chart.find_targets(network, organization, nodes, PORTS, rendered)
         step = monitoring_chart.build_step(network, organization, CHART, nodes, targets, ledger)
         if step:
-            step = monitoring_chart.add_verdict_facts(step, spanningChannels=_list_spanning_channels(network))
+            step = monitoring_chart.add_ledger_alert_values(step, spanningChannels=_list_spanning_channels(network))
             yield monitoring_chart.finish_step(step, build_manifests(step))
 
 

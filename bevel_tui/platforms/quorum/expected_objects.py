@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
-from bevel_tui.platforms.common.shared_names import whole_name
+from bevel_tui.platforms.common.shared_names import untruncated_name
 from bevel_tui.platforms.ethereum.expected import expected_objects as ethereum
 from bevel_tui.platforms.ethereum.expected.expected_objects import (
     ADD_PEER_FUNCTION,
@@ -81,11 +81,11 @@ def _build_genesis_script(chart: Chart) -> list[str]:
 
 def keys_name(release: str, namespace: str) -> str:
     """Return the name of the key Secret that a node's StatefulSet mounts."""
-    return f"{whole_name('quorum-node', release)}-{namespace}-keys"
+    return f"{untruncated_name('quorum-node', release)}-{namespace}-keys"
 
 
 def _make_node(chart: Chart) -> list[MutableObject]:
-    name = whole_name("quorum-node", chart.release)
+    name = untruncated_name("quorum-node", chart.release)
     objects = [
         shared_charts.storage_class(chart),
         ethereum.cleanup_hook(chart, name, _build_cleanup_script(chart, name), chart.pull_secret),

@@ -125,7 +125,7 @@ class NameChecks:
     async def _compare_resolvers(self, lookup: Lookup, evidence: list[str]) -> Problem | None:
         """Return the first discrepancy between a recursive resolver and the authoritative servers, if any."""
         faults: list[Problem] = []
-        for answer in await self.resolver.here(lookup):
+        for answer in await self.resolver.query_resolvers(lookup):
             evidence.append(f"resolver {answer.server.label}: {answer.words}{_format_ttl(answer.cached_seconds)}")
             evidence += [f"resolver {answer.server.label} reports: {text}" for text in answer.extended]
             unchecked = answer.outcome == "servfail" and await self._resolves_without_validation(answer)
@@ -160,7 +160,7 @@ class NameChecks:
             return verdict
         return replace(verdict, status="warning", words=weakness.cause, remedy=weakness.remedy, code=weakness.code)
 
-    async def leads(self, host: str, known: CheckOutcome) -> CheckOutcome:
+    async def check_gateway_address(self, host: str, known: CheckOutcome) -> CheckOutcome:
         """Check that the host resolves to this cluster's gateway."""
         lookup = self._lookups.pop(host, None) or await self._look_up(host)
         answered = lookup.addresses or known.addresses

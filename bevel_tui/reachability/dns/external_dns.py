@@ -135,7 +135,7 @@ class ExternalDnsController:
     def _domains(self, name: str) -> list[str]:
         return [domain.strip(".") for text in self.option(name) for domain in text.split(",") if domain.strip(".")]
 
-    def overlooks(self, service: str, metadata: Object | None = None) -> str | None:
+    def find_exclusion_reason(self, service: str, metadata: Object | None = None) -> str | None:
         """Return the argument that makes the controller ignore a LoadBalancer Service, or None if there is none.
 
         `service` is ``namespace/name``, and `metadata` is the Service's metadata, if known.
@@ -275,13 +275,15 @@ def choose_controller(
     """Return the controller that is responsible for a Service's domain.
 
     If there is none, return the closest match, so that the caller can explain why it does not create the records. See
-    `ExternalDnsController.overlooks` for `service` and `metadata`. `is_private` is whether the domain's zone is
+    `ExternalDnsController.find_exclusion_reason` for `service` and `metadata`. `is_private` is whether the domain's zone is
     private, if known.
     """
 
     def rank(controller: ExternalDnsController) -> tuple[bool, ...]:
         sees_service = (
-            controller.overlooks(service, metadata) is None if service else "service" in controller.option("source")
+            controller.find_exclusion_reason(service, metadata) is None
+            if service
+            else "service" in controller.option("source")
         )
         fits_zone = is_private is None or controller.writes_private_zones in (None, is_private)
         writes_records = not controller.flag("dry-run")
@@ -333,7 +335,7 @@ def _list_evidence(facts: ExternalDnsFacts, controller: ExternalDnsController) -
 def _find_setup_fault(facts: ExternalDnsFacts, controller: ExternalDnsController) -> CheckOutcome | None:
     """Return the failure that stops the controller from even trying to create the record, if any."""
     name = controller.full_name
-    overlooked = controller.overlooks(facts.service, facts.metadata)
+    overlooked = controller.find_exclusion_reason(facts.service, facts.metadata)
     if overlooked is not None:
         summary = f"external-dns {name} ignores Service {facts.service}: {overlooked}"
         return _make_failure("external-dns-source", summary, _advise_source(controller))

@@ -1,7 +1,7 @@
 """Resolve names without causing negative caching, by querying the authoritative servers first.
 
 A recursive resolver caches a negative answer for up to the zone's SOA minimum (RFC 2308), which delays all of its
-clients. `Resolver.lookup` therefore queries the authoritative servers, and `Resolver.here` only queries recursive
+clients. `Resolver.lookup` therefore queries the authoritative servers, and `Resolver.query_resolvers` only queries recursive
 resolvers for names that are known to exist.
 
 What ultimately matters is the answer that this machine and the nodes get. If the public answer is wrong, `lookup` also
@@ -223,7 +223,7 @@ class Resolver:
             )
         return ()
 
-    async def here(self, lookup: Lookup) -> tuple[Answer, ...]:
+    async def query_resolvers(self, lookup: Lookup) -> tuple[Answer, ...]:
         """Query the recursive resolvers for a name that is known to exist on the authoritative servers.
 
         Raise ValueError if it does not exist there, because the resolvers would cache the negative answer.

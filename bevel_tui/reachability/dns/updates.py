@@ -39,10 +39,10 @@ Sets = dict[str, frozenset[str]]
 
 
 class UpdateError(ProblemError):
-    """The zone cannot be updated. Set `passing` for a transient error, so that its problem is not marked as final."""
+    """The zone cannot be updated. Set `is_transient` for a transient error, so that its problem is not marked as final."""
 
-    def __init__(self, code: str, cause: str, remedy: str, *, passing: bool = False) -> None:
-        super().__init__(Problem(cause, remedy, code=code, is_final=not passing))
+    def __init__(self, code: str, cause: str, remedy: str, *, is_transient: bool = False) -> None:
+        super().__init__(Problem(cause, remedy, code=code, is_final=not is_transient))
 
     def __str__(self) -> str:
         return f"{self.problem.cause} [{self.problem.code}]"
@@ -285,7 +285,7 @@ class Updater:
         if reply.message is None:
             problem = f"the update server {server.label} is not responding ({reply.detail or reply.outcome})"
             remedy = "Open port 53 (UDP and TCP) to the server, or correct dns.rfc2136.server."
-            raise UpdateError("update-server-silent", problem, remedy, passing=True)
+            raise UpdateError("update-server-silent", problem, remedy, is_transient=True)
         problem = f"{server.label} does not host the zone for {domain}"
         raise UpdateError("update-not-authoritative", problem, _PRIMARY_REMEDY)
 
@@ -303,7 +303,7 @@ class Updater:
         for (name, kind), reply in zip(queries, replies, strict=True):
             if reply.message is None:
                 problem = f"{server.label} is not responding"
-                raise UpdateError("update-server-silent", problem, "Run the same command again.", passing=True)
+                raise UpdateError("update-server-silent", problem, "Run the same command again.", is_transient=True)
             if kind == "ANY":
                 if _list_other_record_types(reply.message, name):
                     names_with_other_types.add(name)
@@ -380,7 +380,7 @@ class Updater:
         except (dns.exception.DNSException, OSError, EOFError) as error:
             problem = f"the update request to {server.label} failed: {str(error) or type(error).__name__}"
             remedy = "Open TCP port 53 to the server, or correct dns.rfc2136.server."
-            raise UpdateError("update-server-silent", problem, remedy, passing=True) from None
+            raise UpdateError("update-server-silent", problem, remedy, is_transient=True) from None
         return self._check_rcode(answer.rcode(), server, name, zone)
 
     @staticmethod
@@ -399,7 +399,7 @@ class Updater:
             problem = f"{server.label} is not a primary server for zone {zone} ({dns.rcode.to_text(rcode)})"
             raise UpdateError("update-not-authoritative", problem, _PRIMARY_REMEDY)
         problem = f"{server.label} rejected the update: {dns.rcode.to_text(rcode)}"
-        raise UpdateError("update-failed", problem, "Read that server's log.", passing=rcode == dns.rcode.SERVFAIL)
+        raise UpdateError("update-failed", problem, "Read that server's log.", is_transient=rcode == dns.rcode.SERVFAIL)
 
 
 def _advise_taken(domain: str) -> str:

@@ -51,7 +51,7 @@ class GateResolver(Protocol):
         """Return the answer from a private zone that shadows the public answer on this machine, if there is one."""
         ...
 
-    async def here(self, lookup: Lookup) -> tuple[Answer, ...]:
+    async def query_resolvers(self, lookup: Lookup) -> tuple[Answer, ...]:
         """Query the recursive resolvers for a name.
 
         Raise ValueError if the name does not exist on the authoritative servers.
@@ -186,7 +186,7 @@ class _ResolverTracker:
         # negative one.
         pending = [lookup for lookup in agreed if lookup.name not in self._done and lookup.outcome == "answer"]
         late: list[tuple[int, str]] = []
-        answers = await gather_or_stop(*(self._resolver.here(lookup) for lookup in pending))
+        answers = await gather_or_stop(*(self._resolver.query_resolvers(lookup) for lookup in pending))
         for lookup, resolver_answers in zip(pending, answers, strict=True):
             waits = self._store_answers(lookup, resolver_answers)
             late += [(seconds, resolver) for seconds, resolver in waits if current_time + seconds <= self._deadline]

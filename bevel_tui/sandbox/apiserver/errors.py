@@ -39,7 +39,7 @@ def required(field: str, detail: str = "") -> Cause:
     return Cause("FieldValueRequired", f"Required value: {detail}" if detail else "Required value", field)
 
 
-def wrong(field: str, value: object, why: str) -> Cause:
+def invalid_value(field: str, value: object, why: str) -> Cause:
     return Cause("FieldValueInvalid", f"Invalid value: {json.dumps(value, separators=(',', ':'))}: {why}", field)
 
 

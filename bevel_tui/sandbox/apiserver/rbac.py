@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
-from bevel_tui.sandbox.apiserver.errors import ApiRefusal, forbidden, invalid, wrong
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal, forbidden, invalid, invalid_value
 from bevel_tui.sandbox.apiserver.store import Store
 
 #: members of this group can do anything, regardless of their roles
@@ -240,7 +240,7 @@ def evaluate_review(access: AccessControl, user: User, kind: str, body: object, 
         user = User(spec.text("user"), spec.texts("groups"))
     if bool(spec.get("resourceAttributes")) == bool(spec.get("nonResourceAttributes")):
         text = "exactly one of nonResourceAttributes or resourceAttributes must be specified"
-        raise invalid("", "authorization.k8s.io", "", [wrong("spec.resourceAttributes", None, text)])
+        raise invalid("", "authorization.k8s.io", "", [invalid_value("spec.resourceAttributes", None, text)])
     resource = spec.part("resourceAttributes")
     other = spec.part("nonResourceAttributes")
     attributes = Attributes(

@@ -30,9 +30,9 @@ from bevel_tui.sandbox.apiserver.errors import (
     conflict,
     forbidden,
     invalid,
+    invalid_value,
     not_allowed,
     not_found,
-    wrong,
 )
 from bevel_tui.sandbox.apiserver.kinds import Kind, KindTable
 from bevel_tui.sandbox.apiserver.store import Store, copy_tree
@@ -117,7 +117,7 @@ class Api:
             raise _build_name_mismatch_error(obj, name)
         obj["metadata"]["name"] = name
         if kind.custom and not obj["metadata"].get("resourceVersion"):
-            cause = wrong("metadata.resourceVersion", 0, "must be specified for an update")
+            cause = invalid_value("metadata.resourceVersion", 0, "must be specified for an update")
             raise invalid(kind.kind, kind.group, name, [cause])
         return self._replace_object(kind, live, obj, write)
 
@@ -130,7 +130,7 @@ class Api:
         if not isinstance(changed_object, dict) or not isinstance(changed_object.get("metadata"), dict):
             raise bad_request("the result of the patch is not a valid object")
         if changed_object["metadata"].get("name") != name:
-            cause = wrong("metadata.name", changed_object["metadata"].get("name"), "field is immutable")
+            cause = invalid_value("metadata.name", changed_object["metadata"].get("name"), "field is immutable")
             raise invalid(kind.kind, kind.group, name, [cause])
         obj = self._decode_object(kind, namespace, changed_object, write)
         return self._replace_object(kind, live, obj, write)

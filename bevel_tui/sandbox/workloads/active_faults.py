@@ -53,7 +53,7 @@ class FaultEffect:
     fills: bool = False
     ports: tuple[int, ...] = ()
 
-    def words(self, obj: Object, image: str = "") -> str:
+    def format_message(self, obj: Object, image: str = "") -> str:
         """Return the message with its placeholders filled in for `obj`."""
         meta = obj["metadata"]
         text = self.message.replace("{image}", image).replace("{name}", str(meta["name"]))
@@ -93,7 +93,7 @@ class ActiveFaults:
         for listener in self.listeners:
             listener()
 
-    def unannounced(self, cluster: str) -> bool:
+    def is_external_dns_disabled(self, cluster: str) -> bool:
         """Return whether a fault disables the external-dns that the sandbox provides for a cluster."""
         return any(t.at == "announce" and fnmatch.fnmatch(cluster, target) for t, target in self.active.values())
 
@@ -130,7 +130,7 @@ class ActiveFaults:
                     return True
         return False
 
-    def typing(self, domain: str) -> FaultEffect | None:
+    def find_dns_effect(self, domain: str) -> FaultEffect | None:
         """Return the fault effect that applies to a domain's DNS records, if any."""
         for effect, target in self.active.values():
             if effect.at == "type" and fnmatch.fnmatch(domain, target):

@@ -36,7 +36,7 @@ def get_controller_reference(obj: Object) -> Object | None:
     return None
 
 
-async def insist(request: Callable[[], Awaitable[T]], *harmless_statuses: int) -> T | None:
+async def retry_request(request: Callable[[], Awaitable[T]], *harmless_statuses: int) -> T | None:
     """Retry a request until the API server responds, as real controllers and kubelets do while it restarts.
 
     Return None if the request fails with one of `harmless_statuses`, and raise ApiError for any other error status.
@@ -63,7 +63,7 @@ class ClusterWriter:
 
     async def create(self, obj: Object) -> MutableObject | None:
         """Create an object, or return None if it already exists. Raise ApiError for any other error."""
-        return self._update_cache(await insist(lambda: self.client.create(obj), 409))
+        return self._update_cache(await retry_request(lambda: self.client.create(obj), 409))
 
     def _update_cache(self, response: MutableObject | None) -> MutableObject | None:
         if response is not None:
@@ -92,7 +92,9 @@ class ClusterWriter:
     ) -> MutableObject | None:
         """Apply a merge patch and return the updated object, or None if it does not exist."""
         ref = object_ref(kind, namespace, name)
-        return self._update_cache(await insist(lambda: self.client.patch(ref, body, subresource=subresource), 404))
+        return self._update_cache(
+            await retry_request(lambda: self.client.patch(ref, body, subresource=subresource), 404)
+        )
 
     async def bind(self, pod: Object, node: str) -> None:
         """Bind a pod to a node, as the scheduler does. Raise ApiError on failure."""
@@ -100,7 +102,9 @@ class ClusterWriter:
         name = pod["metadata"]["name"]
         path = f"/api/v1/namespaces/{namespace}/pods/{name}/binding"
         body = build_object("Binding", namespace, name, target={"apiVersion": "v1", "kind": "Node", "name": node})
-        await insist(lambda: self.client.request("POST", path, body=body), 409)  # An earlier attempt already bound it.
+        await retry_request(
+            lambda: self.client.request("POST", path, body=body), 409
+        )  # An earlier attempt already bound it.
 
     async def delete(self, obj: Object) -> None:
         """Delete an object without a grace period, as the kubelet does once a pod's last container has exited."""
@@ -113,7 +117,7 @@ class ClusterWriter:
             "propagationPolicy": "Background",
             "preconditions": {"uid": meta["uid"]},
         }
-        await insist(lambda: self.client.request("DELETE", path, body=body), 404, 409)
+        await retry_request(lambda: self.client.request("DELETE", path, body=body), 404, 409)
 
     # ------------------------------------------------------------ events
 

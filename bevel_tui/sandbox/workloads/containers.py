@@ -220,7 +220,7 @@ class ContainerRun:
         world = self.world
         pod = self.pod
         while (effect := world.active_faults.at("pull", pod.site.name, pod.pod, image)) is not None:
-            message = effect.words(pod.pod, image)
+            message = effect.format_message(pod.pod, image)
             if effect.reason == "InvalidImageName":
                 pod.event("Warning", "InspectFailed", message)
                 await self._set_waiting(effect.reason, message)
@@ -233,8 +233,8 @@ class ContainerRun:
         world = self.world
         pod = self.pod
         while (effect := world.active_faults.at("configure", pod.site.name, pod.pod)) is not None:
-            pod.event("Warning", "Failed", f"Error: {effect.words(pod.pod)}")
-            await self._set_waiting(effect.reason, effect.words(pod.pod))
+            pod.event("Warning", "Failed", f"Error: {effect.format_message(pod.pod)}")
+            await self._set_waiting(effect.reason, effect.format_message(pod.pod))
             await world.clock.sleep(BACKOFF_SECONDS)
         find_problem = partial(find_environment_error, self.site.view, pod.pod, self.spec)
         async for problem in self.site.view.follow_problem(["ConfigMap", "Secret"], find_problem):

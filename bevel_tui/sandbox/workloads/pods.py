@@ -197,7 +197,7 @@ class PodRun:
         view = self.site.view
         delay = MOUNT_SECONDS
         while (effect := self.world.active_faults.at("mount", self.site.name, self.pod)) is not None:
-            self.event("Warning", effect.reason, effect.words(self.pod))
+            self.event("Warning", effect.reason, effect.format_message(self.pod))
             await self.world.clock.sleep(RETRY_SECONDS if effect.reason == "FailedCreatePodSandBox" else delay)
             delay = min(delay * 2, MOUNT_LIMIT)
         # A single-node volume may still be in use on another node [kubernetes: attachdetach/reconciler].

@@ -176,7 +176,7 @@ class LoadBalancers(Controller):
             return
         effect = self.world.active_faults.at("balance", self.site.name, service)
         if effect:
-            self._record_event(service, "Warning", effect.reason, effect.words(service))
+            self._record_event(service, "Warning", effect.reason, effect.format_message(service))
             self._add_later(key, RETRY_SECONDS / self.clock.speed)
             return
         if not self.view.all("Node"):  # GKE behaves this way.

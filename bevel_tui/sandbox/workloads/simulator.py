@@ -13,7 +13,7 @@ from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.sandbox.apiserver.logs import LogStore, send_log
 from bevel_tui.sandbox.server_certificates import CertificateAuthority
-from bevel_tui.sandbox.workloads.api_writes import ClusterWriter, insist
+from bevel_tui.sandbox.workloads.api_writes import ClusterWriter, retry_request
 from bevel_tui.sandbox.workloads.deployments import DaemonSets, Deployments, ReplicaSets
 from bevel_tui.sandbox.workloads.jobs import Jobs
 from bevel_tui.sandbox.workloads.nodes import create_nodes, keep_alive, node_addresses
@@ -36,7 +36,7 @@ def log_sink(client: KubeClient) -> LogSink:
         body = "\n".join(lines).encode()
         with contextlib.suppress(ApiError):
             # A real node keeps its logs while the API server is down, so retry.
-            await insist(
+            await retry_request(
                 lambda: client.request(method, path, body=body, query=query, content_type="text/plain", raw=True)
             )
 

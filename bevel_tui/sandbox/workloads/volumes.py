@@ -109,7 +109,7 @@ class Volumes(Controller):
             return await self._leave_to_driver(claim, provisioner)
         effect = self.world.active_faults.at("provision", self.site.name, claim)
         if effect:
-            self.writer.event(claim, "Warning", effect.reason, effect.words(claim), provisioner)
+            self.writer.event(claim, "Warning", effect.reason, effect.format_message(claim), provisioner)
             await self._set_pending(claim)
             self._add_later(key, RETRY_SECONDS / self.clock.speed)
         else:

@@ -476,7 +476,7 @@ class Form(VerticalScroll, can_focus=False):
         """Show a note below a field until its answer changes."""
         self._notes[path] = (state, text)
 
-    def wrong(self) -> FieldRow | None:
+    def find_invalid_row(self) -> FieldRow | None:
         """Return the first row that has an error, or None."""
         return next((row for row in self.query(FieldRow) if row.has_class("-wrong")), None)
 

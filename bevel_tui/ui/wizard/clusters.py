@@ -155,7 +155,7 @@ class ClustersScreen(StepScreen):
         for row in api.contexts(self.setup.kubeconfig):
             earlier_row = self.setup.rows.get(row.context)
             if earlier_row is None or earlier_row.server != row.server or not earlier_row.complete:
-                self.setup.learn(row)
+                self.setup.record_survey_row(row)
 
     def select_entry(self, root: YamlPath) -> None:
         """Move the cursor to the context of the cluster at the preset path `root`."""
@@ -263,7 +263,7 @@ class ClustersScreen(StepScreen):
         try:
             async with aclosing(api.look(self.setup.kubeconfig, names or None)) as rows:
                 async for row in rows:
-                    self.setup.learn(row)
+                    self.setup.record_survey_row(row)
                     if not self._updated_contexts:
                         self.set_timer(_BATCH_SECONDS, self._show_survey_results)
                     self._updated_contexts.add(row.context)

@@ -66,7 +66,7 @@ class NetworkActions:
     def __init__(self, app: App[int], setup: Setup, network: Network, *, simulated: bool = False) -> None:
         self._app = app
         self._setup = setup
-        self._network = setup.aim(network)
+        self._network = setup.adapt_network(network)
         self._simulated = simulated
         self._name = network.name
 
@@ -74,7 +74,7 @@ class NetworkActions:
         """Return a recently used preset file that exactly matches the deployed network, or None."""
         for path in (self._setup.saved, *(self._setup.recent.paths() if self._setup.recent is not None else ())):
             with suppress(BevelError):
-                if path is not None and is_same_network(self._setup.aim(api.load(str(path))), self._network):
+                if path is not None and is_same_network(self._setup.adapt_network(api.load(str(path))), self._network):
                     return path
         return None
 

@@ -162,7 +162,7 @@ class PlainWizard:
         self._choose_start()
         if self.setup.restart_count == earlier_restart_count:  # no network was opened, adopted or imported
             for section in questions.SECTIONS[:-1]:
-                self.chapter(section, is_brief=True)
+                self.ask_section(section, is_brief=True)
         while True:
             outcome = self._review_answers()
             if outcome is not None:
@@ -238,7 +238,7 @@ class PlainWizard:
 
     # ------------------------------------------------------------ a section
 
-    def chapter(self, section: questions.Section, *, is_brief: bool = False) -> None:
+    def ask_section(self, section: questions.Section, *, is_brief: bool = False) -> None:
         """Ask the questions of a section. With `is_brief`, ask only the essential ones and keep the other defaults."""
         number = questions.SECTIONS.index(section) + 1
         self.ask.write_line(f"\nStep {number} of {len(questions.SECTIONS)}. {section.title}")
@@ -345,7 +345,7 @@ class PlainWizard:
         async with aclosing(api.look(self.setup.kubeconfig)) as rows:
             async for row in rows:
                 rows_by_context[row.context] = row
-                self.setup.learn(row)
+                self.setup.record_survey_row(row)
         self.setup.add_unknown()
         rows_by_context |= {name: self.setup.rows[name] for name in self.setup.draft.contexts}
         return list(rows_by_context.values())
@@ -378,7 +378,7 @@ class PlainWizard:
             return WizardOutcome("left")
         if way not in ("deploy", "save"):
             self._asked.clear()
-            self.chapter(next(s for s in questions.SECTIONS if s.id == way))
+            self.ask_section(next(s for s in questions.SECTIONS if s.id == way))
             return None
         path = self._save_preset()
         command = setup.command() + (" --sandbox" if self._sandbox else "")

@@ -144,7 +144,7 @@ class ReviewScreen(StepScreen):
         with suppress(BevelError):  # the comparison reports this error
             async with aclosing(api.look(self.setup.kubeconfig, contexts)) as rows:
                 async for row in rows:
-                    self.setup.learn(row)
+                    self.setup.record_survey_row(row)
 
     def _poll_for_changes(self) -> None:
         """Refresh the screen if a cluster has responded or the preset file has changed on disk.
@@ -217,7 +217,7 @@ class ReviewScreen(StepScreen):
 
     @work(exclusive=True, group="compare", description="compare")
     async def _compare(self, network: Network) -> None:
-        target = self.setup.aim(network)
+        target = self.setup.adapt_network(network)
         kubeconfig = self.setup.kubeconfig
         result: PresetComparison | BevelError
         try:
@@ -416,7 +416,7 @@ class ReviewScreen(StepScreen):
         """Return paragraphs that describe what will be deployed, and to which clusters and contexts."""
         network = self.draft.evaluate().network
         assert network is not None  # noqa: S101 - it has no errors
-        clusters = targets(self.setup.aim(network))
+        clusters = targets(self.setup.adapt_network(network))
         plan = api.plan(network)
         width = max((len(name) for name, _ in clusters), default=0)
         places = "\n".join(f"  {name:<{width}}  context {context}" for name, context in clusters)

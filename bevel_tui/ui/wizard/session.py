@@ -164,7 +164,7 @@ class Setup:
         self.saved = saved
         self.consent = ()
         for row in self.rows.values():
-            self.draft.learn(row)
+            self.draft.record_survey_row(row)
         self._saved_text = self.text() if network is not None else None
         self._unchanged = export_answers(self.draft)
 
@@ -174,13 +174,13 @@ class Setup:
 
         self.load(api.load(str(self.saved)), self.saved)
 
-    def learn(self, row: SurveyRow) -> None:
+    def record_survey_row(self, row: SurveyRow) -> None:
         """Record a context's survey result. Sandbox contexts are marked as simulated even before they respond."""
         if self.simulated is not None and not row.simulated:
             row = replace(row, simulated=True)
         self.rows[row.context] = row
         self._unknown.discard(row.context)
-        self.draft.learn(row)
+        self.draft.record_survey_row(row)
 
     # ------------------------------------------------------------ cluster sources
 
@@ -236,7 +236,7 @@ class Setup:
         self.kubeconfig, self.rows, self.deployed = self._inactive_clusters
         self._inactive_clusters = previous
         for row in self.rows.values():
-            self.draft.learn(row)
+            self.draft.record_survey_row(row)
 
     @property
     def own_kubeconfig(self) -> str | None:
@@ -257,7 +257,7 @@ class Setup:
     def _add_assumed_row(self, context: str, **facts: Any) -> None:
         from bevel_tui.records.survey import SurveyRow
 
-        self.learn(SurveyRow(context=context, server="", complete=True, **facts))
+        self.record_survey_row(SurveyRow(context=context, server="", complete=True, **facts))
 
     @property
     def is_local(self) -> bool:
@@ -404,7 +404,7 @@ class Setup:
             self.drafts.remove(self.draft_id)
             submitted_id = f"{self.source}-{network.name}"  # a later deployment overwrites this draft
             self.drafts.write(submitted_id, replace(self._describe_draft(self._unchanged), progress="ready to deploy"))
-            self._submitted[submitted_id] = self.aim(network)
+            self._submitted[submitted_id] = self.adapt_network(network)
         self._detach_draft()
         self.deployed[network.name] = self.draft.evaluate().network or network
 
@@ -461,9 +461,9 @@ class Setup:
             self.begin()
         self.deployed.pop(name, None)
         for row in list(self.rows.values()):
-            self.learn(replace(row, networks=tuple(other for other in row.networks if other != name)))
+            self.record_survey_row(replace(row, networks=tuple(other for other in row.networks if other != name)))
 
-    def aim(self, network: Network) -> Network:
+    def adapt_network(self, network: Network) -> Network:
         """Return the network adjusted for deployment to simulated or local clusters, which have their own kubeconfig.
 
         For any other clusters, the network is returned unchanged.

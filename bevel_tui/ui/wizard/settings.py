@@ -268,7 +268,9 @@ class SettingsScreen(BaseScreen):
             return [("!", "needs other settings; see the review")]
         try:
             await asyncio.to_thread(api.prepare)
-            effects = _list_effects(await api.preview(self.setup.aim(network), self.setup.make_options(journal=False)))
+            effects = _list_effects(
+                await api.preview(self.setup.adapt_network(network), self.setup.make_options(journal=False))
+            )
         except BevelError as error:
             return [("!", f"effect unknown: {error.message}")]
         if network_alone is not None:

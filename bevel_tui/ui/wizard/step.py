@@ -280,7 +280,7 @@ class StepScreen(BaseScreen):
         own_errors = questions.errors_of(self.section, self.draft)
         if not own_errors:
             return None
-        row = form.wrong()
+        row = form.find_invalid_row()
         if row is not None:
             self.set_focus(row.control)
             row.scroll_visible(animate=False)

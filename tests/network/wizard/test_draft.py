@@ -149,7 +149,7 @@ def test_proposals_follow_what_the_survey_found() -> None:
     draft.pick(["a", "b"])
     gateway = FoundGateway("haproxy", "edge", "front", "192.0.2.1")
     for name in ("a", "b"):
-        draft.learn(
+        draft.record_survey_row(
             SurveyRow(context=name, server="", state="reachable", complete=True, provider="EKS", simulated=True, external_dns=True, gateways=(gateway,))
         )  # fmt: skip
     draft.set(("platform", "type"), "fabric")
@@ -241,7 +241,7 @@ def test_proposals_for_more_networks_do_not_collide(platform: str) -> None:
         draft = Draft()
         for context in ("sandbox-1", "sandbox-2"):
             names = tuple(name for name, _ in plans)
-            draft.learn(SurveyRow(context=context, server="https://s", simulated=True, networks=names))
+            draft.record_survey_row(SurveyRow(context=context, server="https://s", simulated=True, networks=names))
         draft.pick(["sandbox-1", "sandbox-2"])
         draft.set(("platform", "type"), platform)
         network = draft.evaluate().network
@@ -254,7 +254,7 @@ def test_proposals_for_more_networks_do_not_collide(platform: str) -> None:
             for cluster in (network.clusters if plans else ())
         }
         shared = OtherNetworks(neighbours)
-        steps = build(network, RecordedState.of(network, shared.taken())).steps
+        steps = build(network, RecordedState.of(network, shared.list_used_ports())).steps
         join_shared_releases(steps, shared, network.name)  # raises an error if the networks collide
         plans.append((network.name, steps))
     assert len({name for name, _ in plans}) == 3
@@ -299,7 +299,7 @@ def test_a_running_network_is_not_taken_for_another_one() -> None:
     network = api.load("fabric-two-clusters")
     draft = Draft.of(network)
     for context in draft.contexts:
-        draft.learn(SurveyRow(context=context, server="", provider="EKS", networks=(network.name,)))
+        draft.record_survey_row(SurveyRow(context=context, server="", provider="EKS", networks=(network.name,)))
     assert draft.evaluate().network == network
     assert not draft.get(("organizations", draft.add_organization(), "name")).startswith("member")
 
@@ -335,7 +335,7 @@ def test_an_answer_about_blocks_wins_over_the_proposal():
 @pytest.mark.parametrize(("is_simulated", "rpc"), [(False, "token"), (True, "public")])
 def test_real_clusters_get_a_token_for_json_rpc(is_simulated, rpc):
     draft = drafted("besu")
-    draft.learn(SurveyRow(context="kind-c0", server="", simulated=is_simulated))
+    draft.record_survey_row(SurveyRow(context="kind-c0", server="", simulated=is_simulated))
     assert draft.evaluate().network.exposure.rpc == rpc
     draft.set((SWITCH, "reach"), "everyone")
     assert draft.evaluate().network.exposure.rpc == "public"

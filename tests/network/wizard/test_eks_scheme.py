@@ -23,5 +23,5 @@ def test_answer_becomes_the_annotation_of_that_cluster():
 
 def test_running_network_is_not_asked():
     draft = Draft.of(besu("haproxy"))
-    draft.learn(SurveyRow(context=CLUSTERS[0]["context"], server="", provider="EKS", networks=("net",)))
+    draft.record_survey_row(SurveyRow(context=CLUSTERS[0]["context"], server="", provider="EKS", networks=("net",)))
     assert SCHEME not in list_asked(draft)

@@ -17,7 +17,7 @@ from bevel_tui.plan.build import build
 from bevel_tui.plan.decide.decision import Action, Decision
 from bevel_tui.plan.decide.shared_gateways import OtherNetworks
 from bevel_tui.plan.decide.steps.adopted_release_values import decide_adopted_release, with_values
-from bevel_tui.plan.decide.steps.object_actions import _is_done_without
+from bevel_tui.plan.decide.steps.object_actions import _is_handoff_unnecessary
 from bevel_tui.plan.observed.installed_values import RevisionValues
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import HandoffStep, ReleaseStep
@@ -43,7 +43,7 @@ def test_an_object_for_releases_that_stay_is_not_made(
     assert blocks
     made = {step.id: Decision(action, "") for step in plan.steps if isinstance(step, ReleaseStep)}
     context: Any = SimpleNamespace(plan=plan)
-    assert {_is_done_without(context, block, made) for block in blocks} == {unneeded}
+    assert {_is_handoff_unnecessary(context, block, made) for block in blocks} == {unneeded}
 
 
 def test_only_decided_values_change() -> None:

@@ -637,7 +637,9 @@ class MemoryReach:
         outcome = "unchanged" if there == addresses else "created" if there is None else "replaced"
         return UpdateResult(outcome, "test", f"*.{step.domain}: {there} -> {addresses}")
 
-    async def leads(self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...]) -> bool | None:
+    async def points_to_gateway(
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...]
+    ) -> bool | None:
         if self.blind:
             return None
         return self.controller is not None and self.controller(step.domain)

@@ -69,7 +69,7 @@ async def test_records_of_a_stated_address_are_withdrawn(updating: Any) -> None:
 
 
 async def test_silent_server_is_retried_and_a_refusal_reported(updating: Any) -> None:
-    silent = UpdateError("update-server-silent", "ns1 does not answer", "Open port 53.", passing=True)
+    silent = UpdateError("update-server-silent", "ns1 does not answer", "Open port 53.", is_transient=True)
     updating.reach.refusals = [silent, silent]
     events = await updating.run()
     assert events[-1].exit_code == 0
@@ -139,7 +139,7 @@ async def test_plan_reports_records_of_others(updating: Any) -> None:
     (change,) = await find_changes(updating.network, updating.plan, parts=updating.parts)
     assert (change.action, change.group) == ("refuse", "refuse")
     assert change.cause == "*.east is somebody's [update-record-taken]"
-    updating.reach.trouble = UpdateError("update-server-silent", "ns1 does not answer", "Open it.", passing=True)
+    updating.reach.trouble = UpdateError("update-server-silent", "ns1 does not answer", "Open it.", is_transient=True)
     (change,) = await find_changes(updating.network, updating.plan, parts=updating.parts)
     assert change.action == "update" and change.cause.endswith("ns1 does not answer")
 

@@ -56,10 +56,10 @@ def test_shared_gateway_has_the_ports_of_all_networks() -> None:
     first = build(ONE, RecordedState.of(ONE))
     second = other(ledgerco=("west", 4, 0), delta=("east", 0, 1))
     shared = OtherNetworks(neighbours(first.steps))
-    recorded_state = RecordedState.of(second, shared.taken())
-    assert set(recorded_state.ports.values()).isdisjoint(shared.taken()["east"] | shared.taken()["west"]) or all(
-        port not in shared.taken()[cluster] for (cluster, _, _), port in recorded_state.ports.items()
-    )
+    recorded_state = RecordedState.of(second, shared.list_used_ports())
+    assert set(recorded_state.ports.values()).isdisjoint(
+        shared.list_used_ports()["east"] | shared.list_used_ports()["west"]
+    ) or all(port not in shared.list_used_ports()[cluster] for (cluster, _, _), port in recorded_state.ports.items())
     plan = build(second, recorded_state)
     owners = {("east", "ambassador", "emissary-ingress"): "besu-two-clusters"}
     there = replace(shared, owners=owners)

@@ -52,7 +52,7 @@ async def has_dns_records(
         if service is None:
             return False
         announced = len(find_missing_names(step, service)) < len(external_dns.names_of(step))
-        return announced or await reach.leads(access, step, balancer_addresses(service)) is True
+        return announced or await reach.points_to_gateway(access, step, balancer_addresses(service)) is True
     try:
         return await reach.published(access, step)
     except UpdateError:
@@ -94,7 +94,7 @@ async def _remove_by_external_dns(
     started = loop.time()
     waited = False
     while True:
-        still_resolves = await reach.leads(access, step, gateway_addresses) if gateway_addresses else False
+        still_resolves = await reach.points_to_gateway(access, step, gateway_addresses) if gateway_addresses else False
         if still_resolves is False:
             if waited:
                 run.emit(Notice(cluster=step.cluster, step=step.id, text=f"DNS: *.{step.domain} was removed"))

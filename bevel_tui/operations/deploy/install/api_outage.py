@@ -144,6 +144,6 @@ async def _is_still_ours(run: RunClusters, cluster: str) -> bool:
     """Return False if another run has taken over the cluster. Raises ApiError if the cluster does not respond."""
     lease = run.leases.get(cluster)
     if lease is not None:
-        return await lease.ours()
+        return await lease.is_still_held()
     await run.clusters[cluster].client.get(ObjectRef("v1", "Namespace", "default"))
     return True

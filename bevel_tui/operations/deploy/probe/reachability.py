@@ -234,7 +234,9 @@ class LiveReachability:
         key = TsigKey(step.update.key_name, step.update.key_algorithm, secret)
         return Updater(make_dialer(access), step.update.server, key, timeout)
 
-    async def leads(self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...]) -> bool | None:
+    async def points_to_gateway(
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...]
+    ) -> bool | None:
         """Return whether the domain points to the gateway, or None if no authoritative server responds.
 
         The query uses a hostname with no record of its own, so that it matches the wildcard record.

@@ -61,7 +61,9 @@ class Reachability(Protocol):
         """Return whether the zone contains records that `publish` wrote. Raises UpdateError."""
         ...
 
-    async def leads(self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...]) -> bool | None:
+    async def points_to_gateway(
+        self, access: ConnectedCluster, step: DnsStep, addresses: tuple[str, ...]
+    ) -> bool | None:
         """Return whether the domain still resolves to one of `addresses`, or None if no authoritative server responds."""
         ...
 

@@ -16,7 +16,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.decision import pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.repair_table import TABLE, TAKE_OVER, Repair, find_situation, hooks_of
-from bevel_tui.plan.decide.steps.gitops_releases import WORKLOADS, program_of
+from bevel_tui.plan.decide.steps.gitops_releases import WORKLOADS, find_gitops_tool_of
 from bevel_tui.plan.observed.cluster_view import ObservedClusterView
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each, find_named
 from bevel_tui.plan.observed.release_records import release_of
@@ -182,7 +182,7 @@ def _get_if_allowed(observed: ObservedClusterView, ref: ObjectRef) -> Object | N
 
 def _find_gitops_tool(objects: Iterable[Object]) -> str:
     """Return the name of the GitOps tool that manages any of the objects, or "" if there is none."""
-    return next((tool.program for tool in map(program_of, objects) if tool), "")
+    return next((tool.program for tool in map(find_gitops_tool_of, objects) if tool), "")
 
 
 def _describe_creation(objects: Sequence[KubeObject]) -> str:

@@ -40,7 +40,7 @@ class ManagingTool:
     source: str = ""
 
 
-def program_of(obj: Object) -> ManagingTool | None:
+def find_gitops_tool_of(obj: Object) -> ManagingTool | None:
     """Return the GitOps tool that manages an object, based on its labels and annotations.
 
     Return None for objects created with Helm, kubectl or other tools.
@@ -64,7 +64,7 @@ def applied_by(step: ReleaseStep, get: Get, *, recorded: bool) -> ManagingTool |
     for obj in apply_to_each(get, list_rendered(step, with_hooks=False)):
         if obj is None:
             continue
-        program = program_of(obj)
+        program = find_gitops_tool_of(obj)
         if program is not None:
             return program
         if not recorded and (release_of(obj) is None or obj["kind"] in WORKLOADS):

@@ -154,7 +154,7 @@ def _read_source(running: ObservedState, step: HandoffStep) -> Object | None:
     return running.get_if_connected(step.cluster, step.source)
 
 
-def _is_done_without(proposal: Proposal, step: HandoffStep, decisions: Mapping[str, Decision]) -> bool:
+def _is_handoff_unnecessary(proposal: Proposal, step: HandoffStep, decisions: Mapping[str, Decision]) -> bool:
     """Return whether a handoff is unnecessary because only unchanged, adopted releases depend on it.
 
     Those releases were installed without the handoff's object.
@@ -176,7 +176,7 @@ def _decide_handoff_object(
         return NOTHING
     existing_target = proposal.running.get(step.target_cluster, target)
     if existing_target is None:
-        is_unneeded = _is_done_without(proposal, step, decisions)
+        is_unneeded = _is_handoff_unnecessary(proposal, step, decisions)
         return NOTHING if is_unneeded else Decision("create", "it does not exist there yet", ready=False)
     if step.policy == "frozen" or step.log is not None:
         return NOTHING

@@ -142,7 +142,7 @@ def _is_first_of_cluster(network: Network, organization: Organization) -> bool:
     return organization is next(other for other in neighbours if other.managed is organization.managed)
 
 
-def add_verdict_facts(step: ReleaseStep, **facts: object) -> ReleaseStep:
+def add_ledger_alert_values(step: ReleaseStep, **facts: object) -> ReleaseStep:
     """Add the values for the partition and contract alerts. A running release receives them as a correction."""
     correction = Correction("partition-alerts", "No alert fires when the clusters cannot reach each other.")
     return mark_correction(correction, step, replace(step, values={**step.values, "verdict": facts}))

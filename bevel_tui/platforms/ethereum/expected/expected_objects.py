@@ -19,7 +19,7 @@ from bevel_tui.platforms.common.ledger_manifests import (
     list_vault_variables,
     list_vault_volumes,
 )
-from bevel_tui.platforms.common.shared_names import whole_name
+from bevel_tui.platforms.common.shared_names import untruncated_name
 from bevel_tui.platforms.ethereum import rpc_interfaces
 from bevel_tui.platforms.ethereum.patch_names import SHORT_ENODE
 from bevel_tui.platforms.ethereum.rpc_interfaces import HTTP_PORT, NO_RPC_ROUTES, RPC_PROXY, TOKEN_PORT, TOKEN_PROXY
@@ -72,7 +72,7 @@ QUORUM = ChartVariant("quorum", "quorumengineering/tessera:22.1.7", "mysql/mysql
 
 def tessera_name(release: str) -> str:
     """Return the name of the Tessera subchart's objects."""
-    return whole_name("tessera", release)
+    return untruncated_name("tessera", release)
 
 
 def enode_address(chart: Chart) -> str:
@@ -82,7 +82,7 @@ def enode_address(chart: Chart) -> str:
     """
     if chart.proxy == "ambassador":
         return f"{chart.release}.{chart.suffix}:{chart.value('global.proxy.p2p', 15010)}"
-    name = whole_name(chart.step.chart, chart.release)
+    name = untruncated_name(chart.step.chart, chart.release)
     suffix = "svc" if SHORT_ENODE in chart.step.patches else "svc.cluster.local"
     return f"{name}-0.{name}.{chart.namespace}.{suffix}:30303"
 

@@ -14,7 +14,7 @@ from bevel_tui.platforms.common.ledger_manifests import (
     build_selector,
     build_tls_context,
 )
-from bevel_tui.platforms.common.shared_names import whole_name
+from bevel_tui.platforms.common.shared_names import untruncated_name
 from bevel_tui.platforms.ethereum.expected.expected_objects import (
     BESU,
     ChartVariant,
@@ -183,7 +183,7 @@ def _make_certificates(chart: Chart, variant: ChartVariant) -> list[MutableObjec
     uses_release_host = variant is BESU or TLS_HOST in chart.step.patches
     script = [
         "DNS.1 = ${EXTERNAL_URL}",
-        f"DNS.2 = {whole_name('tls', release)}.{namespace}",
+        f"DNS.2 = {untruncated_name('tls', release)}.{namespace}",
         f"DNS.3 = tessera-{release}.{namespace}",
         *(_list_member_dns_names(chart) if CERTIFICATE_NAMES in chart.step.patches else ()),
         f"kubectl create secret tls --namespace {namespace} {name}-tls-certs",

@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.shared_names import whole_name
+from bevel_tui.platforms.common.shared_names import untruncated_name
 from bevel_tui.platforms.fabric import gateway_messages as messages
 from bevel_tui.platforms.fabric.gateway_messages import ChaincodeProposal, Endorsed, Signer
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import VALIDATION_CODES
@@ -214,7 +214,7 @@ async def read_ca_certificate(access: ContractAccess, peer: NodeAccess) -> str:
 
 def get_peer_pod_name(peer: NodeAccess) -> str:
     """Return the name of a peer's pod."""
-    return f"{whole_name('fabric-peernode', peer.endpoint.release)}-0"
+    return f"{untruncated_name('fabric-peernode', peer.endpoint.release)}-0"
 
 
 @asynccontextmanager

@@ -8,7 +8,7 @@ import re
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.ledger_manifests import build_selector, list_vault_volumes
-from bevel_tui.platforms.common.shared_names import whole_name
+from bevel_tui.platforms.common.shared_names import untruncated_name
 from bevel_tui.platforms.fabric.chart_facts import (
     CA_CERTS,
     CA_IMAGE,
@@ -25,7 +25,7 @@ from bevel_tui.records.objects import MutableObject
 def ca(chart: FabricChart) -> list[MutableObject]:
     release = chart.release
     namespace = chart.namespace
-    name = whole_name("fabric-ca-server", release)
+    name = untruncated_name("fabric-ca-server", release)
     cleanup_labels = {
         "app.kubernetes.io/name": "fabric-ca-server-job-cleanup",
         "app.kubernetes.io/namespace": namespace,
@@ -134,7 +134,7 @@ def certs(chart: FabricChart) -> list[MutableObject]:
     namespace = chart.namespace
     kind = chart.text("certs.orgData.type", "orderer")
     labels = manifest_builders.labels(
-        release, namespace, name="certs", component="ca-tools", part_of=whole_name("certs", release)
+        release, namespace, name="certs", component="ca-tools", part_of=untruncated_name("certs", release)
     )
     volumes = [
         manifest_builders.empty("certificates"),

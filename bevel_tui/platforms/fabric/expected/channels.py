@@ -6,7 +6,7 @@ import json
 from collections.abc import Iterator
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
-from bevel_tui.platforms.common.shared_names import full_name, whole_name
+from bevel_tui.platforms.common.shared_names import full_name, untruncated_name
 from bevel_tui.platforms.fabric.chart_facts import (
     CRYPTO,
     FabricChart,
@@ -177,7 +177,7 @@ def genesis(chart: FabricChart) -> list[MutableObject]:
     generator = manifest_builders.container(
         "generate-artifacts", chart.tools_image, script=_build_genesis_script(chart), env=variables, mounts=mounts
     )
-    labels = chart.build_labels(f"{release}-job", "fabric-genesis-job", whole_name("fabric-genesis", release))
+    labels = chart.build_labels(f"{release}-job", "fabric-genesis-job", untruncated_name("fabric-genesis", release))
     remove = ["true"]
     if chart.on("settings.removeConfigMapOnDelete", True):
         suffix = "channeltx" if chart.has_system_channel else "genesis"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from bevel_tui.platforms.common import manifest_builders, shared_charts
-from bevel_tui.platforms.common.shared_names import whole_name
+from bevel_tui.platforms.common.shared_names import untruncated_name
 from bevel_tui.platforms.fabric import patch_names
 from bevel_tui.platforms.fabric.chart_facts import (
     CRYPTO,
@@ -100,7 +100,7 @@ def _build_orderer_set(chart: FabricChart) -> MutableObject:
         manifest_builders.container("kafka-healthcheck", "busybox", script=["true"]),
         chart.build_certificates_init(_WAIT, ORDERER_NAME=release),
     ]
-    name = whole_name("fabric-orderernode", release)
+    name = untruncated_name("fabric-orderernode", release)
     labels = chart.build_labels(release, "fabric", name)
     template = chart.build_pod(labels, server, _build_grpc_web(chart, 7050), init=init, volumes=volumes)
     claims = [chart.build_claim("datadir")]
@@ -190,7 +190,7 @@ def _build_peer_set(chart: FabricChart) -> MutableObject:
         manifest_builders.from_config_map(f"{release}-msp-config-volume", f"{release}-msp-config", "mspConfig"),
         shared_charts.scripts_volume(),
     ]
-    name = whole_name("fabric-peernode", release)
+    name = untruncated_name("fabric-peernode", release)
     labels = chart.build_labels(release, "fabric", name)
     init = [chart.build_certificates_init(_WAIT, PEER_NAME=release)]
     template = chart.build_pod(labels, couchdb, server, _build_grpc_web(chart, 7051), init=init, volumes=volumes)

@@ -14,7 +14,7 @@ from bevel_tui.platforms.common.chart_values import value
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.passwords import plan_passwords
 from bevel_tui.platforms.common.pod_policy import PasswordVariable, apply_pod_policy
-from bevel_tui.platforms.common.shared_names import whole_name
+from bevel_tui.platforms.common.shared_names import untruncated_name
 from bevel_tui.platforms.fabric.exposure import password_names
 from bevel_tui.platforms.fabric.exposure.password_names import CA_ADMIN, GENERATED, identity_key
 from bevel_tui.platforms.fabric.names import fabric_roles, releases, releases_by_role
@@ -53,7 +53,7 @@ def plan_secrets(network: Network, organization: Organization) -> tuple[Step, ..
         *([password_names.COUCHDB] if roles.peers else []),
         *([password_names.CONSOLE, password_names.CONSOLE_COUCHDB] if roles.console else []),
     ]
-    ca = whole_name("fabric-ca-server", releases_by_role(network, organization)["ca"][0].name)
+    ca = untruncated_name("fabric-ca-server", releases_by_role(network, organization)["ca"][0].name)
     ca_pod = ObjectRef("v1", "Pod", f"{ca}-0", namespace_of(network, organization))
     generated = replace(plan_passwords(network, organization, GENERATED, keys), applied_by=ca_pod)
     if roles.ca_admin is None:

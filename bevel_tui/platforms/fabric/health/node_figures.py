@@ -15,7 +15,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from bevel_tui.platforms.common.node_metrics import Sample, count_outcomes, read_samples
-from bevel_tui.reachability.ledger_facts import UNNAMED, make_figures
+from bevel_tui.reachability.ledger_facts import UNNAMED, build_channel_metrics
 from bevel_tui.records.snapshot import LedgerMetrics, RequestCounts, RequestStep
 
 _LENGTH = "ledger_blockchain_height"
@@ -49,7 +49,7 @@ def read_page(page: str, node: LedgerMetrics = UNNAMED) -> list[LedgerMetrics]:
     for channel, numbers in sorted(by_channel.items()):
         raft = [numbers[name] for name in _RAFT if name in numbers and numbers.get(_RELATION) != _FOLLOWER]
         if _LENGTH in numbers or raft:
-            all_figures.append(make_figures(node, channel, numbers.get(_LENGTH), numbers.get(_PEERS), raft))
+            all_figures.append(build_channel_metrics(node, channel, numbers.get(_LENGTH), numbers.get(_PEERS), raft))
     return all_figures
 
 

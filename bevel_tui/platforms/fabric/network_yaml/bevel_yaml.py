@@ -50,7 +50,7 @@ def _normalize_settings(network: Network) -> PlatformSettings:
 
 
 def _check_address_ports(reading: YamlImport) -> Iterator[Note]:
-    """Check that each address has a port, which must be 443 behind haproxy (rule 2)."""
+    """Check that each address has a port, which must be 443 behind haproxy."""
     for node in walk_values(reading.network):
         if node.path[-1] not in ADDRESSES or not isinstance(node.data, str):
             continue
@@ -67,7 +67,7 @@ def _check_address_ports(reading: YamlImport) -> Iterator[Note]:
 
 
 def _find_unknown_names(reading: YamlImport) -> Iterator[Note]:
-    """Check that references to organizations name one that is defined in the file (rule 3).
+    """Check that references to organizations name one that is defined in the file.
 
     Unknown channel participants are not reported here, because they abort the import.
     """
@@ -87,7 +87,7 @@ def _find_unknown_names(reading: YamlImport) -> Iterator[Note]:
 
 
 def _check_peer_names(reading: YamlImport) -> Iterator[Note]:
-    """Check that the peers are named peer0, peer1 and so on, in that order (rule 4)."""
+    """Check that the peers are named peer0, peer1 and so on, in that order."""
     for organization in reading.organizations:
         for i, peer in enumerate(organization.get("services").items("peers")):
             if peer.text("name") != f"peer{i}":

@@ -11,7 +11,7 @@ from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.numbers import stringify_large_numbers
 from bevel_tui.platforms.common.organizations import domain_of, founder, namespace_of, place_handoff, place_release
 from bevel_tui.platforms.common.service_names import choose_service_suffix, has_short_names
-from bevel_tui.platforms.common.shared_names import whole_name
+from bevel_tui.platforms.common.shared_names import untruncated_name
 from bevel_tui.platforms.common.step_ids import handoff_id, namespace_id, release_id
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, PUBLIC_OPERATIONS
 from bevel_tui.platforms.fabric.expected import manifests
@@ -162,7 +162,7 @@ class FabricView:
 
     def node_set(self, organization: Organization, chart: str, release: str) -> ObjectRef:
         """Return a reference to the StatefulSet of an orderer or peer."""
-        return ObjectRef("apps/v1", "StatefulSet", whole_name(chart, release), self.namespace(organization))
+        return ObjectRef("apps/v1", "StatefulSet", untruncated_name(chart, release), self.namespace(organization))
 
     def orderer_sets(self, organization: Organization) -> tuple[ObjectRef, ...]:
         """Return references to the StatefulSets of an organization's orderers."""

@@ -17,7 +17,7 @@ from bevel_tui.sandbox.apiserver.admission.pod_defaults import (
     quality_of_service,
     set_missing,
 )
-from bevel_tui.sandbox.apiserver.errors import ApiRefusal, invalid, wrong
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal, invalid, invalid_value
 from bevel_tui.sandbox.apiserver.kinds import Kind
 from bevel_tui.sandbox.apiserver.schema import Type
 
@@ -360,4 +360,4 @@ def _allocate_node_ports(service: MutableObject, old_spec: Object, other_service
 
 
 def _build_invalid_value_error(service: Object, field: str, value: object, why: str) -> ApiRefusal:
-    return invalid("Service", "", service["metadata"]["name"], [wrong(field, value, why)])
+    return invalid("Service", "", service["metadata"]["name"], [invalid_value(field, value, why)])

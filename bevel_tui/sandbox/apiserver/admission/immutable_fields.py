@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object
 from bevel_tui.sandbox.apiserver.admission.pod_defaults import list_containers
-from bevel_tui.sandbox.apiserver.errors import Cause, not_allowed, wrong
+from bevel_tui.sandbox.apiserver.errors import Cause, invalid_value, not_allowed
 from bevel_tui.sandbox.apiserver.store import copy_tree
 
 
@@ -19,7 +19,7 @@ def find_forbidden_changes(resource: str, old: MutableObject, new: MutableObject
 def _check_unchanged(field: str, old: MutableObject, new: MutableObject) -> list[Cause]:
     path = field.split(".")
     value = JsonView(new).value(*path)
-    return [] if JsonView(old).value(*path) == value else [wrong(field, value, "field is immutable")]
+    return [] if JsonView(old).value(*path) == value else [invalid_value(field, value, "field is immutable")]
 
 
 _STS_MUTABLE = "replicas, ordinals, template, updateStrategy, revisionHistoryLimit, persistentVolumeClaimRetentionPolicy and minReadySeconds"  # fmt: skip
@@ -71,7 +71,7 @@ def _check_storage_class_update(old: MutableObject, new: MutableObject) -> list[
 
 def _check_role_ref_update(old: MutableObject, new: MutableObject) -> list[Cause]:
     role = new.get("roleRef")
-    return [] if old.get("roleRef") == role else [wrong("roleRef", role, "cannot change roleRef")]
+    return [] if old.get("roleRef") == role else [invalid_value("roleRef", role, "cannot change roleRef")]
 
 
 def _check_pod_update(old: MutableObject, new: MutableObject) -> list[Cause]:

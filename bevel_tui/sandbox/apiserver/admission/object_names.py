@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping
 
 from bevel_tui.records.objects import JsonView, Object
-from bevel_tui.sandbox.apiserver.errors import Cause, required, too_long, wrong
+from bevel_tui.sandbox.apiserver.errors import Cause, invalid_value, required, too_long
 from bevel_tui.sandbox.apiserver.kinds import Kind
 
 _LABEL = r"[a-z0-9]([-a-z0-9]*[a-z0-9])?"
@@ -52,7 +52,7 @@ def _check_name(kind: Kind, name: str) -> list[Cause]:
         return [required("metadata.name", "name or generateName is required")]
     if kind.plural in _PATH_NAMES:
         if name in {".", ".."} or "/" in name or "%" in name:
-            return [wrong("metadata.name", name, "may not contain '/' or '%', or be '.' or '..'")]
+            return [invalid_value("metadata.name", name, "may not contain '/' or '%', or be '.' or '..'")]
         return []
     if kind.resource == "services":
         return check_pattern("metadata.name", name, _DNS_1035, 63, _1035_TEXT)
@@ -73,11 +73,11 @@ def check_metadata(kind: Kind, metadata: Object) -> list[Cause]:
         causes += _check_qualified_name(finalizer, "metadata.finalizers")
         if "/" not in finalizer and finalizer not in _FINALIZERS:
             text = "name is neither a standard finalizer name nor is it fully qualified"
-            causes.append(wrong(f"metadata.finalizers[{n}]", finalizer, text))
+            causes.append(invalid_value(f"metadata.finalizers[{n}]", finalizer, text))
     for n, ref in enumerate(meta.parts("ownerReferences")):
         for key in ("apiVersion", "kind", "name", "uid"):
             if not ref.get(key):
-                causes.append(wrong(f"metadata.ownerReferences[{n}].{key}", "", f"{key} must not be empty"))
+                causes.append(invalid_value(f"metadata.ownerReferences[{n}].{key}", "", f"{key} must not be empty"))
     return causes
 
 
@@ -87,9 +87,9 @@ def check_labels(labels: Mapping[str, str], field: str) -> list[Cause]:
     for key, value in labels.items():
         causes += _check_qualified_name(key, field)
         if len(value) > 63:
-            causes.append(wrong(field, value, "must be no more than 63 characters"))
+            causes.append(invalid_value(field, value, "must be no more than 63 characters"))
         elif not _LABEL_VALUE.fullmatch(value):
-            causes.append(wrong(field, value, _LABEL_VALUE_TEXT))
+            causes.append(invalid_value(field, value, _LABEL_VALUE_TEXT))
     return causes
 
 
@@ -97,17 +97,17 @@ def _check_qualified_name(key: str, field: str, shown: str | None = None) -> lis
     prefix, slash, name = key.rpartition("/")
     shown = shown or key
     if slash and (not prefix or not _DNS_SUBDOMAIN.fullmatch(prefix)):
-        return [wrong(field, shown, f"prefix part {_SUBDOMAIN_TEXT}")]
+        return [invalid_value(field, shown, f"prefix part {_SUBDOMAIN_TEXT}")]
     if len(name) > 63:
-        return [wrong(field, shown, "name part must be no more than 63 characters")]
-    return [] if _QUALIFIED.fullmatch(name) else [wrong(field, shown, _LABEL_KEY_TEXT)]
+        return [invalid_value(field, shown, "name part must be no more than 63 characters")]
+    return [] if _QUALIFIED.fullmatch(name) else [invalid_value(field, shown, _LABEL_KEY_TEXT)]
 
 
 def check_pattern(field: str, value: str, pattern: re.Pattern[str], limit: int, text: str) -> list[Cause]:
     causes = []
     if len(value) > limit:
-        causes.append(wrong(field, value, f"must be no more than {limit} characters"))
+        causes.append(invalid_value(field, value, f"must be no more than {limit} characters"))
     if not pattern.fullmatch(value):
         dotted = pattern is DNS_LABEL and _DNS_SUBDOMAIN.fullmatch(value)
-        causes.append(wrong(field, value, "must not contain dots" if dotted else text))
+        causes.append(invalid_value(field, value, "must not contain dots" if dotted else text))
     return causes

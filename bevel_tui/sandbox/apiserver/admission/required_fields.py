@@ -9,7 +9,7 @@ from collections.abc import Callable
 from bevel_tui.records.objects import ContainerSpec, JsonView, KubeObject, Object, Workload, matches_selector
 from bevel_tui.records.text.quantities import quantity
 from bevel_tui.sandbox.apiserver.admission.object_names import DNS_LABEL, LABEL_TEXT, check_labels, check_pattern
-from bevel_tui.sandbox.apiserver.errors import Cause, required, too_long, unsupported, wrong
+from bevel_tui.sandbox.apiserver.errors import Cause, invalid_value, required, too_long, unsupported
 from bevel_tui.sandbox.apiserver.kinds import Kind
 
 _CONFIG_KEY = re.compile(r"[-._a-zA-Z0-9]+")
@@ -31,7 +31,9 @@ def _check_workload(obj: KubeObject) -> list[Cause]:
         causes.append(required("spec.selector"))
     if not selector or not matches_selector(selector, template.labels):
         labels = template.meta.value("labels")  # the message distinguishes null from an empty map
-        causes.append(wrong("spec.template.metadata.labels", labels, "`selector` does not match template `labels`"))
+        causes.append(
+            invalid_value("spec.template.metadata.labels", labels, "`selector` does not match template `labels`")
+        )
     causes += check_labels(template.labels, "spec.template.labels")
     policy = pod.get("restartPolicy", "Always")
     if policy != "Always":
@@ -47,7 +49,7 @@ def _check_workload(obj: KubeObject) -> list[Cause]:
 def _check_not_negative(spec: Object, field: str, *names: str) -> list[Cause]:
     values = [(name, spec.get(name)) for name in names]
     return [
-        wrong(f"{field}.{name}", value, "must be greater than or equal to 0")
+        invalid_value(f"{field}.{name}", value, "must be greater than or equal to 0")
         for name, value in values
         if isinstance(value, int) and value < 0
     ]
@@ -115,7 +117,7 @@ def _check_mounts(container: ContainerSpec, field_path: str, volumes: set[str]) 
     paths = [mount.text("mountPath") for mount in container.mounts]
     for n, path in enumerate(paths):
         if path and path in paths[:n]:
-            causes.append(wrong(f"{field_path}.volumeMounts[{n}].mountPath", path, "must be unique"))
+            causes.append(invalid_value(f"{field_path}.volumeMounts[{n}].mountPath", path, "must be unique"))
     return causes
 
 
@@ -124,7 +126,9 @@ def _check_container(container: ContainerSpec, field_path: str, volumes: set[str
     if not container.image:
         causes.append(required(f"{field_path}.image"))
     elif container.image != container.image.strip():
-        causes.append(wrong(f"{field_path}.image", container.image, "must not have leading or trailing whitespace"))
+        causes.append(
+            invalid_value(f"{field_path}.image", container.image, "must not have leading or trailing whitespace")
+        )
     causes += _check_mounts(container, field_path, volumes)
     for n, port in enumerate(container.ports):
         number = port.get("containerPort", 0)
@@ -132,25 +136,29 @@ def _check_container(container: ContainerSpec, field_path: str, volumes: set[str
             causes.append(required(f"{field_path}.ports[{n}].containerPort"))
         elif not 0 < number < 65536:
             causes.append(
-                wrong(f"{field_path}.ports[{n}].containerPort", number, "must be between 1 and 65535, inclusive")
+                invalid_value(
+                    f"{field_path}.ports[{n}].containerPort", number, "must be between 1 and 65535, inclusive"
+                )
             )
         if len(port.get("name", "")) > 15:
-            causes.append(wrong(f"{field_path}.ports[{n}].name", port["name"], "must be no more than 15 characters"))
+            causes.append(
+                invalid_value(f"{field_path}.ports[{n}].name", port["name"], "must be no more than 15 characters")
+            )
     for n, env in enumerate(container.env):
         if not env.get("name"):
             causes.append(required(f"{field_path}.env[{n}].name"))
         elif not _ENV_NAME.fullmatch(env["name"]):
             text = "a valid environment variable name must consist only of printable ASCII characters other than '='"
-            causes.append(wrong(f"{field_path}.env[{n}].name", env["name"], text))
+            causes.append(invalid_value(f"{field_path}.env[{n}].name", env["name"], text))
         if env.get("value") and env.get("valueFrom"):
             causes.append(
-                wrong(f"{field_path}.env[{n}].valueFrom", "", "may not be specified when `value` is not empty")
+                invalid_value(f"{field_path}.env[{n}].valueFrom", "", "may not be specified when `value` is not empty")
             )
     for name, limit in container.limits.items():
         request = container.requests.get(name)
         if request is not None and quantity(request) > quantity(limit):
             limit_text = f"must be less than or equal to {name} limit of {limit}"
-            causes.append(wrong(f"{field_path}.resources.requests", request, limit_text))
+            causes.append(invalid_value(f"{field_path}.resources.requests", request, limit_text))
     return causes
 
 
@@ -163,7 +171,7 @@ def _check_keys(obj: KubeObject) -> list[Cause]:
                     "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. "
                     "'key.name',  or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')"
                 )
-                causes.append(wrong(f"{part}[{key}]", key, text))
+                causes.append(invalid_value(f"{part}[{key}]", key, text))
     size = sum(len(str(v)) for part in ("data", "binaryData") for v in obj.mapping(part).values())
     if size > 1024 * 1024 * (4 / 3 if obj.get("kind") == "Secret" else 1):
         causes.append(too_long("data", "1048576 bytes"))
@@ -192,16 +200,18 @@ def _check_service(obj: KubeObject) -> list[Cause]:
     if not ports and kind != "ExternalName" and spec.get("clusterIP") != "None":
         causes.append(required("spec.ports"))
     if kind in {"NodePort", "LoadBalancer"} and spec.get("clusterIP") == "None":
-        causes.append(wrong("spec.clusterIPs[0]", "None", f"may not be set to 'None' for {kind} services"))
+        causes.append(invalid_value("spec.clusterIPs[0]", "None", f"may not be set to 'None' for {kind} services"))
     names: set[str] = set()
     numbers: set[tuple[int, str]] = set()
     for n, port in enumerate(ports):
         field_path = f"spec.ports[{n}]"
         if not 0 < port.get("port", 0) < 65536:
-            causes.append(wrong(f"{field_path}.port", port.get("port", 0), "must be between 1 and 65535, inclusive"))
+            causes.append(
+                invalid_value(f"{field_path}.port", port.get("port", 0), "must be between 1 and 65535, inclusive")
+            )
         target = port.get("targetPort")
         if isinstance(target, int) and not 0 < target < 65536:
-            causes.append(wrong(f"{field_path}.targetPort", target, "must be between 1 and 65535, inclusive"))
+            causes.append(invalid_value(f"{field_path}.targetPort", target, "must be between 1 and 65535, inclusive"))
         name = port.get("name", "")
         if len(ports) > 1 and not name:
             causes.append(required(f"{field_path}.name"))
@@ -222,7 +232,7 @@ def _check_ingress(obj: KubeObject) -> list[Cause]:
     spec = obj.spec
     causes = []
     if not spec.get("rules") and not spec.get("defaultBackend"):
-        causes.append(wrong("spec", [], "either `defaultBackend` or `rules` must be specified"))
+        causes.append(invalid_value("spec", [], "either `defaultBackend` or `rules` must be specified"))
     for n, rule in enumerate(spec.parts("rules")):
         for m, path in enumerate(rule.parts("http", "paths")):
             field_path = f"spec.rules[{n}].http.paths[{m}]"
@@ -230,7 +240,7 @@ def _check_ingress(obj: KubeObject) -> list[Cause]:
                 causes.append(required(f"{field_path}.pathType", "pathType must be specified"))
                 continue
             if path["pathType"] != "ImplementationSpecific" and not str(path.get("path", "")).startswith("/"):
-                causes.append(wrong(f"{field_path}.path", path.get("path", ""), "must be an absolute path"))
+                causes.append(invalid_value(f"{field_path}.path", path.get("path", ""), "must be an absolute path"))
             if not path.flag("backend", "service") and not path.flag("backend", "resource"):
                 causes.append(required(f"{field_path}.backend", "either `service` or `resource` must be set"))
     return causes
@@ -255,9 +265,11 @@ def _check_crd(obj: KubeObject) -> list[Cause]:
     expected_name = f"{spec.text('names', 'plural')}.{spec.text('group')}"
     causes = []
     if obj["metadata"].get("name") != expected_name:
-        causes.append(wrong("metadata.name", obj["metadata"].get("name"), 'must be spec.names.plural+"."+spec.group'))
+        causes.append(
+            invalid_value("metadata.name", obj["metadata"].get("name"), 'must be spec.names.plural+"."+spec.group')
+        )
     if sum(1 for v in spec.parts("versions") if v.get("storage")) != 1:
-        causes.append(wrong("spec.versions", "", "must have exactly one version marked as storage version"))
+        causes.append(invalid_value("spec.versions", "", "must have exactly one version marked as storage version"))
     for n, version in enumerate(spec.parts("versions")):
         if not version.flag("schema", "openAPIV3Schema"):
             causes.append(required(f"spec.versions[{n}].schema.openAPIV3Schema", "schemas are required"))

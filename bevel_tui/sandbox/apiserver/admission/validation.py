@@ -15,7 +15,7 @@ from bevel_tui.records.objects import MutableObject, Pod
 from bevel_tui.sandbox.apiserver.admission.immutable_fields import find_forbidden_changes
 from bevel_tui.sandbox.apiserver.admission.object_names import check_metadata
 from bevel_tui.sandbox.apiserver.admission.required_fields import check_body
-from bevel_tui.sandbox.apiserver.errors import Cause, invalid, required, too_long, unsupported, wrong
+from bevel_tui.sandbox.apiserver.errors import Cause, invalid, invalid_value, required, too_long, unsupported
 from bevel_tui.sandbox.apiserver.kinds import Kind
 
 _TYPES: dict[str, tuple[type, ...]] = {
@@ -53,7 +53,7 @@ def find_problems(value: object, schema: dict[str, Any], path: str = "") -> list
         case str():
             causes += _check_length(path, value, schema, "Length")
             if schema.get("pattern") and not _matches_pattern(schema["pattern"], value):
-                causes.append(wrong(path, value, f"{path} in body should match '{schema['pattern']}'"))
+                causes.append(invalid_value(path, value, f"{path} in body should match '{schema['pattern']}'"))
         case int() | float() if not isinstance(value, bool):
             causes += _check_range(path, value, schema)
     return causes
@@ -62,9 +62,11 @@ def find_problems(value: object, schema: dict[str, Any], path: str = "") -> list
 def _check_range(path: str, value: float, schema: Mapping[str, float]) -> list[Cause]:
     causes = []
     if "minimum" in schema and value < schema["minimum"]:
-        causes.append(wrong(path, value, f"{path} in body should be greater than or equal to {schema['minimum']}"))
+        causes.append(
+            invalid_value(path, value, f"{path} in body should be greater than or equal to {schema['minimum']}")
+        )
     if "maximum" in schema and value > schema["maximum"]:
-        causes.append(wrong(path, value, f"{path} in body should be less than or equal to {schema['maximum']}"))
+        causes.append(invalid_value(path, value, f"{path} in body should be less than or equal to {schema['maximum']}"))
     return causes
 
 
@@ -97,7 +99,7 @@ def _build_type_cause(path: str, value: object, kind: str) -> Cause:
     type_name = next((name for name, types in _TYPES.items() if isinstance(value, types)), "null")
     if isinstance(value, bool):
         type_name = "boolean"
-    cause = wrong(path, type_name, f'{path} in body must be of type {kind}: "{type_name}"')
+    cause = invalid_value(path, type_name, f'{path} in body must be of type {kind}: "{type_name}"')
     return Cause("FieldValueTypeInvalid", cause.message, cause.field)
 
 
@@ -107,7 +109,7 @@ def _check_length(path: str, value: str | list[object], schema: dict[str, Any], 
     noun = "chars long" if measure == "Length" else "items"
     if low is not None and len(value) < low:
         value_text = value if isinstance(value, str) else json.dumps(value)
-        return [wrong(path, value_text, f"{path} in body should be at least {low} {noun}")]
+        return [invalid_value(path, value_text, f"{path} in body should be at least {low} {noun}")]
     if high is not None and len(value) > high:
         return [too_long(path, f"{high} {noun}")]
     return []
@@ -135,5 +137,5 @@ def check_status(kind: Kind, old: MutableObject, new: MutableObject) -> None:
     if kind.resource == "pods":
         old_class, new_class = (Pod(pod).status.get("qosClass") for pod in (old, new))
         if old_class != new_class:
-            cause = wrong("status.qosClass", new_class or "", "field is immutable")
+            cause = invalid_value("status.qosClass", new_class or "", "field is immutable")
             raise invalid(kind.kind, kind.group, new["metadata"]["name"], [cause])
