@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Iterable, Mapping
+from typing import NamedTuple
 
 from bevel_tui.bug_reports import report_task_failure
 from bevel_tui.clusters.interfaces import ClusterClient
@@ -22,6 +23,8 @@ from bevel_tui.tasks import gather_all, gather_or_stop, stop_tasks
 #: Helm's release records are large, numerous and irrelevant to readiness
 _FIELDS = {"Secret": WITHOUT_HELM_RECORDS}
 _VALUES = ("data", "binaryData", "stringData")
+#: how long a snapshot of unchanged objects is reused; short, because some diagnosis rules depend on its time
+_SNAPSHOT_REUSE_SECONDS = 0.5
 
 
 class ServerClock:
@@ -147,12 +150,21 @@ def drop_unused_fields(obj: MutableObject) -> MutableObject:
     return obj
 
 
+class _RecentSnapshot(NamedTuple):
+    """A snapshot, with the stamps of its caches and the event loop's time at which it was taken."""
+
+    snapshot: ClusterSnapshot
+    stamps: tuple[int, ...]
+    taken_at: float
+
+
 class Watcher:
     """Holds all the object caches for a run."""
 
     def __init__(self) -> None:
         self._object_caches: dict[tuple[str, str | None], ObjectCache] = {}
         self._clocks: dict[str, ServerClock] = {}
+        self._recent_snapshots: dict[tuple[str, tuple[ObjectCache, ...]], _RecentSnapshot] = {}
 
     def object_cache(self, cluster: str, client: ClusterClient, namespace: str | None) -> ObjectCache:
         """Return the cache for a namespace, creating it on first use."""
@@ -165,7 +177,27 @@ class Watcher:
     def snapshot(
         self, cluster: str, object_caches: Iterable[ObjectCache], logs: Mapping[str, tuple[str, ...]]
     ) -> ClusterSnapshot:
-        """Combine the objects from several caches into a snapshot for diagnosis."""
+        """Combine the objects from several caches into a snapshot for diagnosis.
+
+        Every change wakes all the steps that wait in a namespace. They get the same snapshot, so that its findings are
+        computed only once.
+        """
+        caches = tuple(object_caches)
+        key = (cluster, caches)
+        stamps = tuple(cache.stamp for cache in caches)
+        now = asyncio.get_running_loop().time()
+        recent = self._recent_snapshots.get(key)
+        if recent is not None and now - recent.taken_at < _SNAPSHOT_REUSE_SECONDS:
+            is_unchanged = recent.stamps == stamps and recent.snapshot.logs == logs
+            if is_unchanged:
+                return recent.snapshot
+        snapshot = self._take_snapshot(cluster, caches, logs)
+        self._recent_snapshots[key] = _RecentSnapshot(snapshot, stamps, now)
+        return snapshot
+
+    def _take_snapshot(
+        self, cluster: str, object_caches: Iterable[ObjectCache], logs: Mapping[str, tuple[str, ...]]
+    ) -> ClusterSnapshot:
         objects: dict[str, tuple[MutableObject, ...]] = {}
         for object_cache in object_caches:
             for kind, cached_objects in object_cache.objects().items():
@@ -176,3 +208,4 @@ class Watcher:
         """Stop all watches."""
         await gather_all(object_cache.close() for object_cache in self._object_caches.values())
         self._object_caches.clear()
+        self._recent_snapshots.clear()

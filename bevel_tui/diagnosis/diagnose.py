@@ -63,6 +63,7 @@ def find_problems(snapshot: Snapshot, kubeconfig: str | None = None) -> tuple[Fi
     return tuple(_insert_kubeconfig(snapshot, finding, kubeconfig) for finding in explained)
 
 
+@cache_in_snapshot
 def diagnose_objects(cluster: ClusterSnapshot, pending: Pending) -> tuple[Finding, ...]:
     """Return the masked findings about the objects that a deployment watches, linked and ordered as in `diagnose`.
 

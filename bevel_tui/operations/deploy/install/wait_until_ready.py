@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from bevel_tui.clusters.jobs import recreate_job
+from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.operations.deploy.install.earlier_failures import EarlierFailures, OldFindings
 from bevel_tui.operations.deploy.install.outdated_pods import find_outdated_pods
 from bevel_tui.operations.deploy.install.release_logs import ReleaseLogs
@@ -239,10 +240,9 @@ class ReleaseWait:
         now = asyncio.get_running_loop().time()
         own_workloads = self.objects.own_workloads(hooks=hooks)
         needed_workloads = self.objects.needed_workloads(partly=now - self._state_changed_at > _STUCK_AFTER)
-        outdated_pods = find_outdated_pods(snapshot.of("StatefulSet"), snapshot.of("Pod"))
         for finding in self._old_findings.evaluate(snapshot, findings, now):
             obj = snapshot.find(finding.kind, finding.namespace, finding.name)
-            if obj is None or (finding.kind == "Pod" and obj.uid in outdated_pods):
+            if obj is None or (finding.kind == "Pod" and obj.uid in _find_outdated_pods(snapshot)):
                 continue
             if hooks and finding.code == "WL-ZERO":
                 continue  # Helm is about to restore the replica count
@@ -320,6 +320,11 @@ class ReleaseWait:
 
     def _add_context(self, finding: Finding) -> Finding:
         return insert_context(finding, self.objects.access.context)
+
+
+@cache_in_snapshot
+def _find_outdated_pods(snapshot: ClusterSnapshot) -> frozenset[str]:
+    return find_outdated_pods(snapshot.of("StatefulSet"), snapshot.of("Pod"))
 
 
 @dataclass(slots=True)
