@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from functools import lru_cache
 
 import yaml
 
@@ -31,6 +32,7 @@ def quote_large_numbers(tree: Tree) -> Tree:
     return {**tree, **changed_files}
 
 
+@lru_cache(maxsize=64)  # parsing is slow, and many releases use the same chart
 def _quote_numbers(path: str, text: str) -> str:
     try:
         check_yaml(text)

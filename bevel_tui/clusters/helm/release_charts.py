@@ -13,7 +13,7 @@ from pathlib import Path
 
 from bevel_tui.clusters.helm import bevel_release
 from bevel_tui.clusters.helm.chart_sources import ChartLocator, Choice, choose
-from bevel_tui.clusters.helm.generated_charts import chart_of
+from bevel_tui.clusters.helm.generated_charts import Origin, chart_of
 from bevel_tui.clusters.helm.private_copy import build_patched_tree, prepare
 from bevel_tui.clusters.helm.source_chart import SourceChart
 from bevel_tui.network.model import Charts, ChartSource
@@ -49,6 +49,7 @@ class ReleaseCharts:
         self._locator = locator or ChartLocator()
         self._keeps_placeholders = False
         self._patched_digests: dict[tuple[str, tuple[str, ...]], str] = {}
+        self._generated_charts: dict[str, tuple[ReleaseStep, SourceChart]] = {}
 
     def report_to(self, report: Callable[[str], None]) -> None:
         """Set the callback that receives progress messages for downloads."""
@@ -71,11 +72,19 @@ class ReleaseCharts:
     async def chart(self, step: ReleaseStep) -> SourceChart:
         """Return the chart for a release. May raise BevelError(CHART_MISSING or CHART_DIFFERS)."""
         if step.origin == "own":
-            return chart_of(step.chart, step.chart_version, self._manifests(step), origin="own")
+            return self._generate_chart(step, "own")
         choice: Choice = "public" if self.uses_cache(step) else self._choose(step)
         if choice == "placeholder":
-            return chart_of(step.chart, step.chart_version, self._manifests(step))
+            return self._generate_chart(step, "placeholder")
         return await self._locator.find(step.chart, step.chart_version, choice)
+
+    def _generate_chart(self, step: ReleaseStep, origin: Origin) -> SourceChart:
+        """Generate a chart from a step's manifests, or reuse the chart from the last call with the same step object."""
+        generated_for, chart = self._generated_charts.get(step.id, (None, None))
+        if chart is None or generated_for is not step:
+            chart = chart_of(step.chart, step.chart_version, self._manifests(step), origin=origin)
+            self._generated_charts[step.id] = (step, chart)
+        return chart
 
     async def locate(self, step: ReleaseStep) -> LocatedChart:
         """Return the digest, source and version of a release's chart. Raise the same errors as `chart`."""
