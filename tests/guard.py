@@ -55,7 +55,7 @@ class Guard:
         return found
 
     def __call__(self, event: str, arguments: tuple[Any, ...]) -> None:
-        if not self.active or self.busy or event not in _EVENTS:
+        if not self.active or self.busy:
             return
         self.busy = True
         try:
@@ -155,7 +155,15 @@ def _writer(frame: FrameType | None) -> str | None:
 
 
 GUARD = Guard()
-sys.addaudithook(GUARD)
+
+
+def _handle_audit_event(event: str, arguments: tuple[Any, ...]) -> None:
+    # Python calls this for every `id()`, among others, and a plain function is cheaper to call than an object.
+    if event in _EVENTS:
+        GUARD(event, arguments)
+
+
+sys.addaudithook(_handle_audit_event)
 
 
 @contextlib.contextmanager

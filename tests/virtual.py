@@ -33,7 +33,9 @@ _GRACE, _LONGER = 0.0002, 0.005
 
 #: virtual seconds for each second of the machine while a child process sleeps; seconds between two looks at it
 _CHILD_SPEED, _CHILD_POLL_SECONDS = 50.0, 0.002
-#: the same while a ZeroMQ client waits
+#: how long to wait before checking a busy child again; each check costs CPU, and the clock stands still anyway
+_BUSY_CHILD_SECONDS = 0.02
+#: virtual seconds for each second of the machine while a ZeroMQ client waits
 _ZMQ_SPEED = 5.0
 
 #: seconds for a turn of the loop: whoever asks again and again until a time has come is not kept from it for ever
@@ -61,9 +63,12 @@ class _Selector(selectors.DefaultSelector):
         if self.loop.children:
             before = _monotonic()
             ready = super().select(_CHILD_POLL_SECONDS)
-            if not ready and not any(map(_is_busy, self.loop.children)):
-                self.loop.passed += min(timeout, (_monotonic() - before) * _CHILD_SPEED)
-            return ready
+            if ready:
+                return ready
+            if any(map(_is_busy, self.loop.children)):
+                return super().select(_BUSY_CHILD_SECONDS)
+            self.loop.passed += min(timeout, (_monotonic() - before) * _CHILD_SPEED)
+            return []
         if self.loop.zmq_clients:
             before = _monotonic()
             ready = super().select(_CHILD_POLL_SECONDS)

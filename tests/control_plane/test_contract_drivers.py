@@ -13,8 +13,7 @@ from tests.clusters.helm.driver_contract import site  # noqa: F401 - a fixture
 from tests.control_plane.conftest import Play, Start
 from tests.control_plane.planes import write_kubeconfig
 
-pytestmark = pytest.mark.repeated
-
+# The marks of the imported tests do not apply here.
 pytestmark: list[pytest.MarkDecorator] = []
 
 

@@ -54,9 +54,12 @@ def is_platform_word(node):
 
 
 def names_a_platform(path):
-    tree = ast.parse(path.read_text())
-    left_out = {id(node) for node in explained(tree)}
-    return any(id(node) not in left_out and is_platform_word(node) for node in ast.walk(tree))
+    source = path.read_text()
+    if not NAMED.search(source) and "quorum" not in source:
+        return False
+    tree = ast.parse(source)
+    left_out = set(explained(tree))
+    return any(node not in left_out and is_platform_word(node) for node in ast.walk(tree))
 
 
 def test_no_module_outside_platforms_names_one():

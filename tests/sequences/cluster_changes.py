@@ -143,9 +143,10 @@ def _list_lost_edits(before: Objects, after: Objects) -> Iterator[Change]:
         return json.dumps([obj.get("spec"), obj.get("data"), _get_annotations(obj)])
 
     for place, old in before.items():
-        if _has_release(old):
+        new = after.get(place, {})
+        if _has_release(old) and new != old:
             for mark in (MANUAL_MARK, OFFICE_RANGE, MIRROR):
-                if mark in dump(old) and mark not in dump(after.get(place, {})):
+                if mark in dump(old) and mark not in dump(new):
                     yield Change("lost manual change", place, mark)
 
 
