@@ -12,7 +12,7 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.run_settings import read_appearance, read_run_settings
-from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
+from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
 from bevel_tui.records.errors import BevelError, Code
 
 if TYPE_CHECKING:

@@ -26,7 +26,7 @@ from bevel_tui.cli.common.options import can_show_screens, is_served
 from bevel_tui.cli.common.run_output import show_run, suggest_path_export, write_summary
 from bevel_tui.cli.common.run_settings import read_appearance
 from bevel_tui.cli.common.signals import cancel_on_signals
-from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
+from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
 from bevel_tui.clusters.shared_connections import end_observation
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.views.confirmation_text import size

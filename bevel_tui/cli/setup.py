@@ -61,7 +61,7 @@ def run_wizard(*, kubeconfig: str | None = None, output: Path | None = None, spe
     if not can_show_screens():
         raise BevelError(Code.USAGE, "The wizard needs a terminal.", remedy="bevel-tui setup --plain")
     from bevel_tui import api
-    from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
+    from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
 
     shrink_tls_buffers()
     with exempt_from_garbage_collection():

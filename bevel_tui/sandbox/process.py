@@ -22,6 +22,7 @@ from functools import partial
 from pathlib import Path
 
 from bevel_tui import locations
+from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
 from bevel_tui.records.errors import BevelError, Code
 
 log = logging.getLogger(__name__)
@@ -55,17 +56,6 @@ def state_folder(state_dir: Path | None = None) -> Path:
     folder = base / uuid.uuid4().hex[:12]
     folder.mkdir(mode=0o700)
     return folder
-
-
-def reduce_tls_buffer_size() -> None:
-    """Shrink asyncio's TLS buffers. Call this only in a process that runs nothing but a sandbox.
-
-    asyncio allocates 256 KiB for each end of every TLS connection. This process holds both ends of about a hundred
-    watches, so the buffers would take 50 MB even though each watch event is only a few KiB.
-    """
-    import asyncio.sslproto
-
-    asyncio.sslproto.SSLProtocol.max_size = 32 * 1024
 
 
 @asynccontextmanager
@@ -144,7 +134,7 @@ async def run_foreground(
 
     Once the sandbox is up, `ready` is called with the kubeconfig path. Raise BevelError(SANDBOX) if it cannot start.
     """
-    reduce_tls_buffer_size()
+    shrink_tls_buffers()
     loop = asyncio.get_running_loop()
     end = asyncio.Event()
     for name in ("SIGINT", "SIGTERM", "SIGHUP"):

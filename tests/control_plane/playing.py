@@ -22,9 +22,9 @@ from functools import partial
 from pathlib import Path
 
 from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
 from bevel_tui.garbage_collection import reduce_garbage_collection
 from bevel_tui.sandbox.assembly import SandboxRuntime
-from bevel_tui.sandbox.process import reduce_tls_buffer_size
 from bevel_tui.sandbox.workloads.active_faults import FaultEffect
 from tests.control_plane.vault_scripts import run_vault_script
 
@@ -120,7 +120,7 @@ def main() -> None:
     logging.basicConfig(stream=sys.stderr, level=logging.INFO, format="%(asctime)s %(name)s: %(message)s")
     # what a server refused a controller, which tries again
     logging.getLogger("bevel_tui.sandbox").setLevel(logging.DEBUG)
-    reduce_tls_buffer_size()
+    shrink_tls_buffers()
     reduce_garbage_collection()
     asyncio.run(play(options.kubeconfig, options.contexts, options.domain, options.speed, vault=options.vault))
 

@@ -10,7 +10,7 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.run_settings import read_appearance
-from bevel_tui.cli.common.tls_buffers import shrink_tls_buffers
+from bevel_tui.clusters.kube.tls_buffers import shrink_tls_buffers
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network

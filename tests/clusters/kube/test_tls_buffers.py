@@ -10,7 +10,7 @@ import tracemalloc
 import pytest
 import trustme
 
-from bevel_tui.cli.common.tls_buffers import BUFFER_SIZE, shrink_tls_buffers
+from bevel_tui.clusters.kube.tls_buffers import BUFFER_SIZE, shrink_tls_buffers
 
 
 async def test_small_tls_buffers_save_memory_and_lose_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
