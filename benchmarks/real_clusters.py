@@ -1,13 +1,13 @@
-"""How long a deployment to real clusters takes, compared with helmfile and with the least that the machine needs.
+"""How long a deployment to real clusters takes, compared with helmfile and with the shortest time that the CPUs allow.
 
     .venv/bin/python benchmarks/real_clusters.py my-network.yaml --empty ./empty-clusters.sh --rounds 2 --charts bevel
 
 Deploys the preset with bevel-tui and its export with `helmfile sync`, in turn. Before each deployment, the command after
 `--empty` removes everything from the clusters, but keeps the DNS records and the images on the nodes. If the export's
-README.md asks for node keys, as for GoQuorum members, the command must also create them. The preset must state `defaults`,
-because an export would otherwise have older images and pods than the deployment.
+README.md asks for node keys, as for GoQuorum members, the command must also create them. The preset must state `defaults`
+and `pods.size`, because an export would otherwise have older images or larger pods than the deployment.
 
-The nodes must run on this machine, and nothing else should. The floor is the processor time of the deployment, divided
+The nodes must run on this machine, and nothing else should. The floor is the CPU time of the deployment, divided
 by the number of cores: no order of the steps is faster. bevel-tui's time contains its checks. helmfile may exit before the
 ledger works, so `bevel-tui check --wait` follows it, and the output shows the time with and without this wait.
 """
@@ -31,7 +31,7 @@ FILL_IN = "FILL-IN"
 
 
 def read_busy_seconds() -> float:
-    """Processor time of all processes since the machine started, from /proc/stat."""
+    """Return the CPU time of all processes since the machine started, from /proc/stat."""
     times = [int(field) for field in Path("/proc/stat").read_text().splitlines()[0].split()[1:9]]
     idle = times[3]
     waiting_for_disk = times[4]
@@ -90,8 +90,11 @@ def main() -> None:
     parser.add_argument("--charts", metavar="SOURCE")
     parser.add_argument("--gateway-charts", metavar="SOURCE")
     arguments = parser.parse_args()
-    if api.load(arguments.preset).defaults is None:
-        parser.error(f"add `defaults: 2026` to {arguments.preset}, so that both programs deploy the same releases")
+    network = api.load(arguments.preset)
+    if network.defaults is None or network.pods.size is None:
+        parser.error(
+            f"set `defaults` and `pods.size` in {arguments.preset}, so that both tools deploy the same releases"
+        )
 
     bevel_tui = [sys.executable, "-m", "bevel_tui"]
     sources = ["--charts", arguments.charts] if arguments.charts else []
