@@ -85,7 +85,7 @@ def about(network: Network) -> GatewayDescription:
 
 
 def steps(network: Network, cluster: Cluster, endpoints: Sequence[Endpoint]) -> tuple[Step, ...]:
-    """Return a cluster's namespace, release, address and DNS steps, or none if it exposes no endpoints."""
+    """Return the steps that set up a cluster's gateway and DNS records. A cluster without endpoints needs none."""
     return plan_gateway(network, cluster, endpoints, _plan_installation)
 
 

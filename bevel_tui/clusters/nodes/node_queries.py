@@ -246,9 +246,10 @@ def _list_contract_reads(network: NetworkFacts, health: Health) -> list[RelayedR
 async def _query_all(
     querier: _NodeQuerier, states: Sequence[NodeState], relaying: Sequence[NodeState]
 ) -> tuple[list[ProcessQueryResult], dict[str, str]]:
-    """Query all node processes, and return the responses and a mapping from organization to slow cluster.
+    """Query all node processes, and return their responses and the clusters that were slow.
 
-    A cluster is slow if any response from it took more than half the timeout.
+    A cluster is slow if any response from it took more than half the timeout. The second result maps each organization
+    in a slow cluster to that cluster's name.
     """
     queries = [(state, program) for state in states for program in state.programs]
     async with (

@@ -139,7 +139,7 @@ def unify_numbers(text: str) -> str:
 
 
 def states_problem(text: str) -> bool:
-    """Return whether a line names something and reports a problem with it."""
+    """Return whether a line reports a problem with a specific subject, such as a file, a host or an option."""
     return any(_find_subject(statement, text) for statement in load_table("options")) or bool(find_statements(text))
 
 

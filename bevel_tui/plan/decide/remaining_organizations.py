@@ -179,9 +179,9 @@ def _list_stopping_services(
 def _list_lost_quorums(
     proposal: Proposal, recorded_state: PermanentFacts, gone: Collection[str], purged: set[str]
 ) -> list[Effect]:
-    """Return an effect for each member list on the ledger that would lose its quorum through the purge.
+    """Return an effect for each group of members that would no longer have a quorum after the purge.
 
-    A purge deletes the members' keys, but does not remove the members from any list.
+    A purge deletes the members' keys, but does not remove the members from the ledger's configuration.
     """
     if proposal.former_steps and needs_ledger_lists(recorded_state, recorded_state.applied, purged):
         with contextlib.suppress(NoAnswer):  # fall back to the records

@@ -88,7 +88,10 @@ class NetworkSite:
 
     @property
     def identity(self) -> str:
-        """The cluster's UID. If that is unreadable, the UID that a deployment recorded here, or else the server URL."""
+        """A string that identifies the cluster, normally its UID.
+
+        If the UID cannot be read, this is the UID that a deployment recorded in the cluster, or else the server URL.
+        """
         own = self.homes.get(self.cluster)
         return self.uid or (own.uid if own and self.is_deployed else self.server)
 

@@ -138,7 +138,8 @@ class Chaincodes(FabricView):
     def lifecycle(self, chaincode: Chaincode) -> list[Step]:
         """Return all steps for one chaincode.
 
-        Each organization runs and installs it once, and approves it on each channel.
+        Each organization installs the chaincode and approves it on every channel. An external chaincode also gets one
+        server per organization.
         """
         planned: list[Step] = []
         approvals: dict[str | None, list[str]] = {}
