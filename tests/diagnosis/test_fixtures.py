@@ -93,7 +93,7 @@ def test_every_fault_of_the_sandbox_is_recorded() -> None:
     recorded = {
         path.stem.partition("sandbox-")[2]: path.parent.name.upper() for path in FILES if "sandbox-" in path.stem
     }
-    faults = [f for f in FAULTS if f.trouble is None or f.trouble.at not in {"type", "announce", "answer", "vote"}]
+    faults = [f for f in FAULTS if f.effect is None or f.effect.at not in {"type", "announce", "answer", "vote"}]
     assert recorded == {f.name: f.code for f in faults if f.code != "NET-PARTITION"}
 
 
