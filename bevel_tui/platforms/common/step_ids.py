@@ -90,5 +90,5 @@ def handoff_id(what: str, source: str, target: str) -> str:
 
 
 def describe_material(name: str) -> str:
-    """Return a short description of the files that a handoff step copies. `name` is the last part of the step ID."""
+    """Return a short description of the files that a handoff step copies. `name` follows ``handoff/`` in the ID."""
     return next((words for pattern, words in _MATERIALS if re.search(pattern, name)), "settings")
