@@ -52,6 +52,18 @@ def _own_cache(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
         yield
 
 
+@pytest.fixture(autouse=True, scope="session")
+def _start_helm_without_fork() -> Iterator[None]:
+    """Start Helm without a `preexec_fn`, which would make Python fork this large process instead of using vfork.
+
+    The function only matters when bevel-tui is killed, and tests that kill it run it as a separate process.
+    """
+    with pytest.MonkeyPatch.context() as monkeypatch:
+        for module in ("child_process", "sdk_process"):
+            monkeypatch.setattr(f"bevel_tui.clusters.helm.{module}.die_with_parent", None)
+        yield
+
+
 @pytest.fixture(autouse=True)
 def _own_home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Every test gets its own HOME and XDG directories and no KUBECONFIG (the tools' cache stays: it is read only)."""
