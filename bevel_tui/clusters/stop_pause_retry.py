@@ -141,7 +141,7 @@ class RunControl:
             self.rollback = rollback
         return self.cancel.request()
 
-    def take_commands(self) -> tuple[ControlCommand, ...]:
+    def taken(self) -> tuple[ControlCommand, ...]:
         """Remove and return the pending commands. Only the run should call this method."""
         commands = tuple(self._commands)
         self._commands.clear()

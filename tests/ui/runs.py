@@ -55,7 +55,7 @@ class Played(Session):
             ordered = asyncio.create_task(control.ordered.wait())
             more = asyncio.create_task(self.queue.get())
             await asyncio.wait({stop, ordered, more}, return_when=asyncio.FIRST_COMPLETED)
-            self.orders += control.take_commands()
+            self.orders += control.taken()
             if more.done():
                 yield more.result()
                 if more.result().type == "run-finished":

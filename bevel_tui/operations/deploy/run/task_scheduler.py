@@ -257,7 +257,7 @@ class _Scheduler:
     # ------------------------------------------------------------ user commands
 
     def _handle_commands(self) -> None:
-        for order in self.control.take_commands() if self.control is not None else ():
+        for order in self.control.taken() if self.control is not None else ():
             if order.what == "retry":
                 self.given_up = False
                 self._retry_task(order.step)
