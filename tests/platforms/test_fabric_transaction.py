@@ -35,7 +35,12 @@ needs_jq = pytest.mark.skipif(shutil.which("jq") is None, reason="needs jq")
 PEER = """#!/bin/sh
 echo "$*" >> "$CALLS"
 case "$*" in
-  'channel fetch config '*) printf '%s' "$CONFIG" > "$4" ;;
+  'channel fetch config '*)
+    if [ "$(wc -l < "$CALLS")" -le "${FAILED_LOOKUPS:-0}" ]; then
+      echo 'Error: error getting deliver client for channel: lookup peer0.supplychain-net: no such host' >&2
+      exit 1
+    fi
+    printf '%s' "$CONFIG" > "$4" ;;
   *GetBlockByTxID*) printf '%s\\n' "$BLOCK" ;;
   *' query '* | *'chaincode query'*) printf '%s\\n' "$METADATA_SAID" >&2 ;;
   *) printf '%s\\n' "$INVOKE_SAID" >&2 ;;
@@ -119,6 +124,21 @@ def test_without_a_chaincode_the_endorsers_are_trusted_as_the_channel_says(tmp_p
     assert "called: _lifecycle:QueryChaincodeDefinitions" in found.evidence
     trusted = re.findall(r"--tlsRootCertFiles (\S+)", invoked(calls))
     assert [Path(file).read_text() for file in trusted] == ["CA of supplychain\n", "CA of carrier\n"]
+
+
+@needs_jq
+def test_the_transaction_waits_for_a_cached_dns_failure_to_expire(tmp_path: Path) -> None:
+    config = make_config_block("carrier", "supplychain")
+    found, _ = send(tmp_path, name="fabric-two-clusters", CONFIG=config, FAILED_LOOKUPS="2")
+    assert found.status == "ok"
+
+
+def test_a_peer_name_that_never_resolves_is_reported(tmp_path: Path) -> None:
+    found, _ = send(tmp_path, name="fabric-two-clusters", FAILED_LOOKUPS="1000", PATIENCE="0")
+    assert found.summary == (
+        "a transaction from supplychain was not accepted: "
+        "error getting deliver client for channel: lookup peer0.supplychain-net: no such host"
+    )
 
 
 @needs_jq

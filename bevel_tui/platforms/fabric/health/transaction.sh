@@ -4,7 +4,15 @@ set -u
 say() { printf 'bevel-tui: %s\n' "$*"; }
 at() { printf -- '--peerAddresses %s --tlsRootCertFiles %s/%s/msp/cacerts/ca.crt ' "${1#*=}" "$authorities" "${1%%=*}"; }
 error() { sed -n 's/^Error: //p' | tail -n 1 | sed 's/ - proposal response: .*//' | cut -c 1-400; }
-fetch_config() { peer channel fetch config /tmp/config.block -c "$CHANNEL" >/tmp/error 2>&1; }
+# The peer's headless Service has no DNS record until the peer is ready, and CoreDNS caches that answer for up to 30 s.
+dns_deadline=$(($(date +%s) + PATIENCE))
+fetch_config() {
+  until peer channel fetch config /tmp/config.block -c "$CHANNEL" >/tmp/error 2>&1; do
+    grep -q 'no such host' /tmp/error || return 1
+    [ "$(date +%s)" -lt "$dns_deadline" ] || return 1
+    sleep 1
+  done
+}
 authorities=/keys/endorsers
 if [ -n "$MSP_IDS" ]; then # the endorsers' TLS CA certificates come from the channel's configuration
   authorities=/tmp/endorsers
