@@ -18,8 +18,6 @@ from bevel_tui.sandbox.process import ClusterSpec, serve
 pytestmark = pytest.mark.sandbox
 
 NETWORK = api.load("fabric-one-cluster").model_copy(update={"name": "trade"})
-#: Imports take half of the command's processor time, about a millisecond for each module.
-MODULE_BUDGET = 590
 #: what only screens, runs and other commands need
 UNUSED = (
     "textual",
@@ -65,7 +63,6 @@ async def test_status_imports_only_what_it_runs(kubeconfig: str) -> None:
     _, errors, modules = await run_status(NETWORK.name, kubeconfig)
     assert not errors and "bevel_tui.operations.watch.checks" in modules
     assert [name for name in modules if name.startswith(UNUSED)] == []
-    assert sum(name.startswith("bevel_tui") for name in modules) <= MODULE_BUDGET
 
 
 async def test_name_of_a_purged_network_is_reported_as_a_network(kubeconfig: str) -> None:

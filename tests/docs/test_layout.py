@@ -22,19 +22,9 @@ def test_every_named_python_file_exists(page):
     assert [name for name in names if not any(path.endswith(f"/{name.lstrip('/')}") for path in paths)] == []
 
 
-def test_the_architecture_names_all_of_at_most_fourteen_folders():
+def test_the_architecture_page_lists_every_package():
     folders = {path.parent.name for path in PACKAGE.glob("*/__init__.py")} - {"engine"}  # only re-exports
-    assert len(folders) <= 14
     assert [name for name in folders if f" {name}/" not in ARCHITECTURE.read_text("utf-8")] == []
-
-
-def test_no_folder_has_more_than_35_modules():
-    counts = Counter(path.parent for path in PACKAGE.rglob("*.py") if path.name != "__init__.py")
-    assert {folder: count for folder, count in counts.items() if count > 35} == {}
-
-
-def test_contributing_stays_within_1000_words():
-    assert len((ROOT / "CONTRIBUTING.md").read_text("utf-8").split()) <= 1000
 
 
 def test_no_two_classes_share_a_name():

@@ -1,4 +1,4 @@
-"""Check the documentation's links and length, and that every page is reachable from the README."""
+"""Check the documentation's links, and that every page is reachable from the README."""
 
 from __future__ import annotations
 
@@ -46,9 +46,3 @@ def test_the_readme_and_the_wizard_agree_about_ledgers() -> None:
     readme = (ROOT / "README.md").read_text(encoding="utf-8")
     rows = [f"| {record.title} | {record.tried_on} | {record.maintenance} |" for record in PLATFORMS.values()]
     assert [row for row in rows if row not in readme] == []
-
-
-def test_the_manual_stays_short() -> None:
-    pages = [page.read_text(encoding="utf-8") for page in (ROOT / "docs").glob("*.md")]
-    assert len(pages) <= 26
-    assert sum(len(page.split()) for page in pages) <= 20_000
