@@ -1,71 +1,87 @@
-"""Decides which tests run when, from their marks and from the cost of their files.
+"""Selects the tests to run, and their order.
 
-- `quick`: run by the README's command. Tests get this mark if their file is cheap and they need neither another program
-  nor a sandbox. A test in an expensive file can carry the mark itself.
-- neither mark: run by `.ci/run`.
-- `repeated`: run only by `.ci/run --all`. `tests/marks.py` sets it on single cases.
-
-A file is cheap or expensive as a whole, because pytest takes longer to import a file than to run most of its tests.
-Tests that need Bevel's charts are deselected unless BEVEL_CHARTS is set.
+`--quick` runs the tests that `quick_set.toml` lists, and `--no-quick` runs all others. Tests that need Bevel's charts are
+deselected unless BEVEL_CHARTS is set.
 """
 
 from __future__ import annotations
 
 import os
+import tomllib
+from collections.abc import Generator
+from itertools import chain
 from pathlib import Path
 
 import pytest
 
 from tests.timing import Seconds, read_table
 
-_TESTS = Path(__file__).parent
-#: A file that costs at least this many CPU seconds in `file_seconds.txt` is not quick.
-QUICK_LIMIT = 1.5
+TESTS = Path(__file__).parent
+QUICK_SET: dict[str, list[str]] = tomllib.loads((TESTS / "quick_set.toml").read_text("utf-8"))
+QUICK_ENTRIES = frozenset(chain.from_iterable(QUICK_SET.values()))
+_QUICK_FILES = {TESTS / entry.partition("::")[0] for entry in QUICK_ENTRIES}
+#: A test with one of these marks is not quick, even if its file is listed.
+_NEVER_QUICK = ("outside", "bevel_charts", "repeated")
 
 
 def _name_file(path: Path) -> str:
-    return path.relative_to(_TESTS).as_posix() if path.is_relative_to(_TESTS) else ""
+    return path.relative_to(TESTS).as_posix() if path.is_relative_to(TESTS) else ""
 
 
-def _is_cheap(name: str) -> bool:
-    return read_table().get(name, Seconds()).processor < QUICK_LIMIT and not name.startswith("control_plane/")
+def _is_quick(item: pytest.Item) -> bool:
+    file = _name_file(item.path)
+    function = item.name.partition("[")[0]
+    is_listed = file in QUICK_ENTRIES or f"{file}::{function}" in QUICK_ENTRIES
+    return is_listed and not any(map(item.get_closest_marker, _NEVER_QUICK))
 
 
-def _has_quick_mark(path: Path) -> bool:
-    return path.is_file() and "pytest.mark.quick" in path.read_text("utf-8")
+def _is_selected(item: pytest.Item) -> bool:
+    if item.get_closest_marker("bevel_charts") and not os.environ.get("BEVEL_CHARTS"):
+        return False
+    return item.config.option.quick in (None, _is_quick(item))
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--quick", action="store_const", const=True, help="run only the tests in tests/quick_set.toml")
+    parser.addoption("--no-quick", action="store_const", const=False, dest="quick", help="run all other tests")
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    """Keep our order. By default, pytest-xdist starts with the files that have the most tests, which are the fastest."""
+    if hasattr(config.option, "loadscopereorder"):
+        config.option.loadscopereorder = False
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """With ``-m quick``, files without a quick test are not even imported."""
-    name = _name_file(collection_path)
-    if config.option.markexpr == "quick" and not _is_cheap(name) and not _has_quick_mark(collection_path):
+    """With `--quick`, do not import other files, which takes long and may need further libraries."""
+    if config.option.quick and not any(file.is_relative_to(collection_path) for file in _QUICK_FILES):
         return True
     return None
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Set the markers. The longest files come first, so that no worker is left alone with one of them in the end."""
-    if not os.environ.get("BEVEL_CHARTS"):
-        config.hook.pytest_deselected(items=[item for item in items if item.get_closest_marker("bevel_charts")])
-        items[:] = [item for item in items if not item.get_closest_marker("bevel_charts")]
+    """Select the tests, and start the slowest files first so that all workers finish at about the same time."""
     for item in items:
         if item.get_closest_marker("skipif"):
             item.add_marker("outside")
-        is_excluded = any(map(item.get_closest_marker, ("long", "outside", "sandbox", "bevel_charts", "repeated")))
-        if _is_cheap(_name_file(item.path)) and not is_excluded:
-            item.add_marker("quick")
+    config.hook.pytest_deselected(items=[item for item in items if not _is_selected(item)])
+    items[:] = filter(_is_selected, items)
     items.sort(key=lambda item: -read_table().get(_name_file(item.path), Seconds()).clock)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+    """Fail a quick test that skips itself, because no other stage of CI would run it."""
+    report = yield
+    if item.config.option.quick and report.skipped and not hasattr(report, "wasxfail"):
+        report.outcome = "failed"
+        report.longrepr = f"A quick test must run everywhere. Mark this one as `outside`. {report.longrepr}"
+    return report
 
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_xdist_auto_num_workers(config: pytest.Config) -> int:
-    """``-n auto``: quick tests compute. The others wait for clusters half of the time, so they get more workers than cores."""
+    """Choose the number for `-n auto`. Quick tests are CPU-bound, while the others wait about half of the time."""
     cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count() or 1
-    return min(cores, 8) if config.option.markexpr == "quick" else cores + min(cores, max(cores // 2, 2))
-
-
-def pytest_configure(config: pytest.Config) -> None:
-    """pytest-xdist would begin with the files that have most tests: here these are the quickest ones."""
-    if hasattr(config.option, "loadscopereorder"):
-        config.option.loadscopereorder = False
+    return min(cores, 4) if config.option.quick else cores + min(cores, max(cores // 2, 2))

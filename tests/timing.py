@@ -1,4 +1,4 @@
-"""What tests cost. `file_seconds.txt` decides which files are quick, and which start first.
+"""What tests cost. `file_seconds.txt` decides which files start first.
 
     BEVEL_TUI_TIMES=/tmp/times.tsv bash .ci/run            # or pytest; appends a line for each test
     .venv/bin/python -m tests.timing /tmp/times.tsv        # prints the most expensive tests
@@ -22,7 +22,7 @@ from typing import NamedTuple
 import pytest
 
 _TABLE = Path(__file__).with_name("file_seconds.txt")
-_HEADER = "# processor seconds, seconds on the clock with four workers on two cores, file; written by tests/timing.py\n"
+_HEADER = "# processor seconds, seconds on the clock in .ci/run on two cores, file; written by tests/timing.py\n"
 _LOG = os.environ.get("BEVEL_TUI_TIMES")
 #: processor seconds below which a file is left out of the table
 _LEAST = 1.0

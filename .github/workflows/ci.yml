@@ -5,15 +5,36 @@ on:
     branches: [main]
   pull_request:
   schedule:
-    - cron: "17 3 * * 1" # with the repeated cases
+    - cron: "17 3 * * *" # with --all
 
 permissions:
   contents: read
 
 jobs:
-  test:
+  quick:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, macos-15]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.11"
+      - run: bash .ci/run quick
+
+  stage:
+    name: ${{ matrix.stage }}
+    strategy:
+      fail-fast: false
+      matrix:
+        stage: [demo, sequences, operations, commands, screens, sandbox, control-plane, environments, core, lint]
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: ${{ github.event_name == 'schedule' && 120 || 40 }}
     steps:
       - uses: actions/checkout@v7
         with:
@@ -41,7 +62,7 @@ jobs:
           if sudo grep --quiet named /sys/kernel/security/apparmor/profiles; then
             sudo apparmor_parser --remove /etc/apparmor.d/usr.sbin.named
           fi
-      - run: bash .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
+      - run: bash .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }} ${{ matrix.stage }}
 
   charts:
     runs-on: ubuntu-24.04

@@ -26,8 +26,6 @@ from tests.laws.sample_networks import (
     make_network,
 )
 
-pytestmark = pytest.mark.quick
-
 #: the field that counts a ledger's members, and how many of n it needs for good. Others vote leaving members out
 QUORUMS = {
     "indy": ("stewards", lambda n: n - (n - 1) // 3),

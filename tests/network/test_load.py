@@ -66,9 +66,8 @@ def test_names_that_are_no_files(name: str) -> None:
     assert caught.value.code == Code.PRESET_MISSING
 
 
+@pytest.mark.skipif(os.geteuid() == 0, reason="root can read every file")
 def test_unreadable_file(tmp_path: Path) -> None:
-    if os.geteuid() == 0:
-        pytest.skip("root reads everything")
     file = tmp_path / "p.yaml"
     file.write_text("a: 1")
     file.chmod(0)

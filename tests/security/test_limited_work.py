@@ -20,8 +20,6 @@ from bevel_tui.records import chart_files, snapshot_file
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text import bounded_parsers, strict_yaml_parser, text_files
 
-pytestmark = pytest.mark.long
-
 PRESET = """\
 apiVersion: bevel-tui/v1
 kind: Network

@@ -24,8 +24,6 @@ from tests.ui.dashboard.recorded import healthy
 from tests.ui.snapshot import SIZES, picture, running, settle
 from tests.ui.wizard import DEAD, edit_running_network, here, press, ready, shows, wizard
 
-pytestmark = pytest.mark.long
-
 
 def find_row(app, label):
     return next(line for line in picture(app).splitlines() if label in line)

@@ -39,7 +39,7 @@ MINUTES = float(os.environ.get("BEVEL_TUI_MONKEY_MINUTES", "0"))
 FIRST_SEED = int(os.environ.get("BEVEL_TUI_MONKEY_SEED", "0"))
 ACTIONS = 60 if MINUTES else 8
 
-pytestmark = [pytest.mark.long, pytest.mark.timeout(600 + 60 * MINUTES)]
+pytestmark = pytest.mark.timeout(600 + 60 * MINUTES)
 
 
 def show_run(app, events, screen=DeployScreen):

@@ -20,8 +20,6 @@ from bevel_tui.ui.typed_path import read_typed_path
 from tests.ui.pseudo import pseudo
 from tests.ui.terminal import TIMEOUT_SECONDS, environment
 
-pytestmark = pytest.mark.long
-
 
 @pytest.mark.parametrize(
     "chunks",

@@ -86,7 +86,6 @@ async def _no_sandbox(_contexts: list[str]) -> Any:
     raise BevelError(Code.SANDBOX, "The sandbox did not start.", details=("no memory",))
 
 
-@pytest.mark.quick
 async def test_from_nothing_to_a_preset_and_a_deployment(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     deployed = Deployed()
     app, setup = wizard(monkeypatch, tmp_path, hooks=Hooks(deploy=deployed))

@@ -1,0 +1,42 @@
+"""Check that the quick set covers the whole program, and that the GitHub workflow runs every stage of `.ci/run`."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+import yaml
+
+from tests.selection import QUICK_ENTRIES, QUICK_SET, TESTS
+
+ROOT = TESTS.parent
+PACKAGES = sorted(path.parent.name for path in (ROOT / "bevel_tui").glob("*/__init__.py"))
+
+
+def read_source(entry: str) -> str:
+    return (TESTS / entry.partition("::")[0]).read_text("utf-8")
+
+
+def test_every_quick_entry_exists() -> None:
+    for entry in QUICK_ENTRIES:
+        function = entry.partition("::")[2] or r"test_\w+"
+        assert re.search(rf"def {function}\(", read_source(entry)), entry
+
+
+@pytest.mark.parametrize("package", PACKAGES)
+def test_quick_set_covers_every_package(package: str) -> None:
+    sources = "".join(map(read_source, QUICK_SET[package]))
+    assert re.search(rf'bevel_tui(\.| import ){package}\b|"{package}\.', sources)
+
+
+def test_quick_set_has_the_wizard_deployments_and_a_diagnosis() -> None:
+    assert "ui/test_wizard.py::test_from_nothing_to_a_preset_and_a_deployment" in QUICK_ENTRIES
+    assert "test_smoke.py" in QUICK_ENTRIES
+    assert "cli/test_diagnose.py::test_problem_has_a_remedy_and_gives_exit_code_7" in QUICK_ENTRIES
+
+
+@pytest.mark.skipif(not (ROOT / ".ci").exists(), reason="the source distribution has no CI scripts")
+def test_workflow_has_a_job_for_every_stage() -> None:
+    (stages,) = re.findall(r"^all_stages=\((.*)\)$", (ROOT / ".ci/run").read_text("utf-8"), re.MULTILINE)
+    jobs = yaml.safe_load((ROOT / ".github/workflows/ci.yml").read_text("utf-8"))["jobs"]
+    assert set(stages.split()) == {*jobs.pop("stage")["strategy"]["matrix"]["stage"], *jobs}
