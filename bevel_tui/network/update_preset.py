@@ -32,6 +32,7 @@ def update_text(text: str, before: Network, after: Network) -> str:
     yaml = YAML()
     yaml.preserve_quotes = True
     yaml.width = 1 << 16
+    yaml.brace_single_entry_mapping_in_flow_sequence = True
     is_list_flush = re.search(r"^( *)[\w-]+:.*\n(?:[ \t]*(?:#.*|\r)?\n)*\1- ", text, re.MULTILINE)
     yaml.indent(mapping=2, sequence=2 if is_list_flush else 4, offset=0 if is_list_flush else 2)
     yaml.explicit_start = bool(re.search(r"^---", text, re.MULTILINE))

@@ -2,30 +2,31 @@
 
 Unlike a preset, a draft may contain invalid answers. Each draft has its own file, so starting another network or
 another instance of bevel-tui never overwrites an existing draft.
+
+A draft never contains the credentials in a URL. If such a URL came from a preset, the draft records where to find it.
 """
 
 from __future__ import annotations
 
 import json
-import re
+from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
 from bevel_tui import locations
+from bevel_tui.records.masking.url_credentials import strip_credentials
 from bevel_tui.records.text.bounded_parsers import load_json
 from bevel_tui.records.text.text_files import MIB, read_text, replace_file
 
 if TYPE_CHECKING:
+    from bevel_tui.network.model import Network
     from bevel_tui.network.wizard.answers import Draft
     from bevel_tui.records.preset_problem import YamlPath
 
 #: The source of the clusters: the user's kubeconfig, kind on this machine, or the sandbox
 Source = Literal["own", "local", "simulated"]
-
-#: Matches a token or password in a URL, but not an image digest, which looks similar
-_CREDENTIALS = re.compile(r"(?<=https://)[^/@\s]+@|(?<![^/\s])[^/@\s:]+:[^/@\s]+@(?!sha256:)")
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,11 +95,11 @@ class DraftStore:
         return self._folder / f"{draft_id}.json"
 
 
-def export_answers(draft: Draft) -> str:
+def export_answers(draft: Draft, origin: Network | None = None) -> str:
     """Return the answers as JSON, without secrets.
 
     This removes credentials from URLs, and any secret value that the user typed into a field meant for a secret
-    reference.
+    reference. `origin` is the preset that the answers were loaded from.
     """
     from bevel_tui.network.wizard.fields import field
 
@@ -113,9 +114,51 @@ def export_answers(draft: Draft) -> str:
             return {key: strip(item, (*path, key), platform) for key, item in value.items() if key not in secrets}
         if isinstance(value, list | tuple):
             return [strip(item, (*path, 0), platform) for item in value]
-        return _CREDENTIALS.sub("", value) if isinstance(value, str) else value
+        return strip_credentials(value) if isinstance(value, str) else value
 
     answers = draft.export()
+    withheld = list(_find_credentials(answers))
+    if withheld:
+        sources = {text: path for path, text in _read_credentials(origin).items()}
+        answers["withheld"] = [{"path": path, "source": sources.get(text, ())} for path, text in withheld]
     answers["tree"] = strip(answers["tree"], (), draft.platform)
     answers["settings"] = {name: strip(each, ("platform",), name) for name, each in answers["settings"].items()}
     return json.dumps(answers)
+
+
+def restore_answers(draft: Draft, exported: str, origin: Network | None) -> list[YamlPath]:
+    """Load the output of `export_answers` into `draft`, taking the URLs that had credentials from `origin`.
+
+    Return the preset paths of the URLs whose credentials are still missing.
+    """
+    answers = json.loads(exported)
+    originals = _read_credentials(origin)
+    missing: list[YamlPath] = []
+    for entry in answers.get("withheld", ()):
+        path = entry["path"]
+        parent = answers
+        for key in path[:-1]:
+            parent = parent[key]
+        original = originals.get(tuple(entry["source"]))
+        if original is not None and strip_credentials(original) == parent[path[-1]]:
+            parent[path[-1]] = original
+        else:
+            missing.append(tuple(path[1:]) if path[0] == "tree" else ("platform", *path[2:]))
+    draft.restore(answers)
+    return missing
+
+
+def _read_credentials(network: Network | None) -> dict[YamlPath, str]:
+    return dict(_find_credentials(network.model_dump(mode="json", by_alias=True))) if network else {}
+
+
+def _find_credentials(value: object, path: YamlPath = ()) -> Iterator[tuple[YamlPath, str]]:
+    """Yield each string that may contain credentials, with its path."""
+    if isinstance(value, dict):
+        for key, item in value.items():
+            yield from _find_credentials(item, (*path, str(key)))
+    elif isinstance(value, list | tuple):
+        for index, item in enumerate(value):
+            yield from _find_credentials(item, (*path, index))
+    elif isinstance(value, str) and strip_credentials(value) != value:
+        yield path, value

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import hashlib
-import json
 import os
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
@@ -13,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.shell import quoted
-from bevel_tui.ui.wizard.drafts import DraftStore, Source, StoredDraft, export_answers
+from bevel_tui.ui.wizard.drafts import DraftStore, Source, StoredDraft, export_answers, restore_answers
 from bevel_tui.ui.wizard.recent_presets import RecentPresets
 
 if TYPE_CHECKING:
@@ -24,6 +23,7 @@ if TYPE_CHECKING:
     from bevel_tui.network.wizard.answers import Draft
     from bevel_tui.operations.watch.watch import Watching
     from bevel_tui.records.effects import ShownEffects
+    from bevel_tui.records.preset_problem import YamlPath
     from bevel_tui.records.survey import SurveyRow
     from bevel_tui.ui.deployment.session import Session
     from bevel_tui.ui.wizard.preset_file import PresetFile
@@ -111,6 +111,8 @@ class Setup:
     #: How many times the wizard has started over. Screens created before the last restart are outdated.
     restart_count: int = 0
     _draft: Draft | None = None
+    #: The preset that the answers were last loaded from or saved as
+    _origin: Network | None = None
     _saved_text: str | None = None
     #: Contexts that are in the preset but not in any kubeconfig
     _unknown: set[str] = field(default_factory=set)
@@ -161,12 +163,13 @@ class Setup:
 
         self.file = PresetFile.read(saved) if saved is not None else None
         self.draft.load(network)
+        self._origin = network
         self.saved = saved
         self.consent = ()
         for row in self.rows.values():
             self.draft.record_survey_row(row)
         self._saved_text = self.text() if network is not None else None
-        self._unchanged = export_answers(self.draft)
+        self._unchanged = export_answers(self.draft, self._origin)
 
     def reload(self) -> None:
         """Reload the answers from the saved preset. Raise BevelError if the file is no longer valid."""
@@ -206,10 +209,10 @@ class Setup:
 
     def preselect(self, contexts: Sequence[str]) -> None:
         """Select contexts on the user's behalf, without treating this as a change that needs a draft."""
-        was_unchanged = export_answers(self.draft) == self._unchanged
+        was_unchanged = export_answers(self.draft, self._origin) == self._unchanged
         self.draft.pick(contexts)
         if was_unchanged:
-            self._unchanged = export_answers(self.draft)
+            self._unchanged = export_answers(self.draft, self._origin)
 
     async def simulate(self, contexts: Sequence[str]) -> None:
         """Switch to simulated clusters with these contexts, starting them if needed. Raise BevelError if that fails."""
@@ -315,10 +318,11 @@ class Setup:
         if self.file is not None and not afresh:
             text, network = self.file.merge(network)
         self.file = write_preset(path, network, text)
+        self._origin = network
         if network != self.draft.evaluate().network:
             self.draft.load(network)
         self.saved, self._saved_text, self.saved_now = path, self.text(), True
-        self._unchanged = export_answers(self.draft)
+        self._unchanged = export_answers(self.draft, self._origin)
         self.store_draft()
         if self.recent is not None:
             self.recent.add(path)
@@ -344,7 +348,7 @@ class Setup:
         self._step = step or self._step
         if self._draft is None:
             return
-        answers = export_answers(self._draft)
+        answers = export_answers(self._draft, self._origin)
         stored = None if answers == self._unchanged else self._describe_draft(answers)
         if stored is not None and stored != self._stored:
             self.drafts.write(self.draft_id, stored)
@@ -374,13 +378,23 @@ class Setup:
         self.draft_id = _create_draft_id()
         self._stored = None
 
-    async def continue_draft(self, draft_id: str, stored: StoredDraft) -> None:
-        """Resume from a stored draft. Raise BevelError if it is corrupt or its simulated clusters fail to start."""
+    async def continue_draft(
+        self, draft_id: str, stored: StoredDraft, running: Network | None = None
+    ) -> list[YamlPath]:
+        """Resume from a stored draft, and return the paths of the URLs whose credentials have to be entered again.
+
+        `running` is the deployed network of the same name, which stands in for a missing preset file. Raise BevelError
+        if the draft is corrupt or its simulated clusters fail to start.
+        """
         from bevel_tui.ui.wizard.preset_file import PresetFile
 
         self.begin()
+        file = None
+        with suppress(BevelError):
+            file = PresetFile.read(Path(stored.preset)) if stored.preset else None
+        self._origin = file.network if file else running
         try:
-            self.draft.restore(json.loads(stored.answers))
+            missing = restore_answers(self.draft, stored.answers, self._origin)
             self.draft.evaluate()
         except (ValueError, LookupError, TypeError, AttributeError):
             self.begin()
@@ -389,17 +403,16 @@ class Setup:
         self._stored = stored
         await self.choose_source(stored.source, self.draft.contexts)
         # Only reuse the preset file if it is unchanged, because saving would silently undo any later edits.
-        with suppress(BevelError):
-            file = PresetFile.read(Path(stored.preset)) if stored.preset else None
-            if file is not None and _hash_text(file.text) == stored.preset_digest:
-                self.file = file
-                self.saved = file.path
+        if file is not None and _hash_text(file.text) == stored.preset_digest:
+            self.file = file
+            self.saved = file.path
+        return missing
 
     def submit(self, network: Network) -> None:
         """Record that the answers are being deployed. Their draft is kept until `remove_deployed_drafts` removes it."""
         self.store_draft("review")
         self.draft.load(network)  # otherwise suggested names would change to avoid the new network's
-        self._unchanged = export_answers(self.draft)
+        self._unchanged = export_answers(self.draft, self._origin)
         if self._stored is not None:
             self.drafts.remove(self.draft_id)
             submitted_id = f"{self.source}-{network.name}"  # a later deployment overwrites this draft

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from importlib import import_module
@@ -503,17 +503,33 @@ class StartScreen(BaseScreen):
     @work(exclusive=True)
     async def _continue_draft(self, key: str) -> None:
         from bevel_tui.network.wizard.questions import SECTIONS
+        from bevel_tui.records.preset_problem import format_path
         from bevel_tui.ui.widgets.dialog import show_errors
 
         stored = self._drafts[key]
         with show_errors(self.app):
             with self._show_loading("Opening the draft..."):
-                await self.setup.continue_draft(key.removeprefix("draft-"), stored)
+                running = self._find_running(stored)
+                missing = await self.setup.continue_draft(key.removeprefix("draft-"), stored, running)
+            if missing:
+                fields = ", ".join(map(format_path, missing))
+                text = f"Drafts don't store URLs with passwords. Enter these values again: {fields}"
+                self.app.notify(text, severity="warning", timeout=60, markup=False)
             steps = [section.id for section in SECTIONS]
             if stored.step in steps[:-1]:
                 self._open_steps(*steps[: steps.index(stored.step) + 1])
             else:
                 self._open_steps("clusters", "review")
+
+    def _find_running(self, draft: StoredDraft) -> Network | None:
+        """Return the stored preset of the listed network that a draft edits, if there is one."""
+        from bevel_tui.api.inventory import parse_deployed
+
+        for network in self._networks.values():
+            if (network.summary.facts.name, network.is_in_sandbox) == (draft.name, draft.source == "simulated"):
+                with suppress(BevelError):
+                    return parse_deployed(network.summary.facts)
+        return None
 
     def action_delete_draft(self) -> None:
         from bevel_tui.ui.widgets.dialog import DialogButton, show_choice_dialog
