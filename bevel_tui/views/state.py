@@ -233,7 +233,8 @@ class RunView:
             case events.RunFinished():
                 self.finished = event
             case events.Notice():
-                self.notices = [*self.notices[1 - KEPT :], event]
+                older_effects = [notice for notice in self.notices[: 1 - KEPT] if notice.is_effect]
+                self.notices = [*older_effects, *self.notices[1 - KEPT :], event]
             case events.LogLine():
                 self.logs = [*self.logs[1 - KEPT :], event]
 

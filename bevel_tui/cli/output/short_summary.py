@@ -1,8 +1,8 @@
 """Summarize a successful deployment or removal: the result, changes, checks, addresses and next command.
 
 The summary fits an 80x24 terminal, so that the result stays visible. Lists that don't fit are truncated, starting with
-the least important one. Data loss and the first few addresses are always shown. `-o plain` and the report show
-everything.
+the least important one. Data loss, warnings about the run's effects and the first few addresses are shown even if they
+don't fit. `-o plain` and the report show everything.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from bevel_tui.cli.output.addresses import list_main_addresses, name_target
 from bevel_tui.cli.output.checks import format_check_counts
 from bevel_tui.cli.output.summary import describe_verdict
 from bevel_tui.cli.output.text_stream import TextStream
-from bevel_tui.records.events import REMOVAL_LISTED, RunFinished
+from bevel_tui.records.events import REMOVAL_LISTED, Notice, RunFinished
 from bevel_tui.views.checks import choose_ledger_state, ledger
 from bevel_tui.views.host_rows import list_rows_by_origin
 from bevel_tui.views.host_table import summarize_reachability
@@ -30,7 +30,6 @@ _WIDTH = 80
 _LABEL = 10
 #: Addresses are only omitted if the network has more organizations than this.
 _ADDRESSES = 8
-_LOSSES = ("nodes-remove", "data-deleted")
 _ACTIONS = {
     "install": "installed",
     "upgrade": "upgraded",
@@ -69,8 +68,8 @@ def write(
 ) -> None:
     """Print the short summary of a run that satisfies `is_short`. `saved` is the preset file that the wizard wrote."""
     addresses = _Section("Addresses", _list_addresses(view), kept=_ADDRESSES)
-    losses = sum(notice.is_effect and notice.code in _LOSSES for notice in view.notices)
-    changes = _Section("Changed", _list_changes(view), kept=1 + losses)
+    severe_count = sum(notice.is_effect and _is_severe(notice) for notice in view.notices)
+    changes = _Section("Changed", _list_changes(view), kept=1 + severe_count)
     warnings = _Section("Warnings", _list_warnings(view))
     sections = [
         _Section("Sandbox", _describe_simulation(view)),
@@ -115,12 +114,10 @@ def _print_sections(printer: TextStream, sections: Sequence[_Section]) -> None:
 
 
 def _shorten(sections: Sequence[_Section], *dispensable: _Section) -> None:
-    for fewest in (3, 0):
-        for section in dispensable:
-            least = max(fewest, section.kept)
-            while len(section.entries) > least and sum(each.count_rows() for each in sections) > _ROWS:
-                section.entries.pop()
-                section.cut += 1
+    for section in dispensable:
+        while len(section.entries) > section.kept and sum(each.count_rows() for each in sections) > _ROWS:
+            section.entries.pop()
+            section.cut += 1
 
 
 def _describe_ledger(view: RunView, printer: TextStream) -> list[str]:
@@ -141,9 +138,18 @@ def _describe_simulation(view: RunView) -> list[str]:
 
 
 def _list_effects(view: RunView) -> list[str]:
-    """Return the run's effects, with losses first."""
-    effects = (notice for notice in view.notices if notice.is_effect)
-    return [notice.text for notice in sorted(effects, key=lambda notice: notice.code not in _LOSSES)]
+    """Return the run's effects: first the losses, then the warnings, and then the notes."""
+    effects = [notice for notice in view.notices if notice.is_effect]
+    effects.sort(key=lambda effect: (not _is_loss(effect), not _is_severe(effect)))
+    return [effect.text for effect in effects]
+
+
+def _is_loss(effect: Notice) -> bool:
+    return effect.code == "nodes-remove" or (effect.code == "data-deleted" and effect.level == "warning")
+
+
+def _is_severe(effect: Notice) -> bool:
+    return effect.level == "warning" or _is_loss(effect)
 
 
 def _count_releases(view: RunView) -> str:

@@ -73,3 +73,17 @@ def test_a_warning_names_the_node_behind_a_url():
 
 def test_a_failed_run_gets_the_long_summary():
     assert not short_summary.is_short(build_view(Story().failed))
+
+
+def test_no_warning_about_an_effect_is_omitted():
+    warnings = [Notice(time=1.0, level="warning", text=f"port {n} opens", is_effect=True) for n in range(20)]
+    later_notices = [Notice(time=1.0, text="waiting")] * 300
+    text = summarize(2, 9, *warnings, *later_notices)
+    assert [warning.text for warning in warnings if warning.text not in text] == []
+
+
+def test_notes_are_omitted_before_other_warnings():
+    warnings = [Notice(time=1.0, level="warning", text=f"warning {n} " + "word " * 20) for n in range(9)]
+    note = Notice(time=1.0, text="a Secret can be recreated", code="data-deleted", is_effect=True)
+    text = summarize(2, 9, note, *warnings)
+    assert ("warning 3" in text, "effect 0" in text, note.text in text) == (True, False, False)
