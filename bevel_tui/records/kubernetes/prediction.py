@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import Any
 
 from bevel_tui.records.kubernetes.comparison import SERVER_DEFAULTS, choose_item_key, select_fields
-from bevel_tui.records.objects import KubeObject, Object
+from bevel_tui.records.objects import KubeObject, KubeService, Object
 
 _EMPTY: tuple[object, ...] = (None, "", [], {})
 
@@ -18,8 +18,28 @@ _EMPTY: tuple[object, ...] = (None, "", [], {})
 def predict_object(installed: Object | None, wanted: Object, live: Object) -> Object:
     """Return `live` as it will be after upgrading from the manifest `installed` to `wanted`, without its status."""
     merged = _merge(*(select_fields(KubeObject(obj)) for obj in (installed, wanted, live)))
+    if wanted["kind"] == "Service" and _has_node_ports(KubeService(merged)):
+        merged["spec"] = {**merged["spec"], "ports": _keep_node_ports(KubeService(merged), KubeService(live))}
     metadata = {key: value for key, value in live["metadata"].items() if key not in ("labels", "annotations")}
     return {"kind": wanted["kind"], **merged, "metadata": metadata | merged["metadata"]}
+
+
+def _has_node_ports(service: KubeService) -> bool:
+    if service.type == "LoadBalancer":
+        return service.spec.get("allocateLoadBalancerNodePorts") is not False
+    return service.type == "NodePort"
+
+
+def _keep_node_ports(service: KubeService, live: KubeService) -> list[Object]:
+    """Return a Service's ports. The API server gives a port without a node port the one that its name had before."""
+    previous = {port.text("name"): port.number("nodePort") for port in live.ports}
+    taken = {port.number("nodePort") for port in service.ports}
+    ports = []
+    for port in service.ports:
+        number = previous.get(port.text("name"))
+        is_kept = number and number not in taken and not port.flag("nodePort")
+        ports.append({**port.json, "nodePort": number} if is_kept else port.json)
+    return ports
 
 
 def _merge(installed: Any, wanted: Any, live: Any) -> Any:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
+from itertools import product
 
 from bevel_tui.records.effects import Announced
 from bevel_tui.records.gateways.facts import ROUTE_KINDS
@@ -17,6 +18,7 @@ from bevel_tui.records.text.address_ranges import is_within
 
 _ROUTE_KINDS = frozenset({*ROUTE_KINDS, "Host", "Listener"})
 ACCESS_KINDS = frozenset({"Service", "NetworkPolicy", *_ROUTE_KINDS})
+_PEER_FIELDS = {"ingress": "from", "egress": "to"}
 _EXPOSED_TYPES = ("LoadBalancer", "NodePort")
 _UNRELATED_ANNOTATION = re.compile(
     r"(meta\.helm\.sh|helm\.sh|kubectl\.kubernetes\.io|external-dns(\.alpha)?\.kubernetes\.io|prometheus\.io)/|.*timeout"
@@ -25,6 +27,12 @@ _UNRELATED_ANNOTATION = re.compile(
 _RESTRICTING_ANNOTATION = re.compile(r".*(-internal=true|=internal|(source-ranges?|allowlist)=.+)", re.IGNORECASE)
 #: route fields that can only restrict access when added
 _RESTRICTING_FIELDS = frozenset({"sectionName", "tls", "host", "hostname", "hostnames"})
+#: route lists of which a request needs only one entry, so that a shorter list matches fewer requests
+_ALTERNATIVES = frozenset({"rules", "paths", "matches", "hostnames", "parentRefs"})
+#: route lists of which a request must match every entry
+_CONDITIONS = frozenset({"headers", "queryParams"})
+#: the fields of a rule or path that determine what happens to a matching request
+_HANDLING_FIELDS = ("filters", "backendRefs", "backend")
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,6 +90,13 @@ def _compare_services(before: KubeService, after: KubeService) -> Iterator[Acces
     if closed:
         sentence = f"clients can no longer connect to {_format_ports(closed)} of {{objects}} in {{cluster}}"
         yield AccessChange("gateways-narrow", "note", sentence)
+    node_ports = _list_node_ports(after)
+    if (old_type, new_type) == ("NodePort", "LoadBalancer") and node_ports:
+        sentence = (
+            f"the node ports of {{objects}} in {{cluster}} ({', '.join(node_ports)}) stay open, and source ranges "
+            "do not apply to them; remove the port forwarding from your router"
+        )
+        yield AccessChange("node-ports-stay", "warning", sentence)
     for field in ("externalIPs", "loadBalancerClass", "loadBalancerIP"):
         if before.spec.get(field) != after.spec.get(field):
             yield _warn(f"{field} changes")
@@ -104,6 +119,11 @@ def _list_ports(service: KubeService, other: KubeService) -> list[str]:
     return list(dict.fromkeys(names))
 
 
+def _list_node_ports(service: KubeService) -> list[str]:
+    numbers = {port.number("nodePort") for port in service.ports if port.flag("nodePort")}
+    return [str(number) for number in sorted(numbers)]
+
+
 def _format_ports(ports: list[str]) -> str:
     return f"port{'s' if len(ports) > 1 else ''} {', '.join(ports)}"
 
@@ -117,9 +137,10 @@ def _compare_source_ranges(before: KubeService, after: KubeService) -> Iterator[
         )
         yield AccessChange("gateways-open", "warning", sentence)
     elif not is_within(old, new):
-        yield AccessChange(
-            "gateways-narrow", "note", f"the gateway in cluster {{cluster}} accepts only {', '.join(new)}"
-        )
+        sentence = f"the gateway in cluster {{cluster}} accepts only {', '.join(new)}"
+        if _list_node_ports(after):
+            sentence += " through its load balancer; its node ports stay open to anyone who can reach the nodes"
+        yield AccessChange("gateways-narrow", "note", sentence)
 
 
 def _list_source_ranges(service: KubeService) -> tuple[str, ...]:
@@ -143,21 +164,48 @@ def _compare_annotations(before: KubeObject, after: KubeObject) -> Iterator[Acce
             yield _warn(f"annotation {name} is added")
 
 
-def _is_restriction(before: object, after: object) -> bool:
-    """Return whether a change to part of a route can only restrict it.
+def _is_restriction(before: object, after: object, field: str = "") -> bool:
+    """Return whether a change to part of a route can only restrict it. `field` is the name of that part.
 
-    Emptying a list does not count, because an empty list matches everything.
+    Emptying a list of alternatives does not count, because an empty list matches everything.
     """
+    if before == after:
+        return True
     if isinstance(before, dict) and isinstance(after, dict):
         keys = before.keys() | (after.keys() - _RESTRICTING_FIELDS)
-        return all(_is_restriction(before.get(key), after.get(key)) for key in keys if "timeout" not in key)
-    if isinstance(before, list) and isinstance(after, list) and after:
-        return all(any(_is_restriction(old, new) for old in before) for new in after)
-    return before == after
+        return all(_is_restriction(before.get(key), after.get(key), key) for key in keys if "timeout" not in key)
+    if not isinstance(before, list) or not isinstance(after, list) or not after:
+        return False
+    if field in _CONDITIONS:
+        return all(condition in after for condition in before)
+    if field not in _ALTERNATIVES or _has_fall_through(before, after):
+        return False
+    return all(any(_is_restriction(old, new) for old in before) for new in after)
+
+
+def _has_fall_through(before: list[object], after: list[object]) -> bool:
+    """Return whether requests for a removed or narrowed rule may reach a rule with other filters or backends."""
+    changed = [JsonView(rule) for rule in before if isinstance(rule, dict) and rule not in after]
+    remaining = [JsonView(rule) for rule in after if isinstance(rule, dict)]
+    for old, new in product(changed, remaining):
+        if all(old.get(field) == new.get(field) for field in _HANDLING_FIELDS):
+            continue
+        for old_path, new_path in product(_list_path_prefixes(old), _list_path_prefixes(new)):
+            if old_path.startswith(new_path) or new_path.startswith(old_path):
+                return True
+    return False
+
+
+def _list_path_prefixes(rule: JsonView) -> list[str]:
+    """Return the paths of an HTTPRoute rule or an Ingress path. "" stands for any path."""
+    paths = [match.part("path") for match in rule.parts("matches")]
+    prefixes = ["" if path.text("type") == "RegularExpression" else path.text("value") for path in paths]
+    return prefixes or [rule.text("path")]
 
 
 def _compare_policies(before: Object | None, after: Object | None) -> Iterator[AccessChange]:
     if before is None:
+        yield from _describe_new_policy(KubeObject(after).spec)
         return
     if after is None:
         yield _warn("the policy is deleted")
@@ -167,9 +215,28 @@ def _compare_policies(before: Object | None, after: Object | None) -> Iterator[A
     dropped_types = set(old.texts("policyTypes")) - set(new.texts("policyTypes"))
     if old.part("podSelector") != new.part("podSelector") or dropped_types:
         yield _warn("the policy applies to different pods or directions")
-    for direction, peers in (("ingress", "from"), ("egress", "to")):
+    for direction, peers in _PEER_FIELDS.items():
         if not all(_is_allowed_by(rule, old.parts(direction), peers) for rule in new.parts(direction)):
             yield _warn(f"the policy allows more {direction} traffic")
+
+
+def _describe_new_policy(spec: JsonView) -> Iterator[AccessChange]:
+    """Policies are additive, so each rule of a new one allows traffic that the existing policies may deny."""
+    for direction, peers in _PEER_FIELDS.items():
+        rules = spec.parts(direction)
+        if any(_is_open_to_all(rule.parts(peers)) for rule in rules):
+            yield _warn(f"the new policy allows {direction} traffic {peers} any namespace or address")
+        elif rules:
+            sentence = f"more {direction} traffic may be allowed by the new {{objects}} in {{cluster}}"
+            yield AccessChange("access-widens", "note", sentence)
+
+
+def _is_open_to_all(peers: tuple[JsonView, ...]) -> bool:
+    for peer in peers:
+        is_any_pod = "namespaceSelector" in peer and not any(peer.values())
+        if is_any_pod or peer.part("ipBlock").text("cidr").endswith("/0"):
+            return True
+    return not peers
 
 
 def _is_allowed_by(rule: JsonView, old_rules: tuple[JsonView, ...], peers: str) -> bool:

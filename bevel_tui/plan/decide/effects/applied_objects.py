@@ -61,7 +61,19 @@ def list_applied_changes(proposal: Proposal) -> list[ObjectChange]:
         if ref and ref.kind == "Secret":
             rules.append(partial(_list_secret_changes, proposal, other, ref))
     rules.append(partial(_list_leader_resets, proposal))
-    return [*collect_each(call, rules), *_list_new_access(proposal, new_releases)]
+    changes = [*collect_each(call, rules), *_list_new_access(proposal, new_releases)]
+    return apply_to_each(partial(_mark_first_policy, proposal.running), changes)
+
+
+def _mark_first_policy(running: ObservedState, change: ObjectChange) -> ObjectChange:
+    ref = change.ref
+    if ref.kind != "NetworkPolicy" or change.before is not None:
+        return change
+    try:
+        policies = running.list(change.cluster, ref.api_version, ref.kind, ref.namespace)
+    except (Forbidden, NoAnswer):
+        return change
+    return replace(change, is_first_policy=not policies)
 
 
 def _list_upgrade_changes(proposal: Proposal, step: ReleaseStep, decision: Decision) -> list[ObjectChange]:
@@ -161,9 +173,9 @@ def _compare_object(
     live = change.before
     if wanted is None:
         return change if is_uninstalled(installed) else replace(change, after=live)
-    is_deployed = decision.records[-1].status == "deployed"  # otherwise the manifest was only partly applied
     if live is None:
-        return replace(change, after=wanted, installed=installed if is_deployed else None)
+        return replace(change, after=wanted)
+    is_deployed = decision.records[-1].status == "deployed"  # otherwise the manifest was only partly applied
     is_reinstalled = decision.repair is not None and decision.repair.uninstall
     # Kubernetes can't resize a claim template, so an expansion recreates the StatefulSet
     is_recreated = is_reinstalled or _list_claim_sizes(live) != _list_claim_sizes(wanted)
@@ -184,6 +196,8 @@ def read_release_object(
         live = running.find(step.cluster, ref)
     except (Forbidden, NoAnswer):  # a broken conversion webhook must not block the removal of its gateway
         return replace(change, before=installed, gap="unreadable")
+    if installed and live is None and running.revisions(step)[-1].status != "deployed":
+        return replace(change, installed=None)  # Helm was interrupted, which explains the missing object
     manual = list_manual_fields(running.revisions(step)[-1], installed, live) if installed and live else ()
     return replace(change, before=live, manual=manual, is_data=ref.kind == "PersistentVolumeClaim")
 
@@ -206,13 +220,24 @@ def _list_new_access(proposal: Proposal, steps: Sequence[ReleaseStep]) -> Iterat
     if proposal.former_state is None or not steps:
         return
     former = _plan_access_objects(select_releases(proposal.former_steps))
+    deployed_ids = {step.id for step in proposal.former_steps} if proposal.former_state.is_complete else set()
     for step in steps:
+        is_missing = step.id in deployed_ids and _is_missing_beside_nodes(proposal, step)
         gateway = find_gateway(proposal.plan.steps, step.cluster)
         previous_gateway = find_gateway(proposal.former_steps, step.cluster)
         for (cluster, ref), planned in _plan_access_objects([step]).items():
             previous_ref = previous_gateway.service if gateway and previous_gateway and ref == gateway.service else ref
             before = former.get((cluster, previous_ref))
-            yield ObjectChange(step_id=step.id, cluster=cluster, ref=ref, before=before, after=planned)
+            change = ObjectChange(step_id=step.id, cluster=cluster, ref=ref, after=planned)
+            yield replace(change, installed=before) if is_missing else replace(change, before=before)
+
+
+def _is_missing_beside_nodes(proposal: Proposal, step: ReleaseStep) -> bool:
+    """Return whether a release is missing although its organization has installed nodes, and so is not stopped."""
+    if step.organization is None or proposal.decisions[step.id].records:
+        return False
+    releases = pair_releases(select_releases(proposal.plan.steps, step.organization), proposal.decisions)
+    return any(decision.records and list_rendered(other, "StatefulSet") for other, decision in releases)
 
 
 def _plan_access_objects(steps: Iterable[ReleaseStep]) -> dict[tuple[str, ObjectRef], Object]:

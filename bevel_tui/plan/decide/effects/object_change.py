@@ -34,6 +34,10 @@ class ObjectChange:
     deletes_pods: bool = False
     #: the object holds keys or data that no deployment can recreate
     is_data: bool = False
+    #: the run stops the network, and resuming it will recreate the object as the preset describes it
+    is_stopped: bool = False
+    #: the object is a new NetworkPolicy in a namespace that is known to have none, so it can only restrict access
+    is_first_policy: bool = False
     #: False if the change depends on the outcome of an earlier step or of a chart hook
     is_certain: bool = True
     #: ``unreadable``: the read was forbidden or failed, so `before` is the manifest. ``unrendered``: `after` is a guess
@@ -43,6 +47,11 @@ class ObjectChange:
     def place(self) -> str:
         """The object's name as it appears in `Effect.objects`."""
         return locate_in_cluster(self.cluster, self.ref)
+
+    @property
+    def is_deleted_manually(self) -> bool:
+        """Whether the object was deployed, but is missing now."""
+        return self.before is None and self.installed is not None
 
 
 def list_lost_fields(change: ObjectChange) -> list[FieldChange]:

@@ -49,6 +49,9 @@ _GATEWAY_RESTART = _Outcome(
     "gateway-changes", "note", "the gateway in cluster {cluster} is updated; open connections may drop"
 )
 _RECREATED = _Outcome("access-widens", "warning", "access may widen: the run recreates {objects} in {cluster}")
+_DELETION_LOST = _Outcome(
+    "value-overwritten", "warning", "resuming the network will undo the manual deletion of {objects} in {cluster}"
+)
 
 
 def list_object_effects(changes: Sequence[ObjectChange]) -> list[Effect]:
@@ -88,9 +91,12 @@ def _classify(change: ObjectChange) -> Iterator[_Outcome]:
         yield _GAPS[change.gap]
     if change.ref.kind in _DATA_KINDS and change.before is not None:
         yield from _classify_data(change)
+    if change.is_stopped and change.is_deleted_manually:
+        yield _DELETION_LOST
+    if change.is_first_policy:
+        return
     for access in compare_access(change.ref.kind, change.before, change.after):
-        is_deleted_by_hand = change.before is None and change.installed is not None
-        yield _RECREATED if is_deleted_by_hand else _Outcome(access.code, access.kind, access.sentence)
+        yield _RECREATED if change.is_deleted_manually else _Outcome(access.code, access.kind, access.sentence)
 
 
 def _classify_data(change: ObjectChange) -> Iterator[_Outcome]:

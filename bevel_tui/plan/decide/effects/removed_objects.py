@@ -38,7 +38,7 @@ def add_removal_effects(proposal: Proposal) -> Proposal:
     steps = [step for step in removal_order(proposal.all_steps) if cluster_of(step) in running.clusters]
     changes = _list_changes(proposal, [step for step in steps if step.id not in kept_ids], purge=proposal.command.purge)
     # the pods are deleted too, so deleting their policy does not widen access
-    effects = list_object_effects([change for change in changes if change.ref.kind != "NetworkPolicy"])
+    effects = [effect for effect in list_object_effects(changes) if effect.code != "access-widens"]
     return replace(proposal, effects=(*proposal.effects, *effects))
 
 
@@ -86,7 +86,7 @@ def _list_release_changes(proposal: Proposal, step: ReleaseStep, *, purge: bool)
 
     changes = apply_to_each(read, filter(is_uninstalled, manifest))
     if not purge:
-        return changes
+        return [replace(change, is_stopped=True) for change in changes]
     products = [product.ref for product in step.produces if (step.cluster, product.ref) not in proposal.removals.kept]
     secrets = running.namespace(step.cluster, step.namespace).secret_names
     data = [*running.claims_of(step), *(ref for ref in products if ref.kind == "Secret" and ref.name in secrets)]

@@ -3,6 +3,7 @@
 import pytest
 
 from bevel_tui.plan.decide.effects.access_rules import compare_access
+from bevel_tui.records.kubernetes.prediction import predict_object
 
 WARNS, OPENS, NARROWS = ("access-widens", "warning"), ("access-widens", "note"), ("gateways-narrow", "note")
 MORE_ADDRESSES = ("gateways-open", "warning")
@@ -56,6 +57,26 @@ def test_services(before, after, expected):
     assert classify("Service", before, after) == expected
 
 
+@pytest.mark.parametrize(
+    ("fields", "stays"),
+    [({}, True), ({"allocateLoadBalancerNodePorts": False}, False), ({"ports": [{"name": "new", "port": 443}]}, False)],
+)
+def test_node_ports_survive_the_switch_to_a_load_balancer(fields, stays):
+    live = service(type="NodePort", ports=[{"name": "tls", "port": 443, "nodePort": 30443}])
+    wanted = {"kind": "Service", **service(**{"ports": [{"name": "tls", "port": 443}], **fields})}
+    changes = classify("Service", live, predict_object(live, wanted, live))
+    assert changes == [WARNS, ("node-ports-stay", "warning") if stays else NARROWS]
+
+
+def test_new_source_ranges_are_not_said_to_cover_node_ports():
+    ports = [{"port": 443, "nodePort": 30443}]
+    (change,) = compare_access("Service", service(ports=ports), limited("10.0.0.0/8", ports=ports))
+    assert change.sentence == (
+        "the gateway in cluster {cluster} accepts only 10.0.0.0/8 through its load balancer; "
+        "its node ports stay open to anyone who can reach the nodes"
+    )
+
+
 def route(*paths, annotations=None, **rule):
     rules = [{**rule, "http": {"paths": [{"path": path} for path in paths]}}]
     return {"metadata": {"annotations": annotations}, "spec": {"rules": rules}}
@@ -74,6 +95,32 @@ def route(*paths, annotations=None, **rule):
 )
 def test_routes(before, after, expected):
     assert classify("Ingress", before, after) == expected
+
+
+LOGIN, REWRITE = {"type": "ExtensionRef", "extensionRef": {"name": "login"}}, {"type": "URLRewrite"}
+TOKEN, TEAM = {"name": "token", "value": "a"}, {"name": "team", "value": "b"}
+
+
+def rule(path, *filters, **conditions):
+    return {"matches": [{"path": {"value": path}, **conditions}], "filters": list(filters)}
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "is_wider"),
+    [
+        ([rule("/", LOGIN, REWRITE)], [rule("/", REWRITE)], True),
+        ([rule("/", LOGIN, REWRITE)], [rule("/", REWRITE, LOGIN)], True),
+        ([rule("/", headers=[TOKEN, TEAM])], [rule("/", headers=[TEAM])], True),
+        ([rule("/", queryParams=[TOKEN, TEAM])], [rule("/", queryParams=[TEAM])], True),
+        ([rule("/", headers=[TEAM])], [rule("/", headers=[TOKEN, TEAM])], False),
+        ([rule("/admin", LOGIN), rule("/")], [rule("/")], True),
+        ([rule("/admin", LOGIN), rule("/health")], [rule("/health")], False),
+        ([rule("/admin", LOGIN), rule("/", LOGIN)], [rule("/", LOGIN)], False),
+    ],
+)
+def test_removing_a_filter_or_condition_widens_a_route(before, after, is_wider):
+    changes = classify("HTTPRoute", {"spec": {"rules": before}}, {"spec": {"rules": after}})
+    assert changes == ([WARNS] if is_wider else [])
 
 
 def policy(*rules, selector=None):
@@ -106,3 +153,17 @@ def allow(*namespaces, ports=(8545,)):
 )
 def test_policies(before, after, is_wider):
     assert classify("NetworkPolicy", before, after) == ([WARNS] if is_wider else [])
+
+
+@pytest.mark.parametrize(
+    ("new", "expected"),
+    [
+        (policy(), []),
+        (policy(allow("a")), [OPENS]),
+        (policy({}), [WARNS]),
+        (policy(allow()), [WARNS]),
+        ({"spec": {"egress": [{"to": [{"ipBlock": {"cidr": "0.0.0.0/0"}}]}]}}, [WARNS]),
+    ],
+)
+def test_a_new_policy_adds_to_what_other_policies_allow(new, expected):
+    assert classify("NetworkPolicy", None, new) == expected

@@ -11,7 +11,7 @@ import pytest
 
 from bevel_tui.plan.decide.consent import require_consent
 from bevel_tui.plan.decide.decision import Decision, ReturningNodes
-from bevel_tui.plan.decide.effects.applied_objects import list_applied_changes
+from bevel_tui.plan.decide.effects.applied_objects import list_applied_changes, read_release_object
 from bevel_tui.plan.decide.effects.object_effects import list_object_effects, list_restart_effects
 from bevel_tui.plan.decide.effects.removed_objects import list_removed_changes
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps
@@ -160,6 +160,27 @@ def test_pods_may_restart_if_they_depend_on_a_file_from_an_earlier_step(has_chec
     answers = Answers(render({}), [as_live(render({})[0])], render)
     lines = list(map(format_effect, list_effects(list_applied_changes(propose(answers, waiting, handoff)))))
     assert lines == (["• the pods of StatefulSet org/node in east may restart"] if has_checksum else [])
+
+
+def network_policy(name, **spec):
+    return {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": name}, "spec": spec}
+
+
+@pytest.mark.parametrize(
+    ("live", "is_wider"), [([], False), ([network_policy("deny")], True), (Forbidden(Code.ACCESS_DENIED, "no"), True)]
+)
+def test_new_policy_widens_access_unless_it_is_known_to_be_the_first(live, is_wider):
+    answers = Answers([], live, lambda _: [network_policy("allow", ingress=[{}])])
+    codes = {effect.code for effect in list_effects(list_applied_changes(propose(answers)))}
+    assert ("access-widens" in codes) == is_wider
+
+
+@pytest.mark.parametrize(("status", "expected"), [("deployed", ["value-overwritten"]), ("uninstalling", [])])
+def test_stop_reports_a_missing_object_unless_helm_was_interrupted(status, expected):
+    answers = Answers([stateful_set()], [])
+    answers.records = (replace(answers.records[0], status=status),)
+    change = read_release_object(propose(answers).running, STEP, NODE, stateful_set())
+    assert [effect.code for effect in list_object_effects([replace(change, is_stopped=True)])] == expected
 
 
 def list_removal_effects(*claims):
