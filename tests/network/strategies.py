@@ -114,120 +114,115 @@ def _platform() -> st.SearchStrategy[dict[str, Any]]:
     )
 
 
+# Strategies are built once, because building them costs more than drawing from them.
+_CLUSTERS = st.lists(
+    _some(
+        {"name": NAMES, "context": TEXTS},
+        {
+            "kubeconfig": TEXTS,
+            "domain": DOMAINS,
+            "provider": st.sampled_from(["aws", "kind", "other"]),
+            "storage": st.one_of(
+                st.builds(lambda p, q: {"provisioner": p, "parameters": q}, TEXTS, st.dictionaries(TEXTS, TEXTS)),
+                st.builds(lambda c: {"class": c}, TEXTS),
+            ),
+            "existing_gateway": _some({"namespace": NAMES, "service": NAMES}, {"ingress_class": NAMES}),
+            "gateway_annotations": st.dictionaries(TEXTS, TEXTS),
+            "public_ip": st.sampled_from(["192.0.2.1", "203.0.113.255"]),
+            "dns": st.sampled_from(["manual", "external-dns", "rfc2136", "skip"]),
+        },
+    ),
+    min_size=1,
+    max_size=4,
+)
+_ORGANIZATIONS = st.lists(
+    _some(
+        {"name": NAMES, "cluster": NAMES},
+        {
+            "namespace": NAMES,
+            "managed": st.booleans(),
+            "state": st.sampled_from(["new", "existing"]),
+            "subject": st.just("O=Carrier,C=GB"),
+            "besu": _some({}, {"validators": st.integers(0, 12), "members": st.integers(0, 12)}),
+            "quorum": _some({}, {"validators": st.integers(0, 12), "members": st.integers(0, 12)}),
+            "corda": _some({}, {role: st.integers(0, 5) for role in ("notaries", "nodes")}),
+            "substrate": _some({}, {role: st.integers(0, 5) for role in ("validators", "members", "ipfs")}),
+            "indy": _some({}, {"trustee": st.booleans(), "endorser": st.booleans(), "stewards": st.integers(0, 5)}),
+            "fabric": _some(
+                {},
+                {
+                    "orderers": st.integers(0, 5),
+                    "peers": st.integers(0, 3),
+                    "cli": st.booleans(),
+                    "ca_admin": SECRETS,
+                },
+            ),
+        },
+    ),
+    min_size=1,
+    max_size=4,
+)
+_DOCUMENTS = _some(
+    {
+        "apiVersion": st.just("bevel-tui/v1"),
+        "kind": st.just("Network"),
+        "name": NAMES,
+        "platform": _platform(),
+        "gateway": _some(
+            {"type": st.sampled_from(["haproxy", "ambassador", "istio", "none"])},
+            {
+                "edition": st.sampled_from(["emissary", "edge-stack"]),
+                "p2p_ports": st.sampled_from(["15010-15050", "15010-15011", "20-10", "0-99999", "70-90"]),
+            },
+        ),
+        "clusters": _CLUSTERS,
+        "organizations": _ORGANIZATIONS,
+    },
+    {
+        "dns": _some(
+            {},
+            {
+                "mode": st.sampled_from(["manual", "external-dns", "rfc2136", "skip"]),
+                "resolvers": st.lists(TEXTS, max_size=2),
+                "ttl": st.integers(1, 86400),
+                "rfc2136": _some({"server": TEXTS, "key_name": TEXTS, "key": SECRETS}, {}),
+            },
+        ),
+        "charts": _some({}, {"ledger": _source(), "gateways": _source()}),
+        "registry": _some({"server": TEXTS, "username": SECRETS, "password": SECRETS}, {"pull_secret": NAMES}),
+        "vault": _some(
+            {
+                "address": st.sampled_from(["https://v.example.com:8200", "http://localhost", "https://[", "http://"]),
+                "token": SECRETS,
+            },
+            {"ca": SECRETS, "kubernetes_urls": st.dictionaries(NAMES, TEXTS, max_size=2)},
+        ),
+        "placement": _some(
+            {},
+            {
+                "node_selector": st.dictionaries(TEXTS, TEXTS, max_size=2),
+                "tolerations": st.lists(
+                    _some({}, {"key": TEXTS, "operator": st.sampled_from(["Exists", "Equal"]), "value": TEXTS}),
+                    max_size=2,
+                ),
+            },
+        ),
+        "probe": _some(
+            {},
+            {"timeout": st.floats(0.001, 300, allow_nan=False), "retry": st.floats(0, 3600, allow_nan=False)},
+        ),
+    },
+)
+
+
 @st.composite
 def documents(draw: st.DrawFn) -> dict[str, Any]:
-    """Preset documents as plain data."""
-    clusters = draw(
-        st.lists(
-            _some(
-                {"name": NAMES, "context": TEXTS},
-                {
-                    "kubeconfig": TEXTS,
-                    "domain": DOMAINS,
-                    "provider": st.sampled_from(["aws", "kind", "other"]),
-                    "storage": st.one_of(
-                        st.builds(
-                            lambda p, q: {"provisioner": p, "parameters": q}, TEXTS, st.dictionaries(TEXTS, TEXTS)
-                        ),
-                        st.builds(lambda c: {"class": c}, TEXTS),
-                    ),
-                    "existing_gateway": _some({"namespace": NAMES, "service": NAMES}, {"ingress_class": NAMES}),
-                    "gateway_annotations": st.dictionaries(TEXTS, TEXTS),
-                    "public_ip": st.sampled_from(["192.0.2.1", "203.0.113.255"]),
-                    "dns": st.sampled_from(["manual", "external-dns", "rfc2136", "skip"]),
-                },
-            ),
-            min_size=1,
-            max_size=4,
-        )
-    )
-    places = st.one_of(st.sampled_from([c["name"] for c in clusters]), NAMES)
-    organizations = draw(
-        st.lists(
-            _some(
-                {"name": NAMES, "cluster": places},
-                {
-                    "namespace": NAMES,
-                    "managed": st.booleans(),
-                    "state": st.sampled_from(["new", "existing"]),
-                    "subject": st.just("O=Carrier,C=GB"),
-                    "besu": _some({}, {"validators": st.integers(0, 12), "members": st.integers(0, 12)}),
-                    "quorum": _some({}, {"validators": st.integers(0, 12), "members": st.integers(0, 12)}),
-                    "corda": _some({}, {role: st.integers(0, 5) for role in ("notaries", "nodes")}),
-                    "substrate": _some({}, {role: st.integers(0, 5) for role in ("validators", "members", "ipfs")}),
-                    "indy": _some(
-                        {}, {"trustee": st.booleans(), "endorser": st.booleans(), "stewards": st.integers(0, 5)}
-                    ),
-                    "fabric": _some(
-                        {},
-                        {
-                            "orderers": st.integers(0, 5),
-                            "peers": st.integers(0, 3),
-                            "cli": st.booleans(),
-                            "ca_admin": SECRETS,
-                        },
-                    ),
-                },
-            ),
-            min_size=1,
-            max_size=4,
-        )
-    )
-    return draw(
-        _some(
-            {
-                "apiVersion": st.just("bevel-tui/v1"),
-                "kind": st.just("Network"),
-                "name": NAMES,
-                "platform": _platform(),
-                "gateway": _some(
-                    {"type": st.sampled_from(["haproxy", "ambassador", "istio", "none"])},
-                    {
-                        "edition": st.sampled_from(["emissary", "edge-stack"]),
-                        "p2p_ports": st.sampled_from(["15010-15050", "15010-15011", "20-10", "0-99999", "70-90"]),
-                    },
-                ),
-                "clusters": st.just(clusters),
-                "organizations": st.just(organizations),
-            },
-            {
-                "dns": _some(
-                    {},
-                    {
-                        "mode": st.sampled_from(["manual", "external-dns", "rfc2136", "skip"]),
-                        "resolvers": st.lists(TEXTS, max_size=2),
-                        "ttl": st.integers(1, 86400),
-                        "rfc2136": _some({"server": TEXTS, "key_name": TEXTS, "key": SECRETS}, {}),
-                    },
-                ),
-                "charts": _some({}, {"ledger": _source(), "gateways": _source()}),
-                "registry": _some({"server": TEXTS, "username": SECRETS, "password": SECRETS}, {"pull_secret": NAMES}),
-                "vault": _some(
-                    {
-                        "address": st.sampled_from(
-                            ["https://v.example.com:8200", "http://localhost", "https://[", "http://"]
-                        ),
-                        "token": SECRETS,
-                    },
-                    {"ca": SECRETS, "kubernetes_urls": st.dictionaries(NAMES, TEXTS, max_size=2)},
-                ),
-                "placement": _some(
-                    {},
-                    {
-                        "node_selector": st.dictionaries(TEXTS, TEXTS, max_size=2),
-                        "tolerations": st.lists(
-                            _some({}, {"key": TEXTS, "operator": st.sampled_from(["Exists", "Equal"]), "value": TEXTS}),
-                            max_size=2,
-                        ),
-                    },
-                ),
-                "probe": _some(
-                    {},
-                    {"timeout": st.floats(0.001, 300, allow_nan=False), "retry": st.floats(0, 3600, allow_nan=False)},
-                ),
-            },
-        )
-    )
+    """Preset documents as plain data. About half of the organizations are in a cluster that exists."""
+    document = draw(_DOCUMENTS)
+    for organization in document["organizations"]:
+        if not draw(st.booleans()):
+            organization["cluster"] = draw(st.sampled_from([cluster["name"] for cluster in document["clusters"]]))
+    return document
 
 
 def networks() -> st.SearchStrategy[Network]:

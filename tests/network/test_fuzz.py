@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import re
 from typing import Any
 
@@ -78,7 +79,7 @@ def paths(value: object, path: tuple[Any, ...] = ()) -> list[tuple[Any, ...]]:
 @st.composite
 def spoiled(draw: st.DrawFn) -> Json:
     """A good document with a few values replaced, keys added or removed."""
-    document: Any = yaml.safe_load(yaml.safe_dump(draw(st.one_of(st.just(BESU), st.just(FABRIC), documents()))))
+    document: Any = copy.deepcopy(draw(st.one_of(st.just(BESU), st.just(FABRIC), documents())))
     for _ in range(draw(st.integers(1, 4))):
         *parents, last = draw(st.sampled_from(paths(document)[1:] or [("x",)]))
         node = document

@@ -20,20 +20,13 @@ def reread(text: str) -> Network:
 
 
 @given(networks())
-def test_what_is_saved_is_what_is_loaded(network: Network) -> None:
-    assert reread(dump(network)) == network
-
-
-@given(networks())
-def test_other_yaml_readers_see_the_same(network: Network) -> None:
-    """YAML 1.1 (PyYAML, Ansible) and 1.2 (editors) differ on bare words; what we write means the same to both."""
-    assert Network.model_validate(yaml.safe_load(dump(network))) == network
-
-
-@given(networks())
-def test_a_network_without_errors_is_loaded_as_it_was(network: Network) -> None:
-    if not any(p.severity == "error" for p in problems(network)):
-        assert parse(dump(network)) == network
+def test_saved_network_loads_unchanged_in_every_reader(network: Network) -> None:
+    text = dump(network)
+    assert reread(text) == network
+    # YAML 1.1 (PyYAML, Ansible) and 1.2 (editors) interpret bare words differently.
+    assert Network.model_validate(yaml.safe_load(text)) == network
+    if not any(problem.severity == "error" for problem in problems(network)):
+        assert parse(text) == network
 
 
 def test_the_text_is_stable_short_and_in_order() -> None:

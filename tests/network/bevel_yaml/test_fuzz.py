@@ -49,12 +49,12 @@ def spoiled(document: Any, chance: random.Random) -> Any:
 
 
 @pytest.mark.parametrize("name", [n for n in shipped.names() if "two" in n or "chaincode" in n])
-def test_nothing_but_a_network_or_an_error(name: str) -> None:
+def test_malformed_file_imports_or_fails_without_leaking_secrets(name: str) -> None:
     document = yaml.safe_load(write_network_yaml(load.load(name)).text)
     for organization in document["network"]["organizations"]:
         organization["vault"] = {"url": "http://v.example.com:8200", "root_token": SECRET}
     for seed in range(60):
-        text = yaml.safe_dump(spoiled(document, random.Random(seed)), sort_keys=False)
+        text = yaml.dump(spoiled(document, random.Random(seed)), Dumper=yaml.CSafeDumper, sort_keys=False)
         try:
             found = read_network_yaml(text)
             told = format_header(found.notes, "x") + "".join(map(str, found.notes)) + found.network.model_dump_json()

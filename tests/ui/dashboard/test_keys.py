@@ -5,6 +5,7 @@ from __future__ import annotations
 from datetime import UTC, datetime
 
 import pytest
+from textual import events
 from textual.command import CommandList
 from textual.pilot import Pilot
 from textual.widgets import ContentSwitcher, DataTable, Input, Log, Tree
@@ -52,7 +53,10 @@ async def first_place(pilot: Pilot, query: str) -> None:
 
 async def go_to(pilot: Pilot, query: str) -> None:
     """Type `:` and a query, and take the first place."""
-    await press(pilot, "colon", *("space" if letter == " " else letter for letter in query))
+    await press(pilot, "colon")
+    pilot.app.post_message(events.Paste(query[:-1]))  # each typed letter would start a search and redraw the list
+    await settle(pilot)
+    await press(pilot, query[-1])
     await first_place(pilot, query)
     await press(pilot, "enter")
 
