@@ -42,6 +42,7 @@ def server_context(certificate: bytes, key: bytes) -> ssl.SSLContext:
     """Create a server TLS context from a PEM certificate chain and key."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
+    context.num_tickets = 0  # no client resumes sessions, so tickets would only slow down every handshake
     handle, name = tempfile.mkstemp()  # mode 0600
     try:
         with os.fdopen(handle, "wb") as file:

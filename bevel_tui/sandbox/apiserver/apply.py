@@ -95,7 +95,9 @@ def ownable_fields(obj: MutableObject, type_: Type, reset: tuple[str, ...] = ())
     if "managedFields" in get_mutable(body, "metadata"):
         body["metadata"] = {k: v for k, v in body["metadata"].items() if k != "managedFields"}
     flat = fieldset.flatten(body, type_)
-    return {path: value for path, value in flat.items() if path not in _UNOWNED}
+    for path in _UNOWNED:
+        flat.pop(path, None)
+    return flat
 
 
 def update_ownership(

@@ -8,26 +8,30 @@ operators work on it.
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable
+from collections.abc import Iterable, Set
+from functools import lru_cache
 from typing import Any
 
 from bevel_tui.sandbox.apiserver.schema import Type
+from bevel_tui.sandbox.apiserver.store import dumps
 
 Path = tuple[str, ...]
-FieldSet = set[Path]
+FieldSet = Set[Path]
 #: marks a map or list item as present, regardless of its content
 _PRESENT = object()
+#: how many converted field sets are cached. Most writes leave them unchanged, and similar objects have the same ones
+_CACHED_SETS = 256
 
 
 def key_element(keys: tuple[str, ...], values: tuple[object, ...]) -> str:
     """Return the path element for an item in a list of type map."""
     key_members = {k: v for k, v in sorted(zip(keys, values, strict=True)) if v is not None}
-    return "k:" + json.dumps(key_members, separators=(",", ":"), ensure_ascii=False)
+    return "k:" + dumps(key_members).decode()
 
 
 def value_element(value: object) -> str:
     """Return the path element for an item in a list of type set."""
-    return "v:" + json.dumps(value, separators=(",", ":"), ensure_ascii=False)
+    return "v:" + dumps(value).decode()
 
 
 def flatten(value: object, type_: Type) -> dict[Path, object]:
@@ -118,7 +122,15 @@ FieldTree = dict[str, "FieldTree"]
 
 
 def encode(fields: Iterable[Path]) -> FieldTree:
-    """Encode a field set as FieldsV1. ``.`` marks a field that is in the set along with some of its children."""
+    """Encode a field set as FieldsV1. ``.`` marks a field that is in the set along with some of its children.
+
+    The result is shared, so it must not be modified.
+    """
+    return _build_tree(frozenset(fields))
+
+
+@lru_cache(_CACHED_SETS)
+def _build_tree(fields: frozenset[Path]) -> FieldTree:
     tree: FieldTree = {}
     for path in sorted(fields):
         node = tree
@@ -140,12 +152,17 @@ def _prune_dots(node: FieldTree) -> None:
 
 def decode(tree: object) -> FieldSet:
     """Decode a FieldsV1 document into a field set. Raise ValueError if the document is malformed."""
-    out: FieldSet = set()
-    _collect_paths(tree, (), out)
-    return out
+    return _parse_fields(dumps(tree))
 
 
-def _collect_paths(node: object, path: Path, out: FieldSet) -> None:
+@lru_cache(_CACHED_SETS)
+def _parse_fields(document: bytes) -> frozenset[Path]:
+    out: set[Path] = set()
+    _collect_paths(json.loads(document), (), out)
+    return frozenset(out)
+
+
+def _collect_paths(node: object, path: Path, out: set[Path]) -> None:
     if not isinstance(node, dict):
         raise ValueError("FieldsV1 may contain only objects")
     if not node and path:
@@ -174,7 +191,7 @@ def format_path(path: Path) -> str:
     return text
 
 
-def prefixes(fields: Iterable[Path]) -> FieldSet:
+def prefixes(fields: Iterable[Path]) -> set[Path]:
     """Return the given fields together with all their ancestors."""
     return {path[:n] for path in fields for n in range(1, len(path) + 1)}
 

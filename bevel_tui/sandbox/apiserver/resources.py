@@ -27,7 +27,7 @@ from bevel_tui.sandbox.apiserver.kinds import Kind, KindTable
 from bevel_tui.sandbox.apiserver.pod_exec import forward_pod_port, pod_exec
 from bevel_tui.sandbox.apiserver.pod_logs import pod_log
 from bevel_tui.sandbox.apiserver.state import ClusterState
-from bevel_tui.sandbox.apiserver.store import dumps
+from bevel_tui.sandbox.apiserver.store import copy_tree, dumps
 from bevel_tui.sandbox.apiserver.targets import RequestTarget
 from bevel_tui.sandbox.apiserver.verbs import Write
 from bevel_tui.sandbox.apiserver.watch import Stream, parse_version, too_large
@@ -301,7 +301,8 @@ class ResourceRequest:
             document = (patch.json_patch if is_json_patch else patch.merge_patch)(current, document)
         replicas, version = scale.parse_scale(document)
 
-        def change(obj: MutableObject) -> MutableObject:
+        def change(live: MutableObject) -> MutableObject:
+            obj: MutableObject = copy_tree(live)
             if version:
                 obj["metadata"]["resourceVersion"] = version
             return scale.set_replicas(self._kind, obj, replicas)

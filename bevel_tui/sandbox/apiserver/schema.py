@@ -20,6 +20,7 @@ class Type:
 
     - struct: `field(name)`, `names`, `required`, `open` (unknown fields are preserved), `omits` (fields that are
       omitted when they have the zero value) and `always` (fields that Go always writes)
+    - string: `is_base64`
     - map: `element`
     - list: `element`, `list_type` (atomic, set or map) and `keys`
 
@@ -35,6 +36,7 @@ class Type:
         "always",
         "atomic",
         "default",
+        "is_base64",
         "keys",
         "list_type",
         "merge_key",
@@ -60,6 +62,7 @@ class Type:
         self.required: tuple[str, ...] = tuple(raw.get("required", ()))
         self.omits = frozenset(raw.get("x-omit-zero", ()))
         self.always = frozenset(raw.get("x-always", ()))
+        self.is_base64 = raw.get("format") == "byte"
         self.open = bool(raw.get("x-kubernetes-preserve-unknown-fields"))
         self.default = decorations.get("default", raw.get("default"))
         self.list_type: str = decorations.get("x-kubernetes-list-type") or raw.get("x-kubernetes-list-type", "atomic")

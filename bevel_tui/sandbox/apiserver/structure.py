@@ -9,7 +9,7 @@ from __future__ import annotations
 import base64
 import json
 import re
-from typing import Any, NamedTuple
+from typing import Any
 
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.text.quantities import BINARY, DECIMAL, FACTORS, QUANTITY, quantity
@@ -69,8 +69,10 @@ def conform_object(
     try:
         if custom:
             return _prune_value(obj, type_, "", unknown), unknown
-        return _conform_value(obj, type_, "", unknown, DecoderPosition(kind)), unknown
+        return _conform_value(obj, type_, "", unknown), unknown
     except TypeError as error:
+        if isinstance(error, WrongTypeError):
+            error.struct = error.struct or kind
         message = f'{kind} in version "{version}" cannot be handled as a {kind}: {error}'
         raise bad_request(message) from None
 
@@ -97,15 +99,23 @@ def parse_field_validation(query: str | None) -> str:
     return mode
 
 
-class DecoderPosition(NamedTuple):
-    """The location that Go's decoder reports in errors: the current struct and the field path from the root."""
+class WrongTypeError(TypeError):
+    """A value has the wrong type. Like Go's decoder, the message names the innermost struct and the path to the field."""
 
-    struct: str
-    members: tuple[str, ...] = ()
+    def __init__(self, value: object, expected_type: str) -> None:
+        self.json_type = _JSON.get(type(value), type(value).__name__)
+        self.expected_type = expected_type
+        self.struct = ""
+        self.members: list[str] = []
 
-    def member(self, type_: Type, name: str) -> DecoderPosition:
-        """Return the position of a field in the given struct."""
-        return DecoderPosition(type_.title.rpartition(".")[2] or self.struct, (*self.members, name))
+    def add_parent(self, struct: str, member: str) -> None:
+        """Prepend an enclosing field to the path. Doing this while unwinding keeps valid documents cheap to decode."""
+        self.struct = self.struct or struct
+        self.members.insert(0, member)
+
+    def __str__(self) -> str:
+        field_path = ".".join((self.struct, *self.members))
+        return f"json: cannot unmarshal {self.json_type} into Go struct field {field_path} of type {self.expected_type}"
 
 
 def find_schema_errors(value: object, type_: Type, path: str = "") -> list[str]:
@@ -160,41 +170,33 @@ def _normalize_base64(text: str) -> str:
         raise TypeError(f"illegal base64 data at input byte {error_offset}") from None
 
 
-def _conform_value(value: object, type_: Type, path: str, unknown: list[str], position: DecoderPosition) -> Any:
+def _conform_value(value: object, type_: Type, path: str, unknown: list[str]) -> Any:
     match type_.shape:
+        case "string" if isinstance(value, str):
+            return _normalize_base64(value) if type_.is_base64 else value
         case "struct":
             if not isinstance(value, dict):
-                raise _build_mismatch(value, position, type_.title.rpartition(".")[2] or "object")
-            return _conform_struct(value, type_, path, unknown, position)
+                raise WrongTypeError(value, type_.title.rpartition(".")[2] or "object")
+            return _conform_struct(value, type_, path, unknown)
         case "map":
             if not isinstance(value, dict):
-                raise _build_mismatch(value, position, "map")
+                raise WrongTypeError(value, "map")
             element = type_.element
             # a null entry gets the zero value, and is kept only in a map of strings (a null label becomes "")
             zero = "" if element.shape == "string" else None
             items = {k: (zero if v is None else v) for k, v in value.items()}
-            return {
-                k: _conform_value(v, element, f"{path}.{k}", unknown, position)
-                for k, v in items.items()
-                if v is not None
-            }
+            return {k: _conform_value(v, element, f"{path}.{k}", unknown) for k, v in items.items() if v is not None}
         case "list":
             if not isinstance(value, list):
-                raise _build_mismatch(value, position, "[]" + type_.element.title.rpartition(".")[2])
+                raise WrongTypeError(value, "[]" + type_.element.title.rpartition(".")[2])
             element = type_.element
-            return [
-                _conform_value(v, element, f"{path}[{n}]", unknown, position)
-                for n, v in enumerate(value)
-                if v is not None
-            ]
+            return [_conform_value(v, element, f"{path}[{n}]", unknown) for n, v in enumerate(value) if v is not None]
         case "any":
             return value
-    return _conform_scalar(value, type_, position)
+    return _conform_scalar(value, type_)
 
 
-def _conform_struct(
-    value: dict[str, object], type_: Type, path: str, unknown: list[str], position: DecoderPosition
-) -> dict[str, object]:
+def _conform_struct(value: dict[str, object], type_: Type, path: str, unknown: list[str]) -> dict[str, object]:
     out = {}
     for key, item in value.items():
         field_path = f"{path}.{key}" if path else key
@@ -205,19 +207,21 @@ def _conform_struct(
             else:
                 unknown.append(field_path)
         elif item is not None:
-            conformed_item = _conform_value(item, field, field_path, unknown, position.member(type_, key))
+            try:
+                conformed_item = _conform_value(item, field, field_path, unknown)
+            except WrongTypeError as error:
+                error.add_parent(type_.title.rpartition(".")[2], key)
+                raise
             if conformed_item or key not in type_.omits:
                 out[key] = conformed_item
     return out
 
 
-def _conform_scalar(value: object, type_: Type, position: DecoderPosition) -> object:
+def _conform_scalar(value: object, type_: Type) -> object:
     shape = type_.shape
     # in Python, a bool is an int
     if not isinstance(value, _SCALARS[shape]) or (isinstance(value, bool) and shape != "boolean"):
-        raise _build_mismatch(value, position, _GO.get(shape, "intstr.IntOrString"))
-    if shape == "string" and type_.raw.get("format") == "byte":
-        return _normalize_base64(str(value))
+        raise WrongTypeError(value, _GO.get(shape, "intstr.IntOrString"))
     if shape == "quantity":
         if not _QUANTITY.fullmatch(str(value)):
             raise TypeError(f"quantities must match the regular expression '^{_QUANTITY.pattern}$'")
@@ -236,9 +240,11 @@ def _prune_value(value: object, type_: Type, path: str, unknown: list[str]) -> A
             field_path = f"{path}.{key}" if path else key
             field = type_.field(key)
             if field_path == "metadata" and field is not None:
-                out[key] = _conform_value(
-                    item, field, field_path, unknown, DecoderPosition("ObjectMeta", ("metadata",))
-                )
+                try:
+                    out[key] = _conform_value(item, field, field_path, unknown)
+                except WrongTypeError as error:
+                    error.add_parent("ObjectMeta", key)
+                    raise
             elif field is not None:
                 out[key] = _prune_value(item, field, field_path, unknown)
             elif type_.open:
@@ -251,12 +257,6 @@ def _prune_value(value: object, type_: Type, path: str, unknown: list[str]) -> A
     if type_.shape == "list" and isinstance(value, list):
         return [_prune_value(v, type_.element, f"{path}[{n}]", unknown) for n, v in enumerate(value)]
     return value
-
-
-def _build_mismatch(value: object, position: DecoderPosition, expected_type: str) -> TypeError:
-    json_type = _JSON.get(type(value), type(value).__name__)
-    field_path = ".".join((position.struct, *position.members))
-    return TypeError(f"json: cannot unmarshal {json_type} into Go struct field {field_path} of type {expected_type}")
 
 
 def canonical(text: object) -> str:

@@ -124,14 +124,18 @@ class Api:
     def modify(
         self, kind: Kind, namespace: str | None, name: str, change: Callable[[MutableObject], object], write: Write
     ) -> MutableObject:
-        """Patch an object. `change` receives a copy of it in `kind`'s API version and returns the new document."""
+        """Patch an object. `change` receives it in `kind`'s API version, must not modify it, and returns the new one."""
         live = self.get(kind, namespace, name)
-        changed_object = change({**copy_tree(live), "apiVersion": kind.api_version})
+        changed_object = change({**live, "apiVersion": kind.api_version})
         if not isinstance(changed_object, dict) or not isinstance(changed_object.get("metadata"), dict):
             raise bad_request("the result of the patch is not a valid object")
         if changed_object["metadata"].get("name") != name:
             cause = invalid_value("metadata.name", changed_object["metadata"].get("name"), "field is immutable")
             raise invalid(kind.kind, kind.group, name, [cause])
+        if write.subresource != "status":
+            changed_object = copy_tree(changed_object)  # admission modifies it
+        elif changed_object.get("spec") is live.get("spec"):
+            changed_object.pop("spec", None)  # it was decoded when it was stored, and is restored afterwards
         obj = self._decode_object(kind, namespace, changed_object, write)
         return self._replace_object(kind, live, obj, write)
 
@@ -389,7 +393,7 @@ def _extract_desired_state(kind: Kind, obj: MutableObject) -> object:
 def _restore_read_only_fields(kind: Kind, live: MutableObject, obj: MutableObject, subresource: str) -> MutableObject:
     """Return the new object with the stored values restored in every field that this endpoint cannot change."""
     if subresource == "status":
-        result = {**copy_tree(live), "status": KubeObject(obj).status.json}
+        result = {**live, "metadata": dict(live["metadata"]), "status": KubeObject(obj).status.json}
         if not obj.get("status"):
             result.pop("status", None)
         writable = () if kind.custom else ("labels", "annotations", "finalizers")
