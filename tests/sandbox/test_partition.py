@@ -23,7 +23,8 @@ from bevel_tui.sandbox.ledger_certificates import self_signed
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.views.network_state import evaluate_networks
-from tests.sandbox.health_watch import deploy_and_watch, find_line, wait_for_health, wait_for_roots
+from tests.deployed import deploy_in_sandbox, with_deployed_copy
+from tests.sandbox.health_watch import find_line, wait_for_health, wait_for_roots, watch_healthy_network
 from tests.views.marks import draw_snapshot, list_marks
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
@@ -62,7 +63,7 @@ def list_besu_nodes_on(watching, machine):
     return {names[pod.name] for pod in pods if pod.name in names and pod.pod_spec.node_name == machine}
 
 
-async def assert_one_answer(watching, options):
+async def assert_status_matches_dashboard(watching, options):
     """The dashboard's watch and the single snapshot of `status` and `diagnose` give the same state and first cause."""
     single = await api.snapshot(watching.networks(), kubeconfig=options.kubeconfig, probe=True)
     answers = []
@@ -87,8 +88,8 @@ async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
     preset = tmp_path / "network.yaml"
     chaincode = "  chaincodes: [{name: assets, external: {image: example.test/assets:1}}]\n"
     preset.write_text(dump(api.load("fabric-two-clusters")).replace("  type: fabric\n", f"  type: fabric\n{chaincode}"))
-    network = api.load(str(preset))
-    async with deploy_and_watch(network, tmp_path / "state") as (sandbox, watching, options):
+    async with deploy_in_sandbox(str(preset)) as deployed, watch_healthy_network(deployed) as watching:
+        network, sandbox, options = deployed.network, deployed.sandbox, deployed.options
         calls = count_gateway_calls(sandbox)
         assert (await query_nodes_once(watching, network.name, relays=False)).sentence == "accepts transactions"
         assert count_gateway_calls(sandbox) == calls > 0
@@ -204,8 +205,10 @@ async def wipe_peer(west, watching):
     assert ("LEDGER-CHANNEL", "peer0") in await wait_for_roots(watching, has_link("channel"))
 
 
-async def test_each_fault_of_besu_has_one_root_cause(tmp_path):
-    async with deploy_and_watch(api.load("besu-two-clusters"), tmp_path) as (sandbox, watching, options):
+@with_deployed_copy("besu-two-clusters")
+async def test_each_fault_of_besu_has_one_root_cause(deployed):
+    sandbox, options = deployed.sandbox, deployed.options
+    async with watch_healthy_network(deployed) as watching:
         await api.snapshot(watching.networks(), kubeconfig=options.kubeconfig, probe=True)
         assert count_measuring_requests(sandbox) == 0
 
@@ -222,19 +225,20 @@ async def test_each_fault_of_besu_has_one_root_cause(tmp_path):
             lost = list_besu_nodes_on(watching, roots[0].name)
             assert "supplychain/validator#1" in lost
             assert set(list_red_marks(watching)) == lost
-            await assert_one_answer(watching, options)
+            await assert_status_matches_dashboard(watching, options)
 
         # all validators of the preset are in one cluster
         async with activate(sandbox, watching, "partition") as (health, (root,)):
             assert (health.answer, health.blocked, root.code) == ("yes", ("carrier",), "NET-PARTITION")
             assert list_red_marks(watching) == ["east>west", "west>east"]
-            await assert_one_answer(watching, options)
+            await assert_status_matches_dashboard(watching, options)
 
 
 @pytest.mark.long
-async def test_a_deployment_ends_grown_round_timeouts(tmp_path):
-    network = api.load("besu-two-clusters")
-    async with deploy_and_watch(network, tmp_path) as (sandbox, watching, options):
+@with_deployed_copy("besu-two-clusters")
+async def test_deploy_restarts_validators_only_if_their_round_timeouts_have_grown(deployed):
+    network, sandbox, options = deployed.network, deployed.sandbox, deployed.options
+    async with watch_healthy_network(deployed) as watching:
         heal = await activate_fault(sandbox.runtime.world, sandbox.clusters, "starved:*validator-[12]-0")
         health = await wait_for_health(watching, lambda health: health.stopped)
         (root,) = api.diagnose(watching.now()).roots

@@ -2,23 +2,23 @@
 
 import pytest
 
-from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.platforms.ethereum.probes import call
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
-from tests.sandbox.health_watch import deploy_and_watch, wait_for_health, wait_for_roots
+from tests.deployed import with_deployed_copy
+from tests.sandbox.health_watch import wait_for_health, wait_for_roots, watch_healthy_network
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 
 
-async def test_refused_transactions_point_to_the_changed_settings(tmp_path):
-    network = api.load("besu-two-clusters")
+@with_deployed_copy("besu-two-clusters")
+async def test_refused_transactions_point_to_the_changed_settings(deployed):
     async with (
-        deploy_and_watch(network, tmp_path) as (_, watching, options),
-        await KubeClient.connect(network.clusters[1].context, options.kubeconfig) as west,
+        watch_healthy_network(deployed) as watching,
+        await KubeClient.connect(deployed.network.clusters[1].context, deployed.options.kubeconfig) as west,
     ):
         node = next(one for one in (await wait_for_health(watching, bool)).nodes if one.cluster == "west")
         namespace, west.manager = node.node.namespace, "kubectl-edit"

@@ -1,0 +1,138 @@
+"""Deploy a preset once in each pytest process, and give every test its own copy of the running network.
+
+    @with_deployed_copy("besu-two-clusters")
+    async def test_something(deployed, tmp_path): ...
+
+The test runs in a forked process and in virtual time, so it may break anything, and does not really wait for timeouts.
+Its other fixtures must be synchronous. They must not patch bevel-tui, because the first test's fixtures are active during
+the shared deployment; use `monkeypatch` in the test's body instead. Outside Linux, each test deploys its own network.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import atexit
+import contextlib
+import functools
+import inspect
+import sys
+import tempfile
+import time
+import traceback
+from collections.abc import AsyncIterator, Awaitable, Callable
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.clusters.options import RunOptions
+from bevel_tui.network.model import Network
+from bevel_tui.records.events import AnyEvent
+from bevel_tui.sandbox.process import ClusterSpec, RunningSandbox, serve
+from tests.guard import guarded
+from tests.sequences.copies import run_in_copy
+from tests.virtual import VirtualLoop
+
+SPEED = 30.0
+
+
+@dataclass(frozen=True)
+class Deployed:
+    """A running network, with the options and events of the run that deployed and checked it."""
+
+    network: Network
+    sandbox: RunningSandbox
+    options: RunOptions
+    events: list[AnyEvent]
+
+
+@contextlib.asynccontextmanager
+async def deploy_in_sandbox(preset: str) -> AsyncIterator[Deployed]:
+    """Deploy a preset in a sandbox that no other test shares."""
+    network = api.load(preset)
+    specs = [ClusterSpec(cluster.context) for cluster in network.clusters]
+    domains = [cluster.domain for cluster in network.clusters if cluster.domain]
+    with tempfile.TemporaryDirectory() as folder:
+        async with serve(specs, speed=SPEED, state_dir=Path(folder), domains=domains) as sandbox:
+            options = RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False)
+            events = [event async for event in api.deploy(network, options)]
+            assert events[-1].outcome == "ok", events[-1]
+            yield Deployed(network, sandbox, options, events)
+
+
+def with_deployed_copy(preset: str) -> Callable[[Callable[..., Awaitable[None]]], Callable[..., None]]:
+    """Decorate an async test whose first parameter is a `Deployed`. `preset` is a shipped preset's name, or a path."""
+
+    def decorate(test: Callable[..., Awaitable[None]]) -> Callable[..., None]:
+        @functools.wraps(test)
+        def run_test(**fixtures: object) -> None:
+            if sys.platform == "linux":
+                _deploy_once(preset).run_test(functools.partial(test, **fixtures))
+            else:
+                asyncio.run(_deploy_and_run(preset, functools.partial(test, **fixtures)))
+
+        _, *fixture_parameters = inspect.signature(test).parameters.values()
+        run_test.__signature__ = inspect.Signature(fixture_parameters)
+        return pytest.mark.sandbox(run_test)
+
+    return decorate
+
+
+async def _deploy_and_run(preset: str, test: Callable[[Deployed], Awaitable[None]]) -> None:
+    async with deploy_in_sandbox(preset) as deployed:
+        await test(deployed)
+
+
+@functools.cache
+def _deploy_once(preset: str) -> _PausedNetwork:
+    return _PausedNetwork(preset)
+
+
+class _PausedNetwork:
+    """A deployed network whose event loop and clock stand still, so that all its copies start in the same state."""
+
+    def __init__(self, preset: str) -> None:
+        self._loop = VirtualLoop()
+        self._runner = asyncio.Runner(loop_factory=lambda: self._loop)
+        self._stack = contextlib.AsyncExitStack()
+        self._deployed = self._run(self._stack.enter_async_context(deploy_in_sandbox(preset)))
+        self._run(self._wait_for_helm_exit())
+        atexit.register(self._close)
+
+    def run_test(self, test: Callable[[Deployed], Awaitable[None]]) -> None:
+        """Run a test in a copy of this process, and fail with its traceback if it raises anything."""
+        test_folder = Path.cwd()
+
+        def run_and_report() -> None:
+            try:
+                with contextlib.chdir(test_folder), guarded():
+                    self._run(test(self._deployed))
+                self._run(self._wait_for_helm_exit())
+            except BaseException:
+                traceback.print_exc(file=report)
+                report.flush()
+
+        with tempfile.TemporaryFile("w+") as report, tempfile.TemporaryDirectory() as empty_folder:
+            with contextlib.chdir(empty_folder):  # run_in_copy deletes and restores the current folder's contents
+                run_in_copy(self._loop, run_and_report)
+            report.seek(0)
+            if failure := report.read():
+                pytest.fail(failure, pytrace=False)
+
+    def _run(self, coroutine):
+        with pytest.MonkeyPatch.context() as monkeypatch:
+            monkeypatch.setattr(time, "time", self._loop.now)
+            monkeypatch.setattr(time, "monotonic", self._loop.time)
+            monkeypatch.setattr(time, "perf_counter", self._loop.time)
+            return self._runner.run(coroutine)
+
+    async def _wait_for_helm_exit(self) -> None:
+        """Wait until idle Helm processes have stopped and their folders are gone. A copy cannot inherit processes."""
+        async with asyncio.timeout(60):
+            while self._loop.children:
+                await asyncio.sleep(1)
+
+    def _close(self) -> None:
+        self._run(self._stack.aclose())
+        self._loop.close()
