@@ -98,7 +98,7 @@ def build(network: Network, recorded_state: PermanentFacts | None = None) -> Pla
         endpoints=endpoints,
         notes=(
             *notes,
-            *version_facts.describe_maintenance(network),
+            *version_facts.list_version_notes(network),
             *record.list_notes(network),
             *(notice for notice in (record.notice, gateway_facts.notice) if notice),
             *describe_bundles(network, declared),

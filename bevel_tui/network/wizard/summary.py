@@ -7,6 +7,7 @@ from bevel_tui.network.wizard.choices import describe_test_status, name_gateway
 from bevel_tui.network.wizard.fields import field
 from bevel_tui.network.wizard.proposals import new_settings
 from bevel_tui.platforms.common.versions.tested_versions import TESTED_VERSIONS
+from bevel_tui.platforms.common.versions.version_facts import find_advisories, read_current
 from bevel_tui.platforms.registry import PLATFORMS
 
 _ACCESS = {"everyone": "open to everyone", "token": "clients need a token", "no-rpc": "no JSON-RPC from outside"}
@@ -36,12 +37,14 @@ def summarize_section(draft: Draft, section: str) -> str:
 
 
 def describe_version_status(draft: Draft) -> tuple[str, str]:
-    """Return a status and a message about whether the chosen version has been tested on real nodes.
+    """Return a status and a message about whether the chosen version has advisories or has been tested.
 
-    The version that the wizard itself proposes does not get a warning.
+    The version that the wizard itself proposes gets no warning for being untested.
     """
     path = ("platform", "version")
     version = str(draft.get(path) or field(path, draft.platform).default or "")
+    if find_advisories(draft.platform, version):
+        return "warning", f"Security advisories; fixed in {read_current(draft.platform)}"
     is_tried, sentence = describe_test_status(draft.platform, version)
     if not is_tried and draft.platform in TESTED_VERSIONS and version == new_settings(draft).get("version"):
         return "info", f"Recommended. Last tested with {TESTED_VERSIONS[draft.platform][-1]}"

@@ -45,7 +45,7 @@ from bevel_tui.plan.masked_json import MASK, is_secret_key, masked
 from bevel_tui.plan.observed.release_records import unpacked
 from bevel_tui.plan.observed.step_questions import UnpackedRecord
 from bevel_tui.plan.step_queries import select_releases
-from bevel_tui.platforms.common.versions.version_facts import describe_maintenance
+from bevel_tui.platforms.common.versions.version_facts import list_version_notes
 from bevel_tui.records.effects import GENESIS, SETTING_KEPT, USER_STAYS, Effect, Fact, ShownEffects, make_effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.masking import harmless_values
@@ -279,7 +279,7 @@ async def preview_deployment(
     return Preview(
         effects,
         tuple(changes),
-        (*describe_maintenance(proposal.network), *(n.text for n in proposal.notices if n.code == SETTING_KEPT)),
+        (*list_version_notes(proposal.network), *(n.text for n in proposal.notices if n.code == SETTING_KEPT)),
         list_available_corrections(proposal.decisions),
         tuple(notice.text for notice in proposal.notices if notice.code == "manual-change-stays"),
         unready_nodes=tuple(_list_unready_nodes(proposal)),

@@ -139,7 +139,8 @@ def test_only_an_old_version_gets_a_note(settings: Any, named_version: str | Non
     [
         ({}, 0),
         ({"version": "26.10.2"}, 3),
-        ({"version": "26.8.0"}, 4),
+        ({"version": "26.8.1"}, 6),
+        ({"version": "26.8.0"}, 15),
         ({"version": "26.10.2", "consensus": "ibft2"}, 3),
     ],
 )

@@ -6,7 +6,7 @@ all listed versions counts as maintained.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from datetime import date, timedelta
 from functools import cache
 from pathlib import Path
@@ -19,6 +19,7 @@ from bevel_tui.records.objects import JsonView
 #: name prefix of the chart patches that a version needs in order to start; adopted releases get them too
 VERSION_PATCH = "version-"
 _REVIEW_LIFETIME = timedelta(days=183)
+_MAX_NAMED_ADVISORIES = 3
 
 
 @cache
@@ -66,13 +67,18 @@ def list_fork_faults(platform: str) -> list[tuple[str, Version, Version]]:
 
 def list_advisories(network: Network) -> list[str]:
     """Return the IDs of the published advisories that apply to a resolved network's version and settings."""
-    version = parse_version(network.platform.read_version())
     choices = {str(value) for _, value in network.platform}
+    return find_advisories(network.platform.type, network.platform.read_version(), choices)
+
+
+def find_advisories(platform: str, tag: str, choices: Collection[str] = ()) -> list[str]:
+    """Return the IDs of a version's advisories. `choices` are the values of the preset's platform settings."""
+    version = parse_version(tag)
     return [
         advisory["name"]
-        for advisory in _load_facts().get(network.platform.type, {}).get("advisories", ())
+        for advisory in _load_facts().get(platform, {}).get("advisories", ())
         if version is not None and version < split_version(advisory["corrected"])
-        if "only_with" not in advisory or not choices.isdisjoint(advisory["only_with"])
+        if "only_with" not in advisory or any(choice in choices for choice in advisory["only_with"])
     ]
 
 
@@ -80,7 +86,7 @@ def describe_advisories(network: Network) -> str:
     """Return a message that lists a resolved network's advisories and how to get a fixed version, or "" if there are
     none.
     """
-    names = list_advisories(network)
+    names = list_advisories(network)[:_MAX_NAMED_ADVISORIES]
     if not names:
         return ""
     title = _load_facts()[network.platform.type]["title"]
@@ -112,6 +118,11 @@ def read_limits(platform: str) -> tuple[Limit, ...]:
 def read_programs() -> list[JsonView]:
     """Return the facts about software that stores data in volumes, for `data_versions`."""
     return [JsonView(program) for program in _load_facts()["programs"]]
+
+
+def list_version_notes(network: Network) -> list[str]:
+    """Return a plan's notes about the maintenance and the advisories of a resolved network's version."""
+    return [note for note in (*describe_maintenance(network), describe_advisories(network).rstrip(".")) if note]
 
 
 def describe_maintenance(network: Network) -> Iterator[str]:
