@@ -73,7 +73,7 @@ def _print_changes(network: Network, run_options: api.RunOptions, output: str, *
     if output != "json":
         sys.stderr.writelines(f"note: {note}\n" for note in preview.notes)
         _warn_about_exposure(network, run_options.kubeconfig)
-    return decide_plan_exit_code(preview.changes, exit_code=exit_code)
+    return decide_plan_exit_code(preview.changes, preview.refusal, exit_code=exit_code)
 
 
 def _warn_about_exposure(network: Network, kubeconfig: str | None) -> None:

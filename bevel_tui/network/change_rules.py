@@ -9,7 +9,7 @@ All functions are pure.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.gateway_moves import is_gateway_move, list_gateway_effects
@@ -20,6 +20,15 @@ from bevel_tui.platforms.common.organizations import domain_of, founder, namespa
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import GENESIS, Effect, Kind, format_value
+
+#: `Effect.code`: a founding member can move without a new ledger, by leaving and joining again
+MUST_REJOIN = "member-must-rejoin"
+#: the changed field of the first organization -> what the user can do instead
+_FOUNDER_ADVICE = {
+    "cluster": "To keep the ledger, move its whole cluster instead (docs/reference/moving.md)",
+    "domain": "To keep the ledger, keep this domain, and add an organization that has the new one as its `domain`",
+    "namespace": "To keep the ledger, keep this namespace, and add an organization in the new one",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,10 +94,20 @@ def list_effects(recorded_state: PermanentFacts, wanted: Network) -> tuple[Effec
         *list_rpc_effects(recorded_state, wanted),
         *list_gateway_effects(recorded_state, wanted),
     )
-    if any(effect.kind in {"found", "never"} for effect in effects):  # the ledger is replaced or the change is refused
+    if any(effect.kind == "found" for effect in effects):
+        return tuple(map(allow_in_new_ledger, effects))
+    if any(effect.kind == "never" for effect in effects):
         return effects
     moved = {effect.name for effect in effects if effect.kind == "move"}
     return (*effects, *list_membership_effects(recorded_state, wanted, moved))
+
+
+def allow_in_new_ledger(effect: Effect) -> Effect:
+    """Return the effect as it applies if the ledger is replaced, in which case no member has to leave first."""
+    if effect.code != MUST_REJOIN:
+        return effect
+    reason = f"{effect.organization} is recreated together with the new ledger"
+    return replace(effect, kind="found", name=GENESIS, code="", reason=reason)
 
 
 def _find_genesis_changes(founding: Network, wanted: Network) -> Iterator[Effect]:
@@ -127,11 +146,19 @@ def is_in_genesis(recorded_state: PermanentFacts, organization: str) -> bool:
 
 
 def _evaluate_move(recorded_state: PermanentFacts, name: str, change: tuple[str, str, str]) -> Effect:
-    if is_in_genesis(recorded_state, name):
-        reason = f"the genesis and all other organizations use this value to refer to {name}"
+    if name == founder(recorded_state.founding).name:
+        reason = (
+            f"the other nodes know {name} by its current addresses and keys, and the first organization cannot leave "
+            "and join again"
+        )
+        advice = _FOUNDER_ADVICE.get(change[0].rpartition(".")[2])
+        reason = f"{reason}. {advice}" if advice else reason
         return Effect(*change, "found", GENESIS, reason)
     rules = platform(recorded_state.founding.platform.type).change_rules()
     binding = rules.bound(recorded_state, name) if rules else None
+    if is_in_genesis(recorded_state, name):
+        reason = binding or f"{name} is a founding member: remove it from the preset, deploy, and then add it again"
+        return Effect(*change, "never", "", reason, MUST_REJOIN, organization=name)
     if binding:
         return Effect(*change, "never", "", binding)
     reason = f"the nodes of {name} are recreated in the new location, with new keys and an empty ledger"
@@ -149,6 +176,7 @@ def _compare_locations(
     yield f"organizations[{index}].namespace", namespace_of(previous, old), namespace_of(wanted, new)
     if old.cluster == new.cluster and any(cluster.name == old.cluster for cluster in previous.clusters):
         position = next((i for i, cluster in enumerate(wanted.clusters) if cluster.name == new.cluster), 0)
-        yield f"clusters[{position}].domain", domain_of(previous, old) or "none", domain_of(wanted, new) or "none"
+        owner = f"clusters[{position}]" if old.domain == new.domain else f"organizations[{index}]"
+        yield f"{owner}.domain", domain_of(previous, old) or "none", domain_of(wanted, new) or "none"
         if not is_gateway_move(previous, wanted):
             yield "gateway.type", previous.gateway.type, wanted.gateway.type

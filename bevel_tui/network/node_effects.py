@@ -106,7 +106,7 @@ def _list_image_changes(node: NodeChange) -> Iterator[tuple[ImageChange, bool]]:
         earlier = [
             (old, (name, old) in node.opened) for name, old in sorted(node.opened | node.possible) if name == container
         ]
-        comparisons = ((compare_images(old, image), is_certain) for old, is_certain in earlier)
+        comparisons = ((compare_images(old, image, container), is_certain) for old, is_certain in earlier)
         changes = [(change, is_certain) for change, is_certain in comparisons if change]
         newer = [pair for pair in changes if pair[0].is_downgrade]
         if newer:
@@ -120,18 +120,25 @@ def _describe_image_change(change: ImageChange, nodes: Sequence[NodeChange], *, 
     program = change.program
     node_names = _format_nodes(nodes)
     if change.is_downgrade and change.conversion:
-        caveat = " and may be one of those versions" if change.is_unknown else ""
+        if change.is_unknown:
+            history = f"{change.old}, which may be newer, {'has' if is_certain else 'may have'} run with this data"
+        else:
+            history = f"{change.old} {'has' if is_certain else 'may have'} run with this data"
         sentence = (
-            f"{program} {change.new} cannot read the data of {node_names}: {change.conversion}, and {change.old} "
-            f"{'has' if is_certain else 'may have'} opened it{caveat}. To downgrade, delete the volumes, restore a backup "
-            "with volumes from before the upgrade, and deploy again"
+            f"{program} cannot be downgraded to {change.new} on {node_names}: {change.conversion}, and {history}. "
+            "Rolling back requires a backup with volumes from before the upgrade"
         )
         return make_effect("data-too-new", program, sentence, "risk", VERSION)
     versions = f"{program} on {node_names} from {change.old} to {change.new}"
-    if change.conversion:
-        outcome = "may be irreversible" if change.is_unknown else "cannot be undone"
+    if change.conversion and change.is_unknown:
         sentence = (
-            f"upgrading {versions} {outcome}: {change.conversion}. "
+            f"changing {versions} may be irreversible, and the nodes may not start if it is a downgrade: "
+            f"{change.conversion}. First take a backup with volumes (bevel-tui backup --volumes copy)"
+        )
+        return make_effect("data-converted", program, sentence, "warning")
+    if change.conversion:
+        sentence = (
+            f"upgrading {versions} cannot be undone: {change.conversion}. "
             "Rolling back requires a backup with volumes (bevel-tui backup --volumes copy)"
         )
         return make_effect("data-converted", program, sentence, "warning")

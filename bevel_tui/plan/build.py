@@ -21,6 +21,7 @@ from bevel_tui.network.model import Network
 from bevel_tui.network.permanent_facts import assign_permanent_ports, resolve_exposure, resolve_network
 from bevel_tui.plan.early_start_conditions import add_waits
 from bevel_tui.plan.graph import Plan, sort_steps
+from bevel_tui.plan.option_collisions import find_collisions
 from bevel_tui.plan.ownership import assign_operators, describe_bundles
 from bevel_tui.plan.pod_settings import apply_pod_settings, without_placement
 from bevel_tui.plan.policy_chart import plan_policies
@@ -99,6 +100,7 @@ def build(network: Network, recorded_state: PermanentFacts | None = None) -> Pla
         notes=(
             *notes,
             *version_facts.list_version_notes(network),
+            *dict.fromkeys(map(str, find_collisions(placed_network, declared))),
             *record.list_notes(network),
             *(notice for notice in (record.notice, gateway_facts.notice) if notice),
             *describe_bundles(network, declared),

@@ -6,7 +6,7 @@ import pytest
 
 from bevel_tui.cli.common.effects_prompt import decide_plan_exit_code
 from bevel_tui.operations.deploy.plan_diff import Change
-from bevel_tui.records.errors import BevelError
+from bevel_tui.records.errors import BevelError, Code
 
 LOST = Change(
     "west/carrier-bes",
@@ -17,7 +17,6 @@ LOST = Change(
     is_presumed=True,
 )
 TAKEN = Change("east/alpha-bes", "refuse", "it has keys of another network", "refuse", remedy="Choose other names.")
-REMOVED = Change("east/store-bes", "remove", "no longer in the preset", "remove", needs="store")
 
 
 def test_plain_diff_only_warns_about_a_presumed_loss(capsys):
@@ -25,8 +24,15 @@ def test_plain_diff_only_warns_about_a_presumed_loss(capsys):
     assert "remedy: Restore the backup." in capsys.readouterr().err
 
 
-@pytest.mark.parametrize(("changes", "exit_code"), [([LOST], True), ([LOST, REMOVED], False), ([LOST, TAKEN], False)])
-def test_exit_code_option_and_deletions_make_it_an_error(changes, exit_code):
+def test_a_presumed_loss_does_not_hide_a_refused_change():
+    refusal = BevelError(Code.DESTRUCTIVE, "store would be removed.")
+    with pytest.raises(BevelError) as raised:
+        decide_plan_exit_code([LOST], refusal, exit_code=False)
+    assert raised.value is refusal
+
+
+@pytest.mark.parametrize(("changes", "exit_code"), [([LOST], True), ([LOST, TAKEN], False)])
+def test_exit_code_option_and_certain_losses_make_it_an_error(changes, exit_code):
     with pytest.raises(BevelError) as refusal:
         decide_plan_exit_code(changes, exit_code=exit_code)
     assert refusal.value.exit_code == 2

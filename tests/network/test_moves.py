@@ -8,8 +8,10 @@ from typing import Any
 
 import pytest
 
-from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network.change_rules import MUST_REJOIN, allow_in_new_ledger, list_effects
 from bevel_tui.network.history import RecordedState
+from bevel_tui.plan.decide.gate_table import Cost
+from bevel_tui.plan.decide.loss_gate import evaluate
 from tests.network.documents import BESU, FABRIC, network
 
 #: a cluster for an organization that joins later
@@ -36,3 +38,21 @@ def test_a_later_member_does_not_move_unnoticed_after_destroy(document: dict[str
     assert list_effects(destroyed, deployed) == ()
     (move,) = list_effects(destroyed, network(grown(document, {**NORTH, "name": "south"})))
     assert (move.before, move.after, move.kind) == ("north", "south", kind)
+
+
+def test_a_founding_member_with_a_new_domain_is_told_to_rejoin() -> None:
+    wanted = network(FABRIC, ("organizations.1.domain", "new.example.test"))
+    (effect,) = list_effects(RecordedState.of(network(FABRIC)), wanted)
+    (refusal,) = evaluate([effect])
+    assert (effect.path, effect.code) == ("organizations[1].domain", MUST_REJOIN)
+    assert [remedy.cost for remedy in refusal.list_remedies()] == [Cost.NOTHING, Cost.DATA]
+    assert not evaluate([allow_in_new_ledger(effect)], ["genesis"])
+
+
+def test_no_member_has_to_rejoin_if_the_founder_moves_too() -> None:
+    wanted = network(FABRIC, ("clusters.0.domain", "a.example.test"), ("clusters.1.domain", "b.example.test"))
+    effects = list_effects(RecordedState.of(network(FABRIC)), wanted)
+    assert {(effect.path, effect.kind) for effect in effects} == {
+        ("clusters[0].domain", "found"),
+        ("clusters[1].domain", "found"),
+    }

@@ -31,10 +31,16 @@ REFUSED, CONVERTED = ("data-too-new", "risk"), ("data-converted", "warning")
         (f"{BESU}:24.5.1", f"{BESU}:24.5.0", REFUSED),
         (f"{BESU}:26.10.2", "mirror.example.test/team/own-name:26.9.0", REFUSED),
         (f"{BESU}:latest", f"{BESU}:26.6.0", REFUSED),
-        (f"{BESU}:24.9.1", f"{BESU}:24.5.1", ("downgrade", "warning")),
+        (f"{BESU}:24.9.1", f"{BESU}:24.5.1", REFUSED),
+        (f"{BESU}:26.11.2", f"{BESU}:26.11.0", REFUSED),
+        (f"{BESU}:26.11.2", f"{BESU}:26.11.0-arm64@sha256:abc", REFUSED),
+        (f"{BESU}:26.11.2", f"{BESU}@sha256:abc", CONVERTED),
+        (f"{BESU}@sha256:abc", f"{BESU}@sha256:def", CONVERTED),
+        (f"{BESU}:24.1.0", f"{BESU}:23.10.2", ("downgrade", "warning")),
         (f"{BESU}:23.10.2", f"{BESU}:26.8.0", CONVERTED),
         (f"{BESU}:23.10.2", f"{BESU}:our-own-build", CONVERTED),
-        (f"{BESU}:24.5.1", f"{BESU}:26.8.0", ("upgrade", "note")),
+        (f"{BESU}:24.5.1", f"{BESU}:26.8.0", CONVERTED),
+        (f"{BESU}:23.10.2", f"{BESU}:24.1.0", ("upgrade", "note")),
         (f"{BESU}:26.8.0", "mirror.example.test/hyperledger/besu:26.8.0", None),
         ("docker.io/library/couchdb:3.4.3", f"{BEVEL}-fabric-couchdb:2.5.4", REFUSED),
         ("docker.io/hyperledger/fabric-ca:1.5.22", f"{BEVEL}-fabric-ca:latest", REFUSED),
@@ -47,6 +53,12 @@ REFUSED, CONVERTED = ("data-too-new", "risk"), ("data-converted", "warning")
 )
 def test_the_change_of_an_image_has_its_effect(opened, planned, expected):
     assert evaluate(planned, [opened]) == ([expected] if expected else [])
+
+
+def test_besu_is_recognized_if_both_images_have_another_name():
+    planned, opened = (frozenset({("node-1-besu", f"example.test/node:{tag}")}) for tag in ("26.11.0", "26.11.2"))
+    (effect,) = list_node_effects([NodeChange("id", "alpha", "node-1", "validator", "keep", planned, opened)])
+    assert (effect.code, effect.kind) == REFUSED
 
 
 def test_an_image_that_may_have_run_counts():
@@ -94,4 +106,4 @@ def test_a_damaged_mark_counts_as_unknown(text):
 
 
 def test_the_gravest_of_several_downgrades_counts():
-    assert evaluate(f"{BESU}:24.5.1", [f"{BESU}:24.9.1", f"{BESU}:26.10.2"]) == [REFUSED]
+    assert evaluate(f"{BESU}:23.10.2", [f"{BESU}:24.1.0", f"{BESU}:26.10.2"]) == [REFUSED]

@@ -38,7 +38,7 @@ async def confirm_effects(
         for change in preview.changes:
             if change.obstacle:
                 printer.line(f"  {change.cause}")
-        decide_plan_exit_code(preview.changes, exit_code=False)
+        decide_plan_exit_code(preview.changes, preview.refusal, exit_code=False)
         notes = (*notes, *preview.notes)
         options = replace(options, shown=preview.shown)
     confirm(question, yes=False, details=tuple(dict.fromkeys(notes)), remedy=remedy)
@@ -74,7 +74,7 @@ def needs_new_consent(view: RunView) -> bool:
     return True
 
 
-def decide_plan_exit_code(changes: Sequence[Change], *, exit_code: bool) -> int:
+def decide_plan_exit_code(changes: Sequence[Change], refusal: BevelError | None = None, *, exit_code: bool) -> int:
     """Return the exit code for a preview's changes. Raises BevelError(DESTRUCTIVE) if a deployment would refuse them.
 
     Sometimes the only sign of lost keys comes from records that do not identify these clusters. Such records may have
@@ -82,14 +82,8 @@ def decide_plan_exit_code(changes: Sequence[Change], *, exit_code: bool) -> int:
     unless `exit_code` is set.
     """
     _refuse_losses(changes, exit_code=exit_code)
-    _refuse_impossible(changes)
-    flags = " ".join(dict.fromkeys(f"--allow-destructive {change.needs}" for change in changes if change.needs))
-    if flags:
-        raise BevelError(
-            Code.DESTRUCTIVE,
-            "This deployment is blocked because it would delete network data, revoke certificates or stop part of the ledger.",
-            remedy=f"Undo the change in the preset. If the change is intended, add: {flags}",
-        )
+    if refusal is not None:
+        raise refusal
     codes = ", ".join(dict.fromkeys(change.obstacle for change in changes if change.obstacle))
     if codes:
         raise BevelError(Code.NOT_ADMITTED, f"The clusters would reject part of this deployment ({codes}).")
@@ -109,16 +103,3 @@ def _refuse_losses(changes: Sequence[Change], *, exit_code: bool) -> None:
     from bevel_tui.cli.output import errors
 
     errors.show(refusal, is_warning=True)
-
-
-def _refuse_impossible(changes: Sequence[Change]) -> None:
-    impossible = [change for change in changes if change.is_effect and change.group == "refuse" and not change.needs]
-    if impossible:
-        from bevel_tui.plan.decide.gate_table import IMPOSSIBLE
-
-        raise BevelError(
-            Code.DESTRUCTIVE,
-            "This deployment is blocked because the change cannot be applied to a running network.",
-            details=tuple(f"{change.step}: {change.cause}" for change in impossible),
-            remedy=IMPOSSIBLE,
-        )

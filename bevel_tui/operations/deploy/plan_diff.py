@@ -36,6 +36,7 @@ from bevel_tui.plan.decide.effects.removed_objects import add_removal_effects
 from bevel_tui.plan.decide.gate_table import Refusal
 from bevel_tui.plan.decide.obsolete_releases import PREFIX
 from bevel_tui.plan.decide.obstacle import format_obstacle
+from bevel_tui.plan.decide.option_effects import OPTION_KEPT
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.removal_listing import list_removals
 from bevel_tui.plan.decide.steps import external_dns_credentials
@@ -221,6 +222,8 @@ class Preview:
     unready_nodes: tuple[str, ...] = field(default=(), kw_only=True)
     #: The value to pass as `RunOptions.shown` once the user has confirmed this preview.
     shown: ShownEffects | None = field(default=None, compare=False, repr=False, kw_only=True)
+    #: The error with which a deployment would refuse the preset's changes, with its remedies.
+    refusal: BevelError | None = field(default=None, compare=False, repr=False, kw_only=True)
 
 
 @contextlib.asynccontextmanager
@@ -279,11 +282,15 @@ async def preview_deployment(
     return Preview(
         effects,
         tuple(changes),
-        (*list_version_notes(proposal.network), *(n.text for n in proposal.notices if n.code == SETTING_KEPT)),
+        (
+            *list_version_notes(proposal.network),
+            *(n.text for n in proposal.notices if n.code in (SETTING_KEPT, OPTION_KEPT)),
+        ),
         list_available_corrections(proposal.decisions),
         tuple(notice.text for notice in proposal.notices if notice.code == "manual-change-stays"),
         unready_nodes=tuple(_list_unready_nodes(proposal)),
         shown=describe_shown(proposal),
+        refusal=loss_gate.make_error(refusal for refusal in proposal.refusals if not refusal.is_about_state),
     )
 
 

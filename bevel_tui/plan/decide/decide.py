@@ -25,6 +25,7 @@ from bevel_tui.plan.decide.cluster_rules import list_wrong_clusters
 from bevel_tui.plan.decide.final_plan import plan_command
 from bevel_tui.plan.decide.listener_names import name_listeners
 from bevel_tui.plan.decide.node_ports import compare_shared_gateways
+from bevel_tui.plan.decide.option_effects import add_option_effects
 from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.removals import describe_staying_releases
 from bevel_tui.plan.decide.root_owned_volumes import warn_about_root_owned_volumes
@@ -112,7 +113,7 @@ def _check_clusters(proposal: Proposal) -> Proposal:
 
 
 def _decide_deployment(proposal: Proposal) -> Proposal:
-    proposal = name_listeners(relax_budgets(proposal))
+    proposal = add_option_effects(name_listeners(relax_budgets(proposal)))
     proposal = replace(
         proposal, effects=(*proposal.effects, *remaining_organizations.warn_about_stopped_services(proposal))
     )

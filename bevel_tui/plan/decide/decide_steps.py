@@ -18,6 +18,7 @@ from bevel_tui.plan.decide.steps.permissions import check_deploy_permissions
 from bevel_tui.plan.decide.steps.returning_nodes import plan_returns
 from bevel_tui.plan.decide.steps.revocations import plan_revocations
 from bevel_tui.plan.decide.steps.step_actions import add_decisions
+from bevel_tui.plan.decide.storage_formats import check_storage_formats
 from bevel_tui.plan.observed.observed_state import NotObserved
 from bevel_tui.records.events import Notice
 from bevel_tui.records.kubernetes.permit import Permit
@@ -41,7 +42,7 @@ def decide_steps(proposal: Proposal) -> Proposal:
     if not any(refusal.is_about_state for refusal in proposal.refusals):
         rules += [plan_returns, check_foreign_releases]
         if command.plan is None:  # a plan supplied by the caller has no recorded state to compare with
-            rules += [add_step_effects, plan_revocations]
+            rules += [add_step_effects, check_storage_formats, plan_revocations]
     reviews: list[Rule] = [check_deploy_permissions, check_missing_addresses] if command.scope == "execution" else []
     reviews += [check_gateway_node_ports, check_dns_credentials, check_admission, _add_repairs]
     return _apply_rules(proposal, [*rules, *map(_skip_if_refused, reviews), _finish])

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 
-from bevel_tui.network.change_rules import list_effects
+from bevel_tui.network.change_rules import allow_in_new_ledger, list_effects
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import RecordedState
 from bevel_tui.network.membership import needs_ledger_lists
@@ -265,7 +265,7 @@ def _list_effects(proposal: Proposal, recorded_state: RecordedState) -> tuple[Ef
         effects = tuple(
             replace(each, kind="found", reason=_ALLOWED_LEDGER)
             if each.name == GENESIS and not each.is_guarded
-            else each
+            else allow_in_new_ledger(each)
             for each in effects
         )
     effects += tuple(

@@ -12,9 +12,6 @@ from typing import Any, Literal, get_args
 from bevel_tui.records.effects import Action, Effect, Fact, StateAction
 from bevel_tui.records.errors import Code
 
-#: the remedy for changes that are only possible in a new network
-IMPOSSIBLE = "Restore the previous values in the preset, or use the allowed values shown."
-
 
 class Cost(IntEnum):
     """What the user loses by applying a remedy."""
@@ -42,6 +39,7 @@ class EffectCondition:
     #: the effect's ``--allow-destructive`` value. An empty string means that it cannot be overridden
     consent: str | None = None
     consent_prefix: str = ""
+    code: str | None = None
 
     def is_met_by(self, effect: Effect) -> bool:
         """Return whether the effect meets all conditions."""
@@ -49,6 +47,7 @@ class EffectCondition:
             self.fact in effect.facts
             and (self.has is None or bool(getattr(effect, self.has)))
             and self.consent in (None, effect.name)
+            and self.code in (None, effect.code)
             and effect.name.startswith(self.consent_prefix)
         )
 

@@ -78,7 +78,8 @@ def _find_account_changes(founding: Besu, wanted: Besu) -> Iterator[Effect]:
     old_text = _describe_accounts(founding)
     new_text = _describe_accounts(wanted)
     if old_text != new_text:
-        yield Effect("platform.accounts", old_text, new_text, "found", GENESIS, "the genesis contains this setting")
+        reason = "the genesis contains this setting. To keep the ledger, send ether from a funded account instead"
+        yield Effect("platform.accounts", old_text, new_text, "found", GENESIS, reason)
 
 
 def _describe_accounts(besu: Besu) -> str:

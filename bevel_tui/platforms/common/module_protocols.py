@@ -105,7 +105,7 @@ class ChangeRules(Protocol):
     def bound(self, recorded_state: PermanentFacts, organization: str) -> str | None:
         """Return the reason why an organization cannot be moved, or None if it can.
 
-        This only applies to organizations that are not in the genesis.
+        This does not apply to the first organization, which can never move.
         """
         ...
 

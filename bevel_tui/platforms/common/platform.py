@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from bevel_tui.platforms.common.log_pattern import LogPattern, read_log_patterns
 from bevel_tui.platforms.common.naming import PlatformNaming, import_once
-from bevel_tui.platforms.common.volumes import VolumeSize
+from bevel_tui.platforms.common.volumes import StorageFormat, VolumeSize
 from bevel_tui.records.fields import Model
 from bevel_tui.records.gateways.facts import GATEWAYS
 from bevel_tui.records.network import CURRENT_DEFAULTS, Defaults, Network, Organization, PlatformSettings
@@ -43,6 +43,7 @@ if TYPE_CHECKING:
     from bevel_tui.platforms.common.permanent_facts import PermanentFacts
     from bevel_tui.platforms.common.quorums import LedgerNode, Service
     from bevel_tui.platforms.common.renewal.renewal_records import RenewalModule
+    from bevel_tui.records.objects import PodSpec
     from bevel_tui.records.pods import PodDefaults
     from bevel_tui.records.steps import Step
 
@@ -203,6 +204,8 @@ class Platform(PlatformNaming):
     """Chart -> substring of a workload's name ("" for any other) -> data in its volumes that no other organization has
     a copy of.
     """
+    read_storage_format: Callable[[PodSpec, Collection[str]], StorageFormat | None] | None = None
+    """(a node's pod, its release's patches) -> the format that the node expects in its volume, or None if unknown."""
     genesis_refusal: Callable[[Mapping[str, str]], str | None] | None = None
     """Given the data of the ``<name>-genesis`` ConfigMap, returns why no node can start with it, or None.
 

@@ -33,6 +33,17 @@ class VolumeSize:
     role: Role | None = None
 
 
+@dataclass(frozen=True, slots=True)
+class StorageFormat:
+    """The database format that a node is configured for."""
+
+    name: str
+    #: whether an environment variable selects it
+    is_explicit: bool = False
+    #: formats that the node detects in its volume and keeps, regardless of its configuration
+    detected: tuple[str, ...] = ()
+
+
 def uses_cluster_class(network: Network, cluster: Cluster) -> bool:
     """Return whether claims use one of the cluster's existing StorageClasses instead of one that the charts create."""
     return network.founded_with_current_defaults and cluster.storage.provisioner is None

@@ -14,9 +14,10 @@ Both the patches and the placeholder charts build the container, volumes and rou
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 
 from bevel_tui.platforms.common import manifest_builders
-from bevel_tui.records.objects import MutableObject
+from bevel_tui.records.objects import MutableObject, Object
 
 HTTP_PORT = 8545
 WS_PORT = 8546
@@ -57,6 +58,16 @@ def read_apis(settings: str, port: int) -> frozenset[str] | None:
     interface = "ws" if port == WS_PORT else "http"
     match = re.search(rf"(?:^\s*rpc-{interface}-apis?\s*=(.*)|--{interface}\.api[ =]+(\S+))", settings, re.MULTILINE)
     return None if match is None else frozenset(re.findall(r"\w+", (match[1] or match[2]).lower()))
+
+
+def format_api_variables(variables: Iterable[Object]) -> str:
+    """Format the environment variables that select Besu's APIs as lines to put before config.toml in `read_apis`."""
+    lines = []
+    for variable in variables:
+        match = re.fullmatch(r"BESU_RPC_(HTTP|WS)_APIS?", variable["name"])
+        if match and "value" in variable:
+            lines.append(f"rpc-{match[1].lower()}-api={variable['value']}\n")
+    return "".join(lines)
 
 
 def list_proxy_ports(*, with_token: bool) -> dict[str, int]:

@@ -103,11 +103,14 @@ def _check_msp_ids(recorded_state: PermanentFacts, facts: ChannelHistory, wanted
         previous = find_msp_id(previous_ids, name)
         msp = find_msp_id(ids, name)
         if name in with_keys and previous != msp and organization.state == "new":
-            yield Effect(
-                path, previous, msp, "found", GENESIS, f"the channels and their blocks identify {name} by this ID"
+            reason = (
+                f"the channels and their blocks identify {name} by this ID. "
+                "To keep the ledger, add another organization with the new ID instead"
             )
+            yield Effect(path, previous, msp, "found", GENESIS, reason)
         elif owners.get(msp, name) != name:
-            yield Effect(path, "none", msp, "found", GENESIS, f"existing blocks already use this ID for {owners[msp]}")
+            reason = f"existing blocks already use this ID for {owners[msp]}. To keep the ledger, choose another ID"
+            yield Effect(path, "none", msp, "found", GENESIS, reason)
 
 
 def _check_users(recorded_state: PermanentFacts, facts: ChannelHistory, wanted: Network) -> Iterator[Effect]:
@@ -312,10 +315,13 @@ def bound(recorded_state: PermanentFacts, organization: str) -> str | None:
     ]
     if not names:
         return None
-    return (
+    reason = (
         f"the configuration of {', '.join(names)} contains the certificates of {organization}, which would change: "
         "remove the organization from the preset, deploy, and then add it again"
     )
+    if organization in map(owner_of, list_orderers(recorded_state.applied)):
+        return f"{reason}. It can only rejoin with peers, so the other organizations need enough orderers"
+    return reason
 
 
 def check_version(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:

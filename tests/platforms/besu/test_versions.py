@@ -166,3 +166,8 @@ def test_only_a_running_chain_keeps_a_mishandled_fork() -> None:
     assert build(network, RecordedState.of(network)).steps
     with pytest.raises(BevelError):
         refuse_new_network(network)
+
+
+def test_the_plan_names_the_advisory_that_halts_qbft() -> None:
+    notes = build(besu(platform={"version": "26.8.0"})).notes
+    assert any("GHSA-g5j7-4r2x-rx9j" in note for note in notes)

@@ -7,7 +7,8 @@ from collections.abc import Iterable, Sequence
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
-from bevel_tui.plan.observed import volume_marks
+from bevel_tui.plan.decide.storage_formats import index_completed_releases
+from bevel_tui.plan.observed import volume_formats, volume_marks
 from bevel_tui.plan.observed.node_volumes import (
     NodeVolume,
     infer_volume_mark,
@@ -18,7 +19,7 @@ from bevel_tui.plan.observed.node_volumes import (
 from bevel_tui.plan.observed.volume_marks import VolumeMark
 from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import KubeObject, Pod
-from bevel_tui.records.steps import Step
+from bevel_tui.records.steps import ReleaseStep, Step
 from bevel_tui.tasks import gather_all
 
 
@@ -26,11 +27,14 @@ async def mark_before_changes(run: Run, steps: Sequence[Step]) -> None:
     """Record that the images in `steps` may use their nodes' volumes from now on. Raises BevelError."""
     volumes = await run.evaluate(lambda now: list_volumes(now, steps))
     former_steps = {step.id: step for step in run.proposal.former_steps}
+    completed_steps = index_completed_releases(run.proposal)
 
     async def store(volume: NodeVolume) -> None:
         planned = plan_images(volume.step).get(volume.workload, frozenset())
         mark = volume.mark or infer_volume_mark(volume, former_steps.get(volume.step.id))
-        await _store_mark(run, volume, mark.expect(planned | list_pod_images(volume)))
+        await _store_mark(
+            run, volume, mark.expect(planned | list_pod_images(volume)), completed_steps.get(volume.step.id)
+        )
 
     await gather_all(map(store, volumes))
 
@@ -48,8 +52,11 @@ async def mark_after_changes(run: Run, steps: Iterable[Step], *, is_stopping: bo
     )
 
 
-async def _store_mark(run: Run, volume: NodeVolume, mark: VolumeMark) -> None:
+async def _store_mark(run: Run, volume: NodeVolume, mark: VolumeMark, former_step: ReleaseStep | None = None) -> None:
     wanted: dict[str, str | None] = {volume_marks.ANNOTATION: volume_marks.format_mark(mark)}
+    storage_format = volume_formats.read_format(run.network, volume, former_step)
+    if storage_format:
+        wanted[volume_formats.ANNOTATION] = storage_format
     claim = KubeObject(volume.claim)
     if Pod(volume.pod).is_ready:  # the volume has changed since it was restored
         wanted[RESTORED] = None

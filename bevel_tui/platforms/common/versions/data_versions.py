@@ -16,6 +16,7 @@ from bevel_tui.records.objects import JsonView
 
 #: stand-in version for Bevel's own builds, whose tags have no version; they are older than any upstream image in use
 _BEVEL_BUILD: Version = (0,)
+_VERSION_CHECK = "{title} does not start on data that a newer version has opened"
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,11 +35,11 @@ class ImageChange:
     conversion: str = ""
 
 
-def compare_images(old_image: str, new_image: str) -> ImageChange | None:
+def compare_images(old_image: str, new_image: str, container: str = "") -> ImageChange | None:
     """Return how an image change affects the data, or None if the version is unchanged or the software is not known."""
     (old_name, old_tag) = read_name_and_tag(old_image)
     (new_name, new_tag) = read_name_and_tag(new_image)
-    facts = _find_program(old_name) or _find_program(new_name)
+    facts = _find_program(old_name) or _find_program(new_name) or _find_by_container(container)
     if facts is None or (old_name, old_tag) == (new_name, new_tag):
         return None
     old = _read_version(facts, old_name, old_tag)
@@ -48,6 +49,9 @@ def compare_images(old_image: str, new_image: str) -> ImageChange | None:
     old_text, new_text = (
         "Bevel's build" if version == _BEVEL_BUILD else tag for version, tag in ((old, old_tag), (new, new_tag))
     )
+    if old is None and new is None and "checks_since" in facts:
+        reason = _VERSION_CHECK.format(title=facts["title"])
+        return ImageChange(facts["title"], old_text, new_text, is_unknown=True, conversion=reason)
     if old is None or new is None:
         # assume that an image with an unknown version may be the newest
         known = new if old is None else old
@@ -59,6 +63,11 @@ def compare_images(old_image: str, new_image: str) -> ImageChange | None:
 
 def _find_program(name: str) -> JsonView | None:
     return next((facts for facts in read_programs() if name in (*facts["images"], facts.get("bevel_image"))), None)
+
+
+def _find_by_container(container: str) -> JsonView | None:
+    programs = (facts for facts in read_programs() if "container_suffix" in facts)
+    return next((facts for facts in programs if container.endswith(facts["container_suffix"])), None)
 
 
 def _read_version(facts: JsonView, name: str, tag: str) -> Version | None:
@@ -82,4 +91,6 @@ def _find_conversion(facts: JsonView, older: Version, newer: Version | None) -> 
         first = split_version(step["version"])
         if older < first and (newer is None or first <= newer):
             return f"{title} {step['version']} and later {step['reason']}"
+    if "checks_since" in facts and older >= split_version(facts["checks_since"]):
+        return _VERSION_CHECK.format(title=title)
     return ""

@@ -2,7 +2,7 @@
 
 The versions are deliberately not read from `versions.toml`, so that the sandbox can catch mistakes in that file.
 
-[besu: BesuCommand.java, RpcApis.java and RocksDBKeyValueStorageFactory.java of each release]
+[besu: BesuCommand.java, RpcApis.java, VersionMetadata.java and RocksDBKeyValueStorageFactory.java of each release]
 """
 
 from __future__ import annotations
@@ -11,7 +11,8 @@ import json
 import tomllib
 from typing import Any
 
-from bevel_tui.platforms.common.versions.supported_node_versions import Version, parse_version
+from bevel_tui.platforms.common.versions.image_tags import read_name_and_tag
+from bevel_tui.platforms.common.versions.supported_node_versions import Version, format_version, parse_version
 from bevel_tui.sandbox.workloads.fake_containers import PodContext
 
 #: Maps each option to the version that removed it.
@@ -19,16 +20,20 @@ _REMOVED_OPTIONS = {
     "privacy-onchain-groups-enabled": (24, 1, 1),
     "Xnat-kube-service-name": (25, 3, 0),
     "privacy-url": (25, 6, 0),
+    "permissions-nodes-contract-enabled": (25, 6, 0),
+    "permissions-accounts-contract-enabled": (25, 6, 0),
     "miner-enabled": (25, 12, 0),
 }
 _PRIVACY_APIS_REMOVED_IN = (25, 7, 0)
 _CLIQUE_REMOVED_IN = (26, 4, 0)
 _BONSAI_DEFAULT_SINCE = (24, 3, 0)
+_VERSION_CHECK_SINCE = (24, 3, 0)
 _NEW_METADATA_SINCE = (24, 5, 1)
+_NEW_CODE_FORMAT_SINCE = (26, 10, 0)
 
 
 class BesuDatabases(dict[str, tuple[str, Version]]):
-    """Maps the UID of a volume claim to its data storage format and the newest Besu version that has opened it."""
+    """Maps the UID of a volume claim to its data storage format and the Besu version that last opened it."""
 
 
 def find_refusal(context: PodContext) -> str | None:
@@ -36,7 +41,7 @@ def find_refusal(context: PodContext) -> str | None:
 
     The configuration must be valid TOML.
     """
-    version = parse_version(context.pod["spec"]["containers"][0]["image"].rpartition(":")[2])
+    version = parse_version(read_name_and_tag(context.pod["spec"]["containers"][0]["image"])[1])
     if version is None:
         return None
     options = tomllib.loads(context.text("/etc/besu/config.toml"))
@@ -65,14 +70,22 @@ def _open_database(context: PodContext, version: Version, options: dict[str, Any
     claim_id = (claim or context.pod)["metadata"]["uid"]
     databases = context.world.ledger(BesuDatabases)
     configured = options.get("data-storage-format", "BONSAI" if version >= _BONSAI_DEFAULT_SINCE else "FOREST")
+    configured = context.env.get("BESU_DATA_STORAGE_FORMAT", configured).upper()
     stored, newest = databases.get(claim_id, (configured, version))
     if stored == "FOREST" and "BESU_DATA_STORAGE_FORMAT=FOREST" in context.args:
         configured = stored
     if configured == "BONSAI" and "privacy-url" in options:
         return "Bonsai cannot be enabled with privacy."
+    is_protected = context.env.get("BESU_VERSION_COMPATIBILITY_PROTECTION", "true").lower() != "false"
+    if is_protected and _VERSION_CHECK_SINCE <= version < newest:
+        return (
+            f"Besu version {format_version(version)} is lower than version {format_version(newest)} that last started."
+        )
+    if stored == "BONSAI" and version < _NEW_CODE_FORMAT_SINCE <= newest:
+        return "Database unsafe downgrade detect: DB at /data/besu is BONSAI with version 4 but version 3 is expected."
     if version < _NEW_METADATA_SINCE <= newest:
         return "Invalid metadata file /data/besu/DATABASE_METADATA.json"
     if configured != stored:
         return f"Database format mismatch: DB at /data/besu is {stored} but config expects {configured}. Please check your config."
-    databases[claim_id] = (stored, max(version, newest))
+    databases[claim_id] = (stored, version)
     return None

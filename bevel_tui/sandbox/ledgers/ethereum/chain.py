@@ -23,7 +23,7 @@ from bevel_tui.platforms.besu.versions import requires_balance
 from bevel_tui.platforms.common.versions.supported_node_versions import parse_version
 from bevel_tui.platforms.ethereum.consensus_limits import quorum
 from bevel_tui.platforms.ethereum.patch_names import BALANCE_CHECK_VARIABLE, PEERS_VARIABLE
-from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, read_apis
+from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, format_api_variables, read_apis
 from bevel_tui.records.objects import JsonView, MutableObject, Object, Pod
 from bevel_tui.sandbox.ledgers.common.blocks import Blocks, Branch, NodeVolumes
 from bevel_tui.sandbox.ledgers.ethereum import accounts, managers, transactions
@@ -101,7 +101,8 @@ class SimulatedNode:
 
     def serves(self, method: str, port: int) -> bool:
         """Return whether the API that provides `method` is enabled on `port`."""
-        apis = _read_apis(self.config or self.command.encode(), port)
+        overrides = format_api_variables(self.pod["spec"]["containers"][0].get("env") or ())
+        apis = _read_apis(overrides.encode() + (self.config or self.command.encode()), port)
         return port == ADMINISTRATION_PORT or apis is None or method.partition("_")[0] in apis
 
     @property

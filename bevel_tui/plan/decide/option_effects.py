@@ -1,0 +1,47 @@
+"""Announce or refuse the preset's `env` and `values` that collide with a node's options.
+
+A setting that the network was already deployed with only gets a warning, because its nodes may depend on it.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.option_collisions import OptionCollision, find_collisions
+from bevel_tui.records.effects import Effect, make_effect
+from bevel_tui.records.events import Notice
+from bevel_tui.records.preset_problem import format_path
+
+#: `Notice.code`: the network already runs with a colliding setting
+OPTION_KEPT = "option-collides"
+_CODES = {
+    "breaks": "option-breaks-node",
+    "widens": "access-widens",
+    "ignored": "option-ignored",
+    "replaces": "option-replaced",
+}
+
+
+def add_option_effects(proposal: Proposal) -> Proposal:
+    """Add an effect for each new collision, and a notice for each deployed one. The caller applies the loss gate."""
+    collisions = find_collisions(proposal.network, proposal.plan.steps)
+    if not collisions:
+        return proposal
+    recorded_state = proposal.former_state
+    deployed = find_collisions(recorded_state.deployed, proposal.former_steps) if recorded_state else []
+    effects = dict.fromkeys(describe_collision(each) for each in collisions if each not in deployed)
+    warnings = dict.fromkeys(str(each) for each in collisions if each in deployed)
+    proposal = proposal.add_notices(Notice(level="warning", text=text, code=OPTION_KEPT) for text in warnings)
+    return replace(proposal, effects=(*proposal.effects, *effects))
+
+
+def describe_collision(collision: OptionCollision) -> Effect:
+    """Return the effect of a new collision. The name of the variable or value is its ``--allow-destructive`` value."""
+    outcome = collision.rule.outcome
+    effect = make_effect(_CODES[outcome], format_path(collision.option.path), str(collision), "warning")
+    if outcome == "breaks" and collision.is_certain:
+        return replace(effect, kind="risk", name=collision.option.name)
+    if outcome == "widens":
+        return replace(effect, reason=f"access widens through {collision}")
+    return effect
