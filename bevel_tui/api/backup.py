@@ -53,18 +53,20 @@ async def restore_backup(
     kubeconfig: str | None = None,
     vault: str | None = None,
     allow_destructive: Sequence[str] = (),
+    warn: Callable[[str], None] = lambda text: None,
 ) -> int:
     """Create the backed-up objects that are missing from the cluster and Vault, and return how many were created.
 
     Deploy the network afterwards. See `take_backup` for `vault`. To restore a backup that conflicts with the cluster's
-    records, pass the organization's name in `allow_destructive`.
+    records, pass the organization's name in `allow_destructive`. `warn` is called if the cluster that the backup came
+    from cannot be reached.
 
     Raises BevelError: a cluster error, or destructive-change (before changing anything) if the cluster has different
     keys or the organization's nodes are still running in the cluster that the backup came from.
     """
     from bevel_tui.operations.backup.restore import restore
 
-    return await restore(backup, context, kubeconfig, vault, allow_destructive)
+    return await restore(backup, context, kubeconfig, vault, allow_destructive, warn)
 
 
 async def save_volumes(
@@ -138,7 +140,13 @@ def publish_volumes(backup: Backup, folder: Path) -> None:
 
 
 async def check_volumes(
-    backup: Backup, context: str, folder: Path, *, kubeconfig: str | None = None, storage_class: str | None = None
+    backup: Backup,
+    context: str,
+    folder: Path,
+    *,
+    kubeconfig: str | None = None,
+    storage_class: str | None = None,
+    allow_destructive: Sequence[str] = (),
 ) -> None:
     """Raise BevelError unless `folder` has all files that `restore_volumes` needs and the volumes can be created.
 
@@ -147,7 +155,7 @@ async def check_volumes(
     """
     from bevel_tui.operations.backup.restore_volumes import check
 
-    await check(backup, context, folder, kubeconfig, storage_class)
+    await check(backup, context, folder, kubeconfig, storage_class, allow_destructive)
 
 
 async def restore_volumes(
@@ -158,17 +166,26 @@ async def restore_volumes(
     *,
     kubeconfig: str | None = None,
     storage_class: str | None = None,
+    allow_destructive: Sequence[str] = (),
     tell: Callable[[str], None] = lambda text: None,
 ) -> int:
     """Create and populate the backed-up volumes that are missing from the cluster, and return how many there were.
 
     Call this after `restore_backup`. `folder` contains the backup's files. `storage_class` is the StorageClass for the
-    volumes, and defaults to the preset's class or else the cluster's default class.
+    volumes, and defaults to the preset's class or else the cluster's default class. Volumes that are left from a
+    rehearsal or from before a move are an error, unless `allow_destructive` contains ``older-volume``.
 
     Raises BevelError on failure. The next call then restarts from the unfinished volume.
     """
     from bevel_tui.operations.backup.restore_volumes import restore
 
     return await restore(
-        backup, context, folder, identities, kubeconfig=kubeconfig, storage_class=storage_class, tell=tell
+        backup,
+        context,
+        folder,
+        identities,
+        kubeconfig=kubeconfig,
+        storage_class=storage_class,
+        allowed=allow_destructive,
+        tell=tell,
     )

@@ -216,15 +216,25 @@ async def restore_files(backup: Backup, options: RestoreOptions, *, tell: Tell, 
     folder = options.folder
     kubeconfig = options.kubeconfig
     storage_class = options.storage_class
+    allowed = options.allow_destructive
     if backup.volumes:  # check first, or a deployment could use restored keys with empty volumes
-        await steps.check_volumes(backup, context, folder, kubeconfig=kubeconfig, storage_class=storage_class)
+        await steps.check_volumes(
+            backup, context, folder, kubeconfig=kubeconfig, storage_class=storage_class, allow_destructive=allowed
+        )
     created = await steps.restore_backup(
-        backup, context, kubeconfig=kubeconfig, vault=options.vault, allow_destructive=options.allow_destructive
+        backup, context, kubeconfig=kubeconfig, vault=options.vault, allow_destructive=allowed, warn=warn
     )
     tell(f"{created} of {len(backup.objects) + len(backup.vault)} objects were created; the others already exist.")
     if backup.volumes:
         filled = await steps.restore_volumes(
-            backup, context, folder, options.identities, kubeconfig=kubeconfig, storage_class=storage_class, tell=warn
+            backup,
+            context,
+            folder,
+            options.identities,
+            kubeconfig=kubeconfig,
+            storage_class=storage_class,
+            allow_destructive=allowed,
+            tell=warn,
         )
         tell(f"{filled} of {len(backup.volumes)} volumes were created and populated.")
     _warn_about_gaps(backup, warn)

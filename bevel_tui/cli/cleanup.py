@@ -23,7 +23,7 @@ from bevel_tui.records.effects import ShownEffects
     "--allow-destructive",
     metavar="NAME",
     multiple=True,
-    help="Pass `cluster/NAME` to empty the cluster even if it may be live.",
+    help="Override the refusal that suggests NAME, such as an organization whose data may be lost. Repeatable.",
 )
 @options.kubeconfig
 @options.timeout
@@ -43,7 +43,8 @@ def command(
     """Delete a network's keys, volumes and releases from a retired cluster, or from one used for a restore drill.
 
     The live network is not affected. The command runs no chart hooks, and does not touch Vault, DNS records, backup
-    snapshots or the ledger's membership. It refuses to run on a cluster that may be live.
+    snapshots or the ledger's membership. It refuses to run on a cluster that may be live, or to delete keys or
+    volumes that the live network may lack.
 
     \b
     Examples:

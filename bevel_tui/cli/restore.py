@@ -42,9 +42,9 @@ from bevel_tui.records.text.shell import quoted
 @click.option("--without-volumes", is_flag=True, help="Restore only the keys, genesis and certificates.")
 @click.option(
     "--allow-destructive",
-    metavar="ORG",
+    metavar="NAME",
     multiple=True,
-    help="Restore this organization even if the cluster has recorded different keys for it.",
+    help="Override the refusal that suggests NAME: an organization, `older-volume` or `old-nodes`. Repeatable.",
 )
 @options.kubeconfig
 @options.yes
@@ -96,7 +96,10 @@ def command(
     printer = results(colour=color)
     restored = replace(backup, volumes=()) if without_volumes else backup
     asyncio.run(restore_files(restored, restore_options, tell=printer.line, warn=partial(click.echo, err=True)))
-    printer.line("Now deploy the network with its preset: bevel-tui deploy --preset FILE")
+    assignment = (
+        "" if target_context == backup.context else f" --context {quoted(f'{backup.cluster}={target_context}')}"
+    )
+    printer.line(f"Now deploy the network with its preset: bevel-tui deploy --preset FILE{assignment}")
     if target_context != backup.context:
         flags = f"--context {quoted(target_context)}" + (f" --kubeconfig {quoted(kubeconfig)}" if kubeconfig else "")
         printer.line(f"If this was a drill, don't deploy. Delete the copy: bevel-tui cleanup {backup.network} {flags}")

@@ -25,7 +25,7 @@ from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.decide import decide_operation
-from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.decide.proposal import Command, CommandName, Proposal
 from bevel_tui.plan.observed.observed_state import ObservedCluster, ObservedState
 from bevel_tui.records.errors import BevelError, Code
 
@@ -56,10 +56,12 @@ class StopSignal:
 class NetworkOperation:
     """Runs a command against connected clusters, reading their state again for each decision."""
 
-    def __init__(self, network: Network, clusters: Mapping[str, ConnectedCluster], *, changes: bool = True) -> None:
+    def __init__(
+        self, network: Network, clusters: Mapping[str, ConnectedCluster], command: CommandName = "operate"
+    ) -> None:
         self._network = network
         self._clusters = clusters
-        self._command = Command("operate" if changes else "read")
+        self._command = Command(command)
 
     async def propose(self) -> Proposal:
         """Return a `Proposal` with the observed state and the results of the safety checks that all commands share.

@@ -28,8 +28,11 @@ async def require_members(network: Network, clusters: Mapping[str, ConnectedClus
 
 
 async def require_member(network: str, access: ConnectedCluster) -> None:
-    """Check a single cluster like `require_members`, using only that cluster's records."""
-    with contextlib.suppress(Forbidden, NoAnswer):
+    """Check a single cluster like `require_members`, using only that cluster's records.
+
+    A repair can start a node, so a request without a response is an error here.
+    """
+    with contextlib.suppress(Forbidden):
         await evaluate_in(access, _refuse_outsiders, network)
 
 

@@ -1,4 +1,4 @@
-"""Wait for an object to be deleted."""
+"""Wait for an object to be deleted, or for a group of pods to come or go."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Literal
 
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.records.kubernetes.readiness import is_being_deleted
-from bevel_tui.records.objects import Object
+from bevel_tui.records.objects import Object, Pod
 from bevel_tui.records.steps import ObjectRef
 
 
@@ -22,3 +22,21 @@ async def wait_until_deleted(
         elif obj["metadata"]["name"] == ref.name and (change == "DELETED" or unless(obj)):
             break
     return True
+
+
+async def wait_for_pods(
+    client: ClusterClient, namespace: str, is_selected: Callable[[Pod], bool], is_reached: Callable[[list[Pod]], bool]
+) -> list[Pod]:
+    """Watch the selected pods in a namespace until they meet a condition, and return them. May raise ApiError."""
+    pods: dict[str, Pod] = {}
+    is_synced = False
+    async for change, obj in client.watch("v1", "Pod", namespace):
+        pod = Pod(obj)
+        is_synced = is_synced or change == "SYNCED"
+        if change == "DELETED":
+            pods.pop(pod.name, None)
+        elif pod and is_selected(pod):
+            pods[pod.name] = pod
+        if is_synced and is_reached(list(pods.values())):
+            return list(pods.values())
+    raise AssertionError("the watch ended unexpectedly")

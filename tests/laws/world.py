@@ -6,6 +6,7 @@ import base64
 import copy
 import functools
 import itertools
+from dataclasses import replace
 
 from bevel_tui.clusters.state import inventory
 from bevel_tui.operations.deploy.recording.founding_record import build_final_record, build_initial_record
@@ -25,6 +26,7 @@ from bevel_tui.plan.observed.observed_state import (
     OneObject,
     Releases,
 )
+from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.questions import (
     BundleReports,
     ChainHeight,
@@ -33,9 +35,10 @@ from bevel_tui.plan.observed.questions import (
     NewestBlocks,
     ReleaseValues,
 )
+from bevel_tui.plan.observed.site_search import SearchedSite, SiteContents, SiteSearch
 from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.platforms.common.service_names import has_short_names
-from bevel_tui.records.errors import Code
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import CLOSED, DEFAULTS, HOME, NETWORK, RESTORED, SHORT_NAMES, network_labels
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.release_revision import group_revisions
@@ -45,12 +48,12 @@ _PLANNERS = functools.cache(lambda name, platform: make_caching_planner())
 _SERIALS = itertools.count()
 
 
-def _plan(network, recorded_state):
+def plan_network(network, recorded_state):
     return _PLANNERS(network.name, network.platform.type)(network, recorded_state)
 
 
 def _make(ref, labels=None, **content):
-    metadata = {"name": ref.name, "namespace": ref.namespace, "labels": labels or {}}
+    metadata = {"name": ref.name, "namespace": ref.namespace, "labels": labels or {}, "uid": str(next(_SERIALS))}
     return {"apiVersion": ref.api_version, "kind": ref.kind, "metadata": metadata, **content}
 
 
@@ -66,6 +69,8 @@ class World:
         self.ways = {}
         #: the errors that come in place of answers, by (cluster's identity, kind)
         self.failures = {}
+        #: the contexts that respond when a rule searches the kubeconfig for other clusters
+        self.responding = ()
         #: the newest block that every node reports
         self.height = 0
         #: the ledger's own lists of members; None if no node answers
@@ -83,8 +88,28 @@ class World:
     def reach(self, context):
         return self.objects.setdefault(self.identify(context), {})
 
+    def find_failure(self, context, question):
+        """The error that a request to a cluster gets in place of its response, if any."""
+        kind = "Secret" if isinstance(question, Releases) else getattr(question, "ref", question).kind
+        return self.failures.get((self.identify(context), kind))
+
+    def observe(self, network, name, context):
+        """The observed state of a single cluster."""
+        clusters = {name: ObservedCluster(context)}
+        return ObservedState(network, clusters, _Answers(self, clusters))
+
+    def search(self, network, context):
+        observed = self.observe(network, "", context)
+        make_site = functools.partial(
+            NetworkSite, network, context, observed.identity(""), server=self.identify(context)
+        )
+        try:
+            return SearchedSite(make_site(observed.records_in("")))
+        except BevelError as error:
+            return SearchedSite(make_site(stored_records.StoredHistory()), error)
+
     def propose(self, network, name="deploy", **options):
-        command = Command(name, planner=_plan, **options)
+        command = Command(name, planner=plan_network, **options)
         return self.evaluate(lambda running: decide(network, running, command), network)
 
     def evaluate(self, rule, network, clusters=None):
@@ -216,6 +241,11 @@ class _Answers(dict):
             return self.world.ledger_lists or NoAnswer(Code.LEDGER_UNREACHABLE, "No node answers.")
         if isinstance(question, NewestBlocks):
             return dict.fromkeys(question.nodes, self.world.height)
+        if isinstance(question, SiteSearch):
+            return tuple(self.world.search(question.network, context) for context in self.world.responding)
+        if isinstance(question, SiteContents):
+            observed = self.world.observe("", question.name, question.context)
+            return replace(observed, answers={each: observed.answers[each] for each in question.list_questions()})
         context = self.clusters[question.cluster].context
         objects, uid = self.world.reach(context), self.world.identify(context)
         match question:
@@ -223,15 +253,15 @@ class _Answers(dict):
                 return objects[ObjectRef("v1", "Secret", secret, namespace)]["values"]
             case Releases(_, namespace):
                 records = [obj for ref, obj in objects.items() if ref.namespace == namespace and "values" in obj]
-                return self.world.failures.get((uid, "Secret"), group_revisions(records))
+                return self.world.find_failure(context, question) or group_revisions(records)
             case OneObject(_, ref):
                 found = {"metadata": {"uid": uid}} if ref == SYSTEM else objects.get(ref)
-                return self.world.failures.get((uid, ref.kind), found)
+                return self.world.find_failure(context, question) or found
             case ObjectList(_, _, kind, namespace, labels, fields):
                 found = [obj for ref, obj in objects.items() if ref.kind == kind and namespace in (None, ref.namespace)]
                 if fields:  # all Secrets but Helm's records
                     found = [obj for obj in found if "values" not in obj]
                 if labels:
                     found = [obj for obj in found if labels.partition("=")[0] in KubeObject(obj).labels]
-                return self.world.failures.get((uid, kind), tuple(found))
+                return self.world.find_failure(context, question) or tuple(found)
         raise AssertionError(question)

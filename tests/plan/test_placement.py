@@ -219,9 +219,10 @@ def test_destroy_lists_each_cluster_with_its_context():
 
 
 def clean_up(world, network, context, reachable=("e", "w", "spare")):
-    others = [read_site(world, each) for each in reachable]
-    rule = partial(decide_cleanup, network, others, Command("destroy", purge=True))
-    return world.evaluate(rule, network, {"west": ObservedCluster(context)})
+    world.responding = reachable
+    world.forget(context, lambda ref: ref.kind in {"StatefulSet", "PersistentVolumeClaim"})
+    rule = partial(decide_cleanup, network, Command("destroy", purge=True))
+    return world.evaluate(rule, network, {"west": ObservedCluster(context)}).proposal
 
 
 def add_object(world, ref, **content):
@@ -241,8 +242,7 @@ def test_cleanup_accepts_a_copy_and_refuses_a_live_cluster(reachable):
 @pytest.mark.parametrize(("dns", "keeps_gateway"), [("manual", False), ("external-dns", True)])
 def test_cleanup_keeps_a_gateway_whose_records_a_foreign_controller_owns(dns, keeps_gateway):
     network = make_network("e", "w", dns=dns)
-    world = _deploy("e", "w", dns=dns).copy()
-    world.objects["e"] = move().objects["e"]
+    world = move(dns=dns)
     proposal = clean_up(world, network, "w")
     assert {step.namespace for step in proposal.removed} == {
         "bank-bes",

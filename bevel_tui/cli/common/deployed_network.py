@@ -58,16 +58,21 @@ class NotDeployedError(BevelError):
 
 
 def find_deployed_network(
-    name: str | None, contexts: Sequence[str], kubeconfig: str | None, *, accepts_copies: bool = False
+    name: str | None,
+    contexts: Sequence[str],
+    kubeconfig: str | None,
+    *,
+    accepts_copies: bool = False,
+    accepts_retired: bool = False,
 ) -> DeployedNetwork:
     """Find the deployed network called `name`, or the only deployed network if `name` is None. Raises BevelError.
 
     `contexts` are the --context values. Set `accepts_copies` to tolerate conflicting copies of the network, which a
     restore can leave behind. This is meant for commands that only print the stored preset, since the user needs it
-    after a restore.
+    after a restore. With `accepts_retired`, a context that points to a retired cluster selects that cluster.
     """
     try:
-        search = _search(name, contexts, kubeconfig)
+        search = _search(name, contexts, kubeconfig, assigns_all=accepts_retired)
     except BevelError as error:
         raise NotDeployedError(error.code, error.message, details=error.details, remedy=error.remedy) from None
     networks = search.networks
@@ -81,8 +86,10 @@ def find_deployed_network(
     return DeployedNetwork(network, networks[0], tuple(search.failures))
 
 
-def _search(name: str | None, contexts: Sequence[str], kubeconfig: str | None) -> NetworkSearch:
-    assigned = [_CLUSTER.sub("", context) for context in contexts if _CLUSTER.match(context)]
+def _search(
+    name: str | None, contexts: Sequence[str], kubeconfig: str | None, *, assigns_all: bool = False
+) -> NetworkSearch:
+    assigned = [_CLUSTER.sub("", context) for context in contexts if assigns_all or _CLUSTER.match(context)]
     return asyncio.run(find_networks(name, [_CLUSTER.sub("", context) for context in contexts], kubeconfig, assigned))
 
 

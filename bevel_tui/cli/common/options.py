@@ -295,7 +295,8 @@ def look_up_network(name: str | None, *, prefers_deployed: bool = False) -> None
 
     kubeconfig = ctx.params.get("kubeconfig")
     try:
-        deployed = find_deployed_network(name, get_context_options(), kubeconfig)
+        accepts_retired = ctx.info_name == "backup"
+        deployed = find_deployed_network(name, get_context_options(), kubeconfig, accepts_retired=accepts_retired)
     except NotDeployedError as error:
         if name is None:
             raise

@@ -14,6 +14,7 @@ from typing import Any, TypeVar
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.nodes.node_pods import NodePods, evaluate_pod, is_ready
+from bevel_tui.clusters.wait_until_gone import wait_for_pods
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import STOPPED
 from bevel_tui.records.objects import Object, Pod
@@ -132,18 +133,7 @@ def _are_ready(node: NodePods, pods: Sequence[Pod], former_uids: Collection[str]
 
 async def _wait_for_pods(node: NodePods, is_reached: Callable[[list[Pod]], bool]) -> list[Pod]:
     """Watch the node's pods until they meet a condition, and return them."""
-    pods: dict[str, Pod] = {}
-    is_synced = False
-    async for change, obj in node.access.client.watch("v1", "Pod", node.namespace):
-        pod = Pod(obj)
-        is_synced = is_synced or change == "SYNCED"
-        if change == "DELETED":
-            pods.pop(pod.name, None)
-        elif pod and node.owns(pod):
-            pods[pod.name] = pod
-        if is_synced and is_reached(list(pods.values())):
-            return list(pods.values())
-    raise AssertionError("the watch ended unexpectedly")
+    return await wait_for_pods(node.access.client, node.namespace, node.owns, is_reached)
 
 
 def _make_timeout_error(node: NodePods, problem: str, seconds: float) -> BevelError:

@@ -137,17 +137,6 @@ async def find_networks(
     return NetworkSearch(tuple(networks), reasons, len(failures) == len(chosen), login_remedy)
 
 
-async def find_all_sites(name: str, kubeconfig: str | None) -> list[NetworkSite]:
-    """Return a network's records from every context that responds, or an empty list if the kubeconfig is unusable."""
-    try:
-        places = contexts.read(kubeconfig).list_choices()
-    except BevelError:
-        return []
-    with logins.listing():
-        sites, _ = await read_sites(places, name, kubeconfig)
-    return sites
-
-
 def _list_names(network: Network) -> frozenset[str]:
     return frozenset(organization.name for organization in network.organizations)
 
@@ -194,14 +183,14 @@ async def _read_cluster(client: ClusterClient, place: ContextChoice, name: str |
             with suppress(ApiError):
                 await client.get(SANDBOX_DESCRIPTION)
 
-    histories, uid, _ = await gather_or_stop(read_histories(), _read_uid(client), read_ahead())
+    histories, uid, _ = await gather_or_stop(read_histories(), read_uid(client), read_ahead())
     return [
         NetworkSite(network, place.context, uid, history, place.kubeconfig, client.server)
         for network, history in histories.items()
     ]
 
 
-async def _read_uid(client: ClusterClient) -> str:
+async def read_uid(client: ClusterClient) -> str:
     """Return the UID that identifies the cluster, or "" if the user is not allowed to read it."""
     try:
         return KubeObject(await client.get(cluster_identities.SYSTEM)).uid

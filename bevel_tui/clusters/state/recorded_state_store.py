@@ -84,6 +84,17 @@ async def keep_inventory(access: ConnectedCluster, network: str, data: Mapping[s
     await access.client.replace(record)
 
 
+async def keep_only_successor(access: ConnectedCluster, network: str, successor: cluster_identities.Home) -> None:
+    """Replace a retired cluster's founding record with an empty one that marks the move. May raise ApiError."""
+    annotations = {
+        cluster_identities.MOVED_TO: cluster_identities.format_successor(successor),
+        cluster_identities.FORMER_NAME: access.name,
+    }
+    labels = {MANAGED_BY: US, PART_OF: network}
+    metadata = {"name": ref(network).name, "namespace": HOME, "labels": labels, "annotations": annotations}
+    await write_config_map(access.client, {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {}})
+
+
 async def forget(client: ClusterClient, network: str) -> bool:
     """Delete a purged network's founding record, and return whether it existed. May raise ApiError."""
     return await client.delete(ref(network))

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from functools import partial
 from pathlib import Path
 
@@ -16,20 +16,21 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.operation import connect_cluster, evaluate_in
 from bevel_tui.clusters.state.lease import hold_network_leases
+from bevel_tui.clusters.state.search_sites import list_site_readers, search_sites
 from bevel_tui.clusters.wait_until_gone import wait_until_deleted
 from bevel_tui.operations.backup import vault_secrets
 from bevel_tui.operations.backup.backup_file import Backup
+from bevel_tui.operations.backup.decide.backup_source import describe_origin
 from bevel_tui.operations.backup.decide.decide_restore import (
-    NodesInSourceCluster,
     RestoreProposal,
-    SourceClusterNodes,
     decide_restore,
-    find_source_cluster_nodes,
     list_missing_objects,
     list_namespaces,
     read_deployed_network,
 )
 from bevel_tui.operations.connections import read_object
+from bevel_tui.plan.observed import data_origins
+from bevel_tui.plan.observed.site_search import SearchedSite, SiteSearch
 from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, RESTORED
@@ -37,14 +38,17 @@ from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.records.text.shell import kubectl
 
-#: timeout in seconds for querying the backup's source cluster, which may no longer exist
-_SOURCE_CLUSTER_TIMEOUT = 15.0
 #: timeout in seconds for a pending deletion of the organization's namespace to finish
 _DELETION_TIMEOUT = 90.0
 
 
 async def restore(
-    backup: Backup, context: str, kubeconfig: str | None = None, vault: str | None = None, allowed: Collection[str] = ()
+    backup: Backup,
+    context: str,
+    kubeconfig: str | None = None,
+    vault: str | None = None,
+    allowed: Collection[str] = (),
+    warn: Callable[[str], None] = lambda text: None,
 ) -> int:
     """Create the backup's missing objects and Vault secrets, and return how many were created.
 
@@ -53,21 +57,25 @@ async def restore(
     ``--allow-destructive``.
 
     Raises BevelError(destructive-change), without changing anything, if the cluster has a different private key or
-    genesis, if its records describe a different ledger, or if the organization's nodes are still running in the
-    backup's source cluster.
+    genesis, if its records describe a different ledger, or if the organization's nodes are not known to be stopped
+    in the backup's source cluster.
     """
-    former_nodes: list[SourceClusterNodes] = []
+    search = SiteSearch(backup.network, tuple(filter(None, [find_saved_kubeconfig(backup)])))
+    results: list[tuple[SearchedSite, ...]] = []
 
-    async def read_former_nodes(_: NodesInSourceCluster) -> SourceClusterNodes:
-        if not former_nodes:  # wait for an unreachable cluster only once
-            former_nodes.append(await _read_former_nodes(backup, context, kubeconfig))
-        return former_nodes[0]
+    async def search_once(question: SiteSearch) -> tuple[SearchedSite, ...]:
+        if not results:  # wait for an unreachable cluster only once
+            results.append(await search_sites(kubeconfig, question))
+        return results[0]
 
+    readers = {**list_site_readers(kubeconfig), SiteSearch: search_once}
     async with connect_cluster(backup.cluster, context, kubeconfig) as access:
         await _wait_for_deletion(access, backup)
-        rule = partial(decide_restore, backup, allowed)
-        decide = partial(evaluate_in, access, rule, backup.network, {NodesInSourceCluster: read_former_nodes})
+        rule = partial(decide_restore, backup, allowed, search)
+        decide = partial(evaluate_in, access, rule, backup.network, readers)
         proposal = await decide()
+        for text in proposal.warnings:
+            warn(text)
         if not (proposal.missing or proposal.outdated or backup.vault):
             return 0
         async with hold_network_leases({backup.cluster: access.client}, backup.network, lost=lambda why: None):
@@ -83,10 +91,10 @@ async def execute(proposal: RestoreProposal, access: ConnectedCluster, backup: B
         written = await vault_secrets.write(network, organization, backup.vault, vault)
     with proposal.permit.use(backup.organization, access.context):
         created = [
-            await create_missing(access.client, _mark_restored(KubeObject(obj), backup)) for obj in proposal.missing
+            await create_missing(access.client, mark_restored(KubeObject(obj), backup)) for obj in proposal.missing
         ]
     for record in proposal.outdated:
-        await access.client.replace(_mark_restored(KubeObject(record), backup))
+        await access.client.replace(mark_restored(KubeObject(record), backup))
     if not all(created):  # a controller created some objects in the meantime, and they may conflict with the backup
         await evaluate_in(access, partial(list_missing_objects, backup), backup.network)
     return sum(created) + written
@@ -107,18 +115,6 @@ async def _wait_for_deletion(access: ConnectedCluster, backup: Backup) -> None:
             raise BevelError(Code.STEP_FAILED, message, remedy=remedy) from None
 
 
-async def _read_former_nodes(backup: Backup, context: str, kubeconfig: str | None) -> SourceClusterNodes:
-    former_kubeconfig = find_saved_kubeconfig(backup) or kubeconfig
-    if (context, kubeconfig) != (backup.context, former_kubeconfig):
-        with contextlib.suppress(BevelError, TimeoutError):
-            async with (
-                asyncio.timeout(_SOURCE_CLUSTER_TIMEOUT),
-                connect_cluster(backup.cluster, backup.context, former_kubeconfig) as former,
-            ):
-                return await evaluate_in(former, partial(find_source_cluster_nodes, backup))
-    return SourceClusterNodes()
-
-
 def find_saved_kubeconfig(backup: Backup) -> str | None:
     """Return the kubeconfig path that the preset sets for the backup's cluster, if that file exists on this machine.
 
@@ -133,11 +129,17 @@ def find_saved_kubeconfig(backup: Backup) -> str | None:
     return None
 
 
-def _mark_restored(obj: KubeObject, backup: Backup) -> Object:
+def mark_restored(obj: KubeObject, backup: Backup) -> Object:
     """Return the manifest to create.
 
-    Network records are annotated as restored, because other clusters may have newer ones.
+    Network records are annotated as restored, because other clusters may have newer ones. The organization's objects
+    get their network and origin, which a move and `cleanup` depend on.
     """
-    if obj.namespace != HOME:
-        return obj.json
-    return {**obj, "metadata": {**obj.meta, "annotations": {**obj.annotations, RESTORED: backup.taken}}}
+    labels = dict(obj.labels)
+    annotations = dict(obj.annotations)
+    if obj.namespace == HOME:
+        annotations[RESTORED] = backup.taken
+    elif obj.namespace is not None:
+        labels[data_origins.RESTORED_FOR] = backup.network
+        annotations[data_origins.RESTORED_FROM] = data_origins.format_origins([describe_origin(backup)])
+    return {**obj, "metadata": {**obj.meta, "labels": labels, "annotations": annotations}}

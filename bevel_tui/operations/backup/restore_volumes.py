@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
@@ -17,6 +17,7 @@ from bevel_tui.clusters.secret_references import Secrets
 from bevel_tui.clusters.state.lease import hold_network_leases
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
+from bevel_tui.operations.backup.decide.backup_source import list_volume_origins
 from bevel_tui.operations.backup.decide.decide_restore import read_deployed_network
 from bevel_tui.operations.backup.decide.decide_restored_volumes import RestoredVolumes, decide_restored_volumes
 from bevel_tui.operations.backup.decide.pull_secrets import list_pull_secrets
@@ -28,6 +29,7 @@ from bevel_tui.operations.backup.volume_pod import (
     run_volume_pod,
 )
 from bevel_tui.operations.backup.volume_snapshots import build_claim_from_snapshot, import_snapshot
+from bevel_tui.plan.observed import data_origins
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import RESTORED, UNFINISHED, network_labels
 from bevel_tui.records.objects import KubeObject, Object
@@ -50,7 +52,12 @@ class _VolumeRestore:
 
 
 async def check(
-    backup: Backup, context: str, folder: Path, kubeconfig: str | None = None, storage_class: str | None = None
+    backup: Backup,
+    context: str,
+    folder: Path,
+    kubeconfig: str | None = None,
+    storage_class: str | None = None,
+    allowed: Collection[str] = (),
 ) -> None:
     """Check that all of the backup's files are present and that the volumes can be created. Raises BevelError if not.
 
@@ -60,7 +67,8 @@ async def check(
     network = read_deployed_network(backup)
     Secrets.resolve(list_pull_secrets(network, backup.organization))
     async with connect_cluster(backup.cluster, context, kubeconfig) as access:
-        await evaluate_in(access, partial(decide_restored_volumes, backup, network, storage_class))
+        rule = partial(decide_restored_volumes, backup, network, storage_class, allowed)
+        await evaluate_in(access, rule, backup.network)
 
 
 async def restore(
@@ -71,6 +79,7 @@ async def restore(
     *,
     kubeconfig: str | None = None,
     storage_class: str | None = None,
+    allowed: Collection[str] = (),
     tell: Callable[[str], None] = lambda text: None,
 ) -> int:
     """Restore the backup's missing volumes from the files in `folder` or from snapshots, and return how many were
@@ -85,7 +94,8 @@ async def restore(
         connect_cluster(backup.cluster, context, kubeconfig) as access,
         hold_network_leases({backup.cluster: access.client}, network.name, lost=lambda why: None),
     ):
-        proposal = await evaluate_in(access, partial(decide_restored_volumes, backup, network, storage_class))
+        rule = partial(decide_restored_volumes, backup, network, storage_class, allowed)
+        proposal = await evaluate_in(access, rule, backup.network)
         await execute(proposal, _VolumeRestore(access, network, backup, folder, keys, tell))
     return len(proposal.missing)
 
@@ -110,7 +120,7 @@ async def _restore_volumes(run: _VolumeRestore, missing: Sequence[SavedVolume]) 
         await delete_leftover_pods(run.access, namespace, run.network.name)
     # create all claims first, so that a deployment can see that the volumes are not filled yet
     for volume in missing:
-        await create_missing(run.access.client, _build_claim(volume))
+        await create_missing(run.access.client, _build_claim(run.backup, volume))
     available, errors = await _import_snapshots(run, missing)
     pod_slots = asyncio.Semaphore(CONCURRENT_PODS)
 
@@ -140,9 +150,21 @@ async def _import_snapshots(
     return available, errors
 
 
-def _build_claim(volume: SavedVolume) -> Object:
+def _build_claim(backup: Backup, volume: SavedVolume) -> Object:
     claim = KubeObject(build_claim_from_snapshot(volume.claim, volume.snapshot) if volume.snapshot else volume.claim)
-    return {**claim, "metadata": {**claim.meta, "labels": {**claim.labels, UNFINISHED: "unfinished"}}}
+    labels = {**claim.labels, UNFINISHED: "unfinished", data_origins.RESTORED_FOR: backup.network}
+    return {**claim, "metadata": {**claim.meta, "labels": labels}}
+
+
+def build_completion_patch(backup: Backup, volume: SavedVolume) -> Object:
+    """Return the patch for a filled claim. An interrupted restore may have created it from another backup."""
+    annotations = {
+        **KubeObject(volume.claim).annotations,
+        RESTORED: backup.taken,
+        data_origins.IDLE_SINCE: backup.taken,
+        data_origins.RESTORED_FROM: data_origins.format_origins(list_volume_origins(backup, volume)),
+    }
+    return {"metadata": {"labels": {UNFINISHED: None}, "annotations": annotations}}
 
 
 async def _fill_volumes(run: _VolumeRestore, volumes: Sequence[SavedVolume]) -> None:
@@ -152,7 +174,6 @@ async def _fill_volumes(run: _VolumeRestore, volumes: Sequence[SavedVolume]) -> 
     """
     namespace = volumes[0].namespace
     claims = [volume.name for volume in volumes]
-    completion = {"metadata": {"labels": {UNFINISHED: None}, "annotations": {RESTORED: run.backup.taken}}}
     async with run_volume_pod(run.access, run.network, namespace, claims, {}) as pod:
         for volume in volumes:
             if not volume.snapshot:
@@ -161,7 +182,7 @@ async def _fill_volumes(run: _VolumeRestore, volumes: Sequence[SavedVolume]) -> 
                     await decrypt(run.folder / volume.file, run.keys, stream.write)
                     await stream.read()
             ref = ObjectRef("v1", "PersistentVolumeClaim", volume.name, volume.namespace)
-            await run.access.client.patch(ref, completion)
+            await run.access.client.patch(ref, build_completion_patch(run.backup, volume))
 
 
 def _verify_files(backup: Backup, folder: Path) -> None:

@@ -49,6 +49,7 @@ from bevel_tui.operations.backup.volume_pod import (
 )
 from bevel_tui.operations.connections import open_reachable_clusters
 from bevel_tui.plan.decide import loss_gate
+from bevel_tui.plan.observed.data_origins import IDLE_SINCE
 from bevel_tui.plan.observed.node_roles import find_endorser
 from bevel_tui.platforms.common.organizations import find_organization, namespace_of
 from bevel_tui.platforms.common.pod_roles import find_roles
@@ -56,7 +57,7 @@ from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import network_labels
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.steps import SecretStep
+from bevel_tui.records.steps import ObjectRef, SecretStep
 from bevel_tui.tasks import gather_all
 
 #: a callback that receives progress messages
@@ -167,7 +168,7 @@ async def save(
             if any(result.error is None for result in results.values()):
                 rule = partial(decide_volumes, organizations=results.keys(), method=method, releases=releases)
                 stop_signal = StopSignal()
-                async with NetworkOperation(network, clusters).hold(rule, stop_signal) as proposal:
+                async with NetworkOperation(network, clusters, "back-up").hold(rule, stop_signal) as proposal:
                     if on_failure is None:
                         _require_complete(proposal)
                     settings = _SaveSettings(proposal.network, recipients, folder, tell, clusters, stop_signal)
@@ -329,6 +330,7 @@ async def _save_node(
             settings.tell(report.text)
     settings.stop_signal.check()
     settings.tell(_PROGRESS[node.is_stopped, bool(copy.snapshot_classes)].format(name=name))
+    await _store_stop_tokens(settings.clusters[node.cluster], copy)
     work = _take_snapshots if copy.snapshot_classes else _copy_volumes
     try:
         await run_while_stopped(settings.find_pods(node), partial(work, settings, copy, result))
@@ -342,6 +344,13 @@ async def _save_node(
     if not node.is_stopped:
         stops.record_node_return(node.id)
         settings.tell(f"{name}: running again")
+
+
+async def _store_stop_tokens(access: ConnectedCluster, copy: NodeCopy) -> None:
+    for claim, token in copy.new_stop_tokens.items():
+        ref = ObjectRef("v1", "PersistentVolumeClaim", claim, copy.node.namespace)
+        with suppress(ApiError):  # the backup is still usable, but a move with it needs consent
+            await access.client.patch(ref, {"metadata": {"annotations": {IDLE_SINCE: token}}})
 
 
 async def _copy_volumes(settings: _SaveSettings, copy: NodeCopy, result: _SavedVolumes) -> None:

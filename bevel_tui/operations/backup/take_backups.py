@@ -26,7 +26,7 @@ async def take_backups(
     saved: list[Backup] = []
     failures: dict[str, BevelError] = {}
     async with open_reachable_clusters(network, kubeconfig) as (clusters, unreachable):
-        proposal = await NetworkOperation(network, clusters).propose()
+        proposal = await NetworkOperation(network, clusters, "back-up").propose()
         for organization in (organization for organization in network.organizations if organization.managed):
             try:
                 if organization.cluster in unreachable:

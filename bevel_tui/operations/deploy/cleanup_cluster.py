@@ -1,24 +1,27 @@
 """The `cleanup` command, which removes a network from a cluster that is not one of its live clusters.
 
-The cluster either holds a copy of the network, or is one that the network has moved out of. The run connects only to
+The cluster either holds a copy of the network, or is one that the network has moved out of. The run changes only
 that cluster and skips chart hooks, so it cannot affect Vault, a DNS server or the ledger.
 """
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator, Sequence
+from collections.abc import AsyncGenerator, Iterable
 from dataclasses import dataclass
 from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube import contexts
 from bevel_tui.clusters.kube.contexts import ContextChoice
 from bevel_tui.clusters.operation import connect_cluster, evaluate_in
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.secret_references import environment_without_secrets
-from bevel_tui.clusters.state.find_networks import FoundNetwork, find_all_sites, read_sites
+from bevel_tui.clusters.state import inventory, received_bundles, recorded_state_store
+from bevel_tui.clusters.state.find_networks import FoundNetwork, read_sites
+from bevel_tui.clusters.state.search_sites import list_site_readers
 from bevel_tui.clusters.stop_pause_retry import Cancellation
-from bevel_tui.clusters.wait_until_gone import wait_until_deleted
+from bevel_tui.clusters.wait_until_gone import wait_for_pods
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import with_all_managed
 from bevel_tui.operations.connections import explain_api_errors
@@ -28,31 +31,33 @@ from bevel_tui.operations.deploy.remove.destroy import Removal, delete_records
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.operations.deploy.run.task_scheduler import DONE
-from bevel_tui.plan.decide.decide_cleanup import decide_cleanup
-from bevel_tui.plan.decide.proposal import Command, Proposal
-from bevel_tui.plan.decide.removal_listing import list_removals
-from bevel_tui.plan.decide.removals import list_installed_releases
+from bevel_tui.plan.decide.decide_cleanup import LEFTOVERS, Cleanup, decide_cleanup
+from bevel_tui.plan.decide.proposal import Command
+from bevel_tui.plan.decide.removal_listing import describe_removal, list_removals
+from bevel_tui.plan.decide.removals import list_installed_releases, records_id
 from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.removal_order import removal_needs, removal_order
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.step_ids import external_dns_id
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import AnyEvent, Notice
-from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.steps import Step
+from bevel_tui.records.labels import HOME
+from bevel_tui.records.objects import KubeObject, Pod
+from bevel_tui.records.steps import ObjectRef, Step
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
 
 
 @dataclass(frozen=True, slots=True)
 class CleanupTarget:
-    """The cluster to empty, the network stored in it, and that network's records in other contexts."""
+    """The cluster to empty, and the network stored in it."""
 
     site: NetworkSite
     network: Network
-    others: Sequence[NetworkSite]
 
-    def decide(self, command: Command, running: ObservedState) -> tuple[Proposal, list[Notice]]:
-        """Return the removal proposal and the notices that list what it deletes.
+    def decide(self, command: Command, running: ObservedState) -> tuple[Cleanup, list[Notice]]:
+        """Return the cleanup and the notices that list what it deletes.
 
         Raises BevelError if the cleanup is refused or the cluster's records have changed since they were read.
         """
@@ -61,12 +66,18 @@ class CleanupTarget:
         if (running.identity(name), running.records_in(name)) != (self.site.uid, self.site.history):
             message = f"The records in context {quoted(self.site.context)} have changed since this command read them."
             raise BevelError(Code.LEASE_HELD, message, remedy="Run the same command again.")
-        proposal = decide_cleanup(self.network, self.others, command, running)
-        return proposal, list_removals(proposal)
+        cleanup = decide_cleanup(self.network, command, running)
+        listing = list_removals(cleanup.proposal)
+        namespaces = sorted({str(ref.namespace) for ref in cleanup.leftovers})
+        if namespaces:
+            listing.append(
+                describe_removal(name, self.site.context, f"the network's keys and volumes in {join_names(namespaces)}")
+            )
+        return cleanup, [*listing, *cleanup.proposal.notices]
 
 
 async def find_cleanup_target(name: str, context: str, kubeconfig: str | None) -> CleanupTarget:
-    """Find the cluster to clean up, reading the network's records from all contexts.
+    """Find the cluster to clean up.
 
     Raises BevelError if `context` is unusable or has no records of the network.
     """
@@ -81,7 +92,7 @@ async def find_cleanup_target(name: str, context: str, kubeconfig: str | None) -
             remedy=f"To list its networks: bevel-tui status --context {quoted(context)}",
         )
     network = with_all_managed(FoundNetwork(name, sites).parse())
-    return CleanupTarget(sites[0], network, await find_all_sites(name, kubeconfig))
+    return CleanupTarget(sites[0], network)
 
 
 async def preview_cleanup(target: CleanupTarget, options: RunOptions) -> list[str]:
@@ -89,8 +100,8 @@ async def preview_cleanup(target: CleanupTarget, options: RunOptions) -> list[st
     site = target.site
     async with connect_cluster(site.cluster, site.context, site.kubeconfig) as access:
         rule = partial(target.decide, make_command("destroy", options))
-        proposal, listing = await evaluate_in(access, rule, site.network)
-    return [*(notice.text for notice in listing), *proposal.staying]
+        cleanup, listing = await evaluate_in(access, rule, site.network, list_site_readers(options.kubeconfig))
+    return [*(notice.text for notice in listing), *cleanup.proposal.staying]
 
 
 def clean_up(target: CleanupTarget, options: RunOptions, cancel: Cancellation) -> AsyncGenerator[AnyEvent]:
@@ -101,9 +112,13 @@ def clean_up(target: CleanupTarget, options: RunOptions, cancel: Cancellation) -
 
 async def _run_cleanup(target: CleanupTarget, run: Run) -> bool:
     cluster = target.site.cluster
-    decide = partial(run.evaluate, partial(target.decide, run.command))
+    network = target.site.network
     await run.open([cluster])
-    proposal, listing = await decide()
+    access = run.clusters[cluster]
+    rule = partial(target.decide, run.command)
+    decide = partial(evaluate_in, access, rule, network, list_site_readers(run.options.kubeconfig))
+    cleanup, listing = await decide()
+    proposal = cleanup.proposal
     run.adopt(proposal)
     order = removal_order(proposal.plan.steps)
     run.started(order)
@@ -119,13 +134,31 @@ async def _run_cleanup(target: CleanupTarget, run: Run) -> bool:
         controller = tuple(step for step in order if step.id == external_dns_id(cluster))
         await _remove_steps(removal, controller)
         if _is_done(run):
-            for step in controller:
-                await run.cancel.unless_stopped(_wait_for_terminating_pods(run.clusters[cluster], step))
+            for step in select_releases(controller):
+                with explain_api_errors(access.client):
+                    await run.cancel.unless_stopped(
+                        wait_for_removed_pods(access.client, list_rendered(step, "Deployment"))
+                    )
             await _remove_steps(removal, tuple(step for step in order if step not in controller))
         if _is_done(run):
-            with explain_api_errors(run.clusters[cluster].client):
-                await delete_records(run.clusters[cluster], target.site.network, proposal.permit, {})
+            with explain_api_errors(access.client):
+                await _delete_remains(access, network, cleanup)
     return True
+
+
+async def _delete_remains(access: ConnectedCluster, network: str, cleanup: Cleanup) -> None:
+    """Delete the objects that belong to no step, and then the records, except for the mark of a move."""
+    permit = cleanup.proposal.permit
+    with permit.use(LEFTOVERS, access.context):
+        for ref in cleanup.leftovers:
+            await access.client.delete(ref)
+    if cleanup.successor is None:
+        await delete_records(access, network, permit, {})
+        return
+    with permit.use(records_id(access.name), access.context, HOME):
+        await received_bundles.forget(access.client, network)
+    await recorded_state_store.keep_only_successor(access, network, cleanup.successor)
+    await inventory.remove(access.client, network)
 
 
 def _is_done(run: Run) -> bool:
@@ -138,7 +171,18 @@ async def _remove_steps(removal: Removal, steps: tuple[Step, ...]) -> None:
     await removal.remove_steps(steps, {name: tuple(need for need in needs[name] if need in ids) for name in ids})
 
 
-async def _wait_for_terminating_pods(access: ConnectedCluster, controller: Step) -> None:
-    """Wait for the external-dns pods to exit. Helm returns before they do, and until then they could delete records."""
-    for pod in map(KubeObject, await access.client.list("v1", "Pod", controller.namespace)):
-        await wait_until_deleted(access.client, pod.ref)
+async def wait_for_removed_pods(client: ClusterClient, deployments: Iterable[ObjectRef]) -> None:
+    """Wait until the deleted ones among `deployments` have no pods. May raise ApiError.
+
+    Helm deletes in the background, so a pod may not even be terminating when Helm returns. Until the pods of
+    external-dns are gone, they could delete DNS records.
+    """
+    for ref in deployments:
+        deployment = KubeObject(await client.get(ref))
+        if deployment and not deployment.is_being_deleted:  # it is kept for another network
+            continue
+        await wait_for_pods(client, str(ref.namespace), partial(_is_pod_of, ref), lambda pods: not pods)
+
+
+def _is_pod_of(deployment: ObjectRef, pod: Pod) -> bool:
+    return pod.owner.kind == "ReplicaSet" and pod.owner.name.rpartition("-")[0] == deployment.name

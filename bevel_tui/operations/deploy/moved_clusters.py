@@ -1,4 +1,4 @@
-"""Find the old cluster that a deployment replaces, by its UID, and mark it as retired.
+"""Mark the old cluster that a deployment replaces as retired.
 
 Without the mark, a command that only connects to the old cluster could not know that the network has moved. A command
 connects to just one cluster if the network has no others, or if ``--as`` is used, for example.
@@ -6,15 +6,16 @@ connects to just one cluster if the network has no others, or if ``--as`` is use
 
 from __future__ import annotations
 
-from dataclasses import replace
-from functools import partial
 from typing import TYPE_CHECKING
 
 from bevel_tui.clusters.observe import apply_rule
-from bevel_tui.clusters.operation import connect_cluster, evaluate_in
-from bevel_tui.clusters.read_answers import Readers
-from bevel_tui.clusters.state.find_networks import find_all_sites
-from bevel_tui.plan.decide.placement_rules import FindPredecessor, Predecessor, find_predecessors, list_running_nodes
+from bevel_tui.clusters.operation import connect_cluster
+from bevel_tui.clusters.state.search_sites import list_site_readers
+from bevel_tui.plan.decide.old_nodes import OldCluster
+from bevel_tui.plan.decide.placement_rules import (
+    format_cleanup_command,
+)
+from bevel_tui.plan.decide.replaced_clusters import find_moves
 from bevel_tui.plan.observed.cluster_identities import MOVED_TO, Home, format_successor
 from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.stored_records import founding_ref, inventory_ref
@@ -26,42 +27,31 @@ if TYPE_CHECKING:
     from bevel_tui.operations.deploy.run.run_lifecycle import Run
 
 
-async def read_predecessor(kubeconfig: str | None, question: FindPredecessor) -> Predecessor | None:
-    """Search all kubeconfig contexts for the replaced cluster. Raises BevelError if it stops responding."""
-    for file in dict.fromkeys((kubeconfig, question.kubeconfig or kubeconfig)):
-        sites = await find_all_sites(question.network, file)
-        site = next((site for site in sites if site.identity == question.uid), None)
-        if site:
-            site = replace(site, kubeconfig=site.kubeconfig or file)
-            async with connect_cluster(site.cluster, site.context, site.kubeconfig) as access:
-                rule = partial(list_running_nodes, cluster=site.cluster, namespaces=question.namespaces)
-                return Predecessor(site, await evaluate_in(access, rule))
-    return None
-
-
 async def retire_predecessors(run: Run) -> None:
     """Mark the records in each reachable replaced cluster as retired. Failures only produce a warning."""
-    readers: Readers = {FindPredecessor: partial(read_predecessor, run.options.kubeconfig)}
-    predecessors = await apply_rule(find_predecessors, run.proposal, run.clusters, readers)
+    if run.command.plan is not None:
+        return
+    moves = await apply_rule(find_moves, run.proposal, run.clusters, list_site_readers(run.options.kubeconfig))
     homes = run.proposal.running.placement.predict_homes()
-    for name, predecessor in predecessors.items():
-        site = predecessor.site
-        context = quoted(predecessor.site.context)
-        if homes[name].uid == site.identity:  # the new cluster's UID could not be read
+    for move in moves:
+        if not move.is_adoption or not run.proposal.running.identities.get(move.cluster):
             continue
-        try:
-            await _mark_retired(site, homes[name])
-        except BevelError as error:
-            run.warn(
-                f"The old cluster in context {context} could not be marked as retired. {error.message}", cluster=name
-            )
-            continue
-        kubeconfig = f" --kubeconfig {quoted(site.kubeconfig)}" if site.kubeconfig else ""
-        text = (
-            f"The old cluster in context {context} is now marked as retired. Once the move has succeeded, empty it: "
-            f"bevel-tui cleanup {site.network} --context {context}{kubeconfig}"
-        )
-        run.emit(Notice(cluster=name, text=text, code="cluster-retired"))
+        for old in move.old_clusters:
+            if old.site.is_deployed and old.site.history.successor != homes[move.cluster]:
+                await _retire(run, old, homes[move.cluster])
+
+
+async def _retire(run: Run, old: OldCluster, successor: Home) -> None:
+    subject = f"The old cluster in context {quoted(old.site.context)}"
+    try:
+        await _mark_retired(old.site, successor)
+    except BevelError as error:
+        run.warn(f"{subject} could not be marked as retired. {error.message}", cluster=old.name)
+        return
+    text = (
+        f"{subject} is now marked as retired. Once the move has succeeded, empty it: {format_cleanup_command(old.site)}"
+    )
+    run.emit(Notice(cluster=old.name, text=text, code="cluster-retired"))
 
 
 async def _mark_retired(site: NetworkSite, successor: Home) -> None:

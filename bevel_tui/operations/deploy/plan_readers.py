@@ -12,10 +12,9 @@ from bevel_tui.clusters.nodes.chain_height import read_chain_height
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import Readers, list_namespace_questions, read_answers, start_observation
 from bevel_tui.clusters.read_revisions import unpack_record
-from bevel_tui.operations.deploy.moved_clusters import read_predecessor
+from bevel_tui.clusters.state.search_sites import list_site_readers
 from bevel_tui.operations.deploy.probe.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
-from bevel_tui.plan.decide.placement_rules import FindPredecessor
 from bevel_tui.plan.observed.cluster_identities import SYSTEM
 from bevel_tui.plan.observed.ledger_members import LedgerMembers
 from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, OneObject
@@ -54,7 +53,7 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
     return {
         FormerCluster: connect,
         OtherCluster: partial(_inspect_cluster, options, backends),
-        FindPredecessor: partial(read_predecessor, options.kubeconfig),
+        **list_site_readers(options.kubeconfig),
         LedgerMembers: partial(backends.members, clusters),
         NewestBlocks: read_blocks,
         ChainHeight: read_height,

@@ -129,13 +129,14 @@ async def propose(
 
 
 async def check_state(
-    network: Network, clusters: Mapping[str, ConnectedCluster], planner: Planner
+    network: Network, clusters: Mapping[str, ConnectedCluster], planner: Planner, kubeconfig: str | None
 ) -> list[CheckResult]:
     """Return a failed check for each condition that would block a deployment.
 
     Raises BevelError if the network's state cannot be read.
     """
-    proposal = await make_proposal(network, dict(clusters), Command("check", planner=planner), RunOptions(), Backends())
+    options = RunOptions(kubeconfig=kubeconfig)
+    proposal = await make_proposal(network, dict(clusters), Command("check", planner=planner), options, Backends())
     return await list_failed_checks(proposal, clusters)
 
 

@@ -82,7 +82,9 @@ async def open_ledger(
     """
     async with open_reachable_clusters(network, kubeconfig, (parts or Backends()).connect) as (clusters, errors):
         await require_members(network, clusters)
-        proposal = await NetworkOperation(network, clusters, changes=changes).decide(lambda proposal: proposal)
+        proposal = await NetworkOperation(network, clusters, "operate" if changes else "read").decide(
+            lambda proposal: proposal
+        )
         if not errors:
             require_domains(proposal.network, proposal.plan)
         no_pods_reason = "" if network.probe.pods else "the preset disables pods for checks (probe.pods)"

@@ -26,7 +26,7 @@ async def read_deploy_refusals(watching: CheckedClusters, network: Network, with
     try:
         async with asyncio.timeout(within):
             clusters = await open_own_clusters(watching, network)
-            results = await check_state(network, clusters, watching.planner) if clusters else []
+            results = await check_state(network, clusters, watching.planner, watching.kubeconfig) if clusters else []
     except (ApiError, BevelError, TimeoutError) as error:
         reason = f"no response within {within:g} s" if isinstance(error, TimeoutError) else error.message
         summary = f"whether {network.name} has lost keys or volumes ({reason.rstrip('.')})"

@@ -24,6 +24,7 @@ from bevel_tui.plan.decide import (
 from bevel_tui.plan.decide.cluster_rules import list_wrong_clusters
 from bevel_tui.plan.decide.final_plan import plan_command
 from bevel_tui.plan.decide.listener_names import name_listeners
+from bevel_tui.plan.decide.move_rules import check_moves
 from bevel_tui.plan.decide.node_ports import compare_shared_gateways
 from bevel_tui.plan.decide.option_effects import add_option_effects
 from bevel_tui.plan.decide.proposal import Command, Proposal
@@ -55,6 +56,8 @@ def decide(network: Network, running: ObservedState, command: Command) -> Propos
     if not goal.uses_clusters or proposal.conflict is not None:
         return proposal
     proposal = _check_clusters(proposal)
+    if goal.uses_data and command.plan is None and not proposal.refusals:
+        proposal = check_moves(proposal)
     if goal.runs_preset:
         from bevel_tui.plan.decide.decide_steps import decide_steps  # `status` needs none of these rules
 

@@ -6,90 +6,176 @@ inside the cluster, and skips any object whose removal would make a controller d
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import replace
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, replace
 
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide import loss_gate, removals
+from bevel_tui.plan.decide.cleanup_data import CleanupData, LastCopy
+from bevel_tui.plan.decide.old_nodes import list_unstopped_nodes
 from bevel_tui.plan.decide.other_networks import find_other_networks
-from bevel_tui.plan.decide.placement_rules import format_stop_command, list_running_nodes
+from bevel_tui.plan.decide.placement_rules import format_backup_command
 from bevel_tui.plan.decide.proposal import Command, Proposal
+from bevel_tui.plan.decide.replaced_clusters import select_other_sites
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.observed import stored_records
+from bevel_tui.plan.observed.cluster_identities import Home
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind
-from bevel_tui.plan.observed.placement import NetworkSite, Standing, find_standing
+from bevel_tui.plan.observed.placement import NetworkSite, SiteStanding, Standing, find_standing
+from bevel_tui.plan.observed.site_search import SiteSearch
 from bevel_tui.plan.removal_order import cluster_of, removal_order
-from bevel_tui.plan.step_queries import select_releases
-from bevel_tui.platforms.common.organizations import namespace_of
-from bevel_tui.platforms.common.step_ids import external_dns_id
+from bevel_tui.plan.step_queries import list_rendered, select_releases
+from bevel_tui.platforms.common.step_ids import external_dns_id, namespace_id
 from bevel_tui.reachability.dns.external_dns import ExternalDnsController, find_controllers
+from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.events import Notice
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import DnsStep, NamespaceStep, ObjectRef, Step
 from bevel_tui.records.text.shell import kubectl, quoted
 
 _SNAPSHOT_API = "snapshot.storage.k8s.io/v1"
+#: the ``--allow-destructive`` value with which the user confirms that no external-dns will delete the live DNS records
+DNS_RECORDS = "dns-records"
+#: the pseudo step ID under which `Cleanup.leftovers` are deleted
+LEFTOVERS = "leftovers"
 
 
-def decide_cleanup(
-    network: Network, others: Sequence[NetworkSite], command: Command, running: ObservedState
-) -> Proposal:
-    """Return a proposal to remove the network from the only cluster in `running`.
+@dataclass(frozen=True, slots=True)
+class Cleanup:
+    """What `cleanup` does to a cluster."""
 
-    `others` holds the network's records in all other contexts. Raise BevelError if the cluster may be live, or if the
-    removal would delete DNS records.
+    proposal: Proposal
+    #: the network's keys and volumes in namespaces that are kept
+    leftovers: tuple[ObjectRef, ...]
+    #: the cluster that has replaced this one. The mark that says so is kept
+    successor: Home | None
+
+
+def decide_cleanup(network: Network, command: Command, running: ObservedState) -> Cleanup:
+    """Decide how to remove the network from the only cluster in `running`.
+
+    Raise BevelError if the cluster may be live, if the removal may lose data or DNS records, or if a read fails.
     """
     (cluster,) = running.clusters
     site = running.placement.standings[cluster].site
-    _refuse_live_cluster(site, others, command)
-    _refuse_running_nodes(network, site, running, command)
-    try:
-        recorded_state = stored_records.parse_founding(site.history.founding) if site.history.founding else None
-    except stored_records.UNREADABLE as error:
-        raise stored_records.describe_unreadable(network.name, error) from None
-    plan = command.planner(network, recorded_state and replace(recorded_state, applied=network))
+    files = sorted({each.kubeconfig for each in network.clusters if each.kubeconfig})
+    results = running.answer(SiteSearch(network.name, tuple(files)))
+    others = [site, *(result.site for result in select_other_sites(results, site))]
+    plan = _plan_stored_network(network, site, command)
+    data = CleanupData(running, network, plan.steps, site, others)
     steps = tuple(step for step in plan.steps if cluster_of(step) == cluster and not isinstance(step, DnsStep))
     shared = find_other_networks(running, command.planner)
     proposal = Proposal(
         command=command, running=running, network=network, plan=replace(plan, steps=steps), shared=shared
     )
-    proposal = _protect_snapshots(_protect_dns_records(proposal, cluster), cluster)
+    proposal = _protect_snapshots(_add_owned_namespaces(proposal, data), cluster)
+    deleted_namespaces = _list_deleted_namespaces(proposal)
+    last_copies = data.list_last_copies(deleted_namespaces)
+    standing = find_standing(site, others)
+    if f"cluster/{cluster}" not in command.allowed:
+        _refuse_live_cluster(standing, others, last_copies)
+        nodes = list_unstopped_nodes(running, site, [view.name for view in data.namespaces])
+        loss_gate.enforce(loss_gate.evaluate(nodes, command.allowed))
+        _refuse_last_copies(data, last_copies, command)
+    proposal = _protect_dns_records(proposal, cluster)
     order = removal_order(proposal.plan.steps)
     present = removals.select_present(proposal, order, purge=True)
-    effects = removals.list_for_destroy(proposal, present)
+    effects = [*removals.list_for_destroy(proposal, present), Effect(action="delete-data", steps=(LEFTOVERS,))]
     proposal = replace(proposal.evaluate(effects), permit=loss_gate.issue_permit(effects), removed=present)
     staying = (*removals.describe_staying_releases(proposal, order), *loss_gate.describe_kept(proposal.refusals))
-    return replace(proposal, staying=(*proposal.staying, *staying))
+    proposal = replace(proposal, staying=(*proposal.staying, *staying))
+    proposal = proposal.add_notices(_warn_about_loss(cluster, copy) for copy in last_copies)
+    is_replaced = standing.standing in (Standing.RETIRED, Standing.DISPUTED)
+    successor = standing.rival if is_replaced else site.history.successor
+    return Cleanup(proposal, tuple(_list_leftovers(proposal, data, deleted_namespaces)), successor)
 
 
-def _is_overridden(site: NetworkSite, command: Command) -> bool:
-    return f"cluster/{site.cluster}" in command.allowed
+def _plan_stored_network(network: Network, site: NetworkSite, command: Command) -> Plan:
+    try:
+        recorded_state = stored_records.parse_founding(site.history.founding) if site.history.founding else None
+    except stored_records.UNREADABLE as error:
+        raise stored_records.describe_unreadable(network.name, error) from None
+    return command.planner(network, recorded_state and replace(recorded_state, applied=network))
 
 
-def _refuse_live_cluster(site: NetworkSite, others: Sequence[NetworkSite], command: Command) -> None:
-    verdict = find_standing(site, others)
-    is_replaced = verdict.rival is not None and any(other.identity == verdict.rival.uid for other in others)
-    is_spare = verdict.standing in (Standing.COPY, Standing.RETIRED, Standing.DROPPED)
-    if is_spare or (verdict.standing is Standing.DISPUTED and is_replaced) or _is_overridden(site, command):
+def _add_owned_namespaces(proposal: Proposal, data: CleanupData) -> Proposal:
+    """Plan the removal of every namespace with the network's data, unless another network has data there too."""
+    for view in data.namespaces:
+        steps = proposal.plan.steps
+        planned = [step for step in steps if isinstance(step, NamespaceStep) and step.namespace == view.name]
+        if data.is_shared(view):
+            proposal = _exclude_steps(
+                proposal, planned, f"Namespace {view.name} is kept because another network uses it."
+            )
+        elif not planned:
+            step = NamespaceStep(id=namespace_id(view.cluster, view.name), cluster=view.cluster, namespace=view.name)
+            proposal = replace(proposal, plan=replace(proposal.plan, steps=(*steps, step)))
+    return proposal
+
+
+def _list_deleted_namespaces(proposal: Proposal) -> set[str | None]:
+    steps = [step for step in proposal.plan.steps if isinstance(step, NamespaceStep)]
+    present = removals.select_present(proposal, steps, purge=True)
+    return {step.namespace for step in present if not proposal.shared.used_by(step)}
+
+
+def _list_leftovers(proposal: Proposal, data: CleanupData, deleted: Collection[str | None]) -> Iterator[ObjectRef]:
+    """Yield the network's objects in the kept namespaces, except where they belong to releases that are kept too."""
+    for view in data.namespaces:
+        steps = [step for step in select_releases(proposal.plan.steps) if step.namespace == view.name]
+        if view.name in deleted or removals.describe_staying_releases(proposal, steps):
+            continue
+        if all(proposal.permit.allows("delete", step.id) for step in steps):
+            yield from (obj.ref for obj in data.list_own_objects(view))
+
+
+def _refuse_live_cluster(verdict: SiteStanding, others: Sequence[NetworkSite], last_copies: Sequence[LastCopy]) -> None:
+    site = verdict.site
+    rival = verdict.rival
+    is_replaced = rival is not None and any(other.identity == rival.uid for other in others)
+    # without its UID, a cluster that was restored in place looks like a copy under any other context name
+    is_copy = verdict.standing is Standing.COPY and (bool(site.uid) or rival is None or is_replaced)
+    is_former = verdict.standing in (Standing.RETIRED, Standing.DROPPED)
+    if is_copy or is_former or (verdict.standing is Standing.DISPUTED and is_replaced):
         return
+    reason = "neither this cluster nor any other reachable one has a record of it being replaced"
     raise BevelError(
         Code.DESTRUCTIVE,
         f"Context {quoted(site.context)} may be the live cluster {site.cluster} of network {site.network}. "
         "Nothing was changed.",
-        details=("neither this cluster nor any other reachable one has a record of it being replaced",),
+        details=(reason, *(f"{copy.owner} would lose {copy.description}" for copy in last_copies)),
         remedy="Check the context, and use a kubeconfig that also reaches the live clusters. To remove a live network, use "
         f"`destroy`. Only if you are sure that this cluster is not live, add: --allow-destructive cluster/{site.cluster}",
     )
 
 
-def _refuse_running_nodes(network: Network, site: NetworkSite, running: ObservedState, command: Command) -> None:
-    namespaces = [namespace_of(network, org) for org in network.organizations if org.cluster == site.cluster]
-    nodes = {} if _is_overridden(site, command) else list_running_nodes(running, site.cluster, namespaces)
-    if nodes:
-        raise BevelError(
-            Code.DESTRUCTIVE,
-            f"Nodes of network {site.network} are still running in context {quoted(site.context)}. Nothing was changed.",
-            remedy=f"If the network no longer needs them, stop them first: {format_stop_command(site, nodes)}",
+def _refuse_last_copies(data: CleanupData, last_copies: Sequence[LastCopy], command: Command) -> None:
+    site = data.site
+    refused = [copy for copy in last_copies if copy.owner not in command.allowed]
+    if not refused:
+        return
+    remedies = []
+    if site.cluster not in data.live_sites:
+        remedies.append(f"If cluster {site.cluster} has moved, use a kubeconfig that can also read the new cluster.")
+    if site.is_deployed:
+        remedies.append(
+            f"To keep this data, back it up and restore it in the live cluster: {format_backup_command(site)}"
         )
+    flags = " ".join(dict.fromkeys(f"--allow-destructive {copy.owner}" for copy in refused))
+    remedies.append(f"To delete it, add: {flags}")
+    raise BevelError(
+        Code.DESTRUCTIVE,
+        f"Context {quoted(site.context)} has data that the live network is not known to have. Nothing was changed.",
+        details=tuple(f"{copy.owner} would lose {copy.description}" for copy in refused),
+        remedy="\n".join(remedies),
+    )
+
+
+def _warn_about_loss(cluster: str, copy: LastCopy) -> Notice:
+    return Notice(
+        level="warning", cluster=cluster, text=f"{copy.owner} loses {copy.description}.", code="last-copy-deleted"
+    )
 
 
 def _protect_dns_records(proposal: Proposal, cluster: str) -> Proposal:
@@ -103,23 +189,42 @@ def _protect_dns_records(proposal: Proposal, cluster: str) -> Proposal:
     steps = proposal.plan.steps
     own = [step for step in select_releases(steps) if step.id == external_dns_id(cluster)]
     leaving = [step for step in removals.select_present(proposal, own, purge=True) if not proposal.shared.used_by(step)]
-    controllers = find_controllers(running.list_if_allowed(cluster, "apps/v1", "Deployment"))
-    staying = [each for each in controllers if each.namespace not in {step.namespace for step in leaving}]
+    leaving_refs = {ref for step in select_releases(leaving) for ref in list_rendered(step, "Deployment")}
     installed = select_releases(removals.select_present(proposal, select_releases(steps), purge=True))
-    if any(step.organization for step in installed):
-        _refuse_route_watchers(staying, running, cluster)
+    has_routes = network.gateway.type != "none" and any(step.organization for step in installed)
     has_unseen_controller = network.dns_mode(network.cluster(cluster)) == "external-dns" and not own
+    try:
+        deployments = running.list(cluster, "apps/v1", "Deployment")
+    except Forbidden as error:
+        if has_routes and DNS_RECORDS not in proposal.command.allowed:
+            raise _describe_unknown_controllers(error) from None
+        deployments = ()
+        has_unseen_controller = True
+    staying = find_controllers([each for each in deployments if KubeObject(each).ref not in leaving_refs])
+    if has_routes:
+        _refuse_route_watchers(staying, running, cluster)
     gateway = [step for step in installed if step.origin == "gateways" and not step.organization and step not in own]
     if not gateway or not (staying or has_unseen_controller):
         return proposal
     releases = ", ".join(f"{step.namespace}/{step.release}" for step in gateway)
     note = (
-        f"The gateway is kept because external-dns would delete its DNS records. Once external-dns no longer runs in this "
+        f"The gateway is kept because external-dns could delete its DNS records. Once external-dns no longer runs in this "
         f"cluster, uninstall these Helm releases: {releases}."
     )
     namespaces = {step.namespace for step in gateway}
     return _exclude_steps(
         proposal, [step for step in steps if not step.organization and step.namespace in namespaces], note
+    )
+
+
+def _describe_unknown_controllers(error: Forbidden) -> BevelError:
+    return BevelError(
+        Code.DESTRUCTIVE,
+        "bevel-tui cannot check whether external-dns would delete the live network's DNS records along with the routes "
+        "in this cluster. Nothing was changed.",
+        details=(error.message,),
+        remedy="Run the command as a user who can list Deployments in all namespaces. If the cluster's administrator "
+        f"confirms that no external-dns manages these records, add: --allow-destructive {DNS_RECORDS}",
     )
 
 

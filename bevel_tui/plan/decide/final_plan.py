@@ -21,6 +21,7 @@ from bevel_tui.network.rpc_effects import list_rpc_effects
 from bevel_tui.plan.build import refuse_new_network
 from bevel_tui.plan.decide import auto_domains, cluster_rules, lost_keys
 from bevel_tui.plan.decide.destructive_changes import list_moved, starts_new_ledger
+from bevel_tui.plan.decide.lost_volumes import list_lost_channels
 from bevel_tui.plan.decide.obsolete_releases import RemovalSteps, find_removal_steps, list_added_steps
 from bevel_tui.plan.decide.other_networks import find_other_networks
 from bevel_tui.plan.decide.proposal import Command, Proposal
@@ -268,10 +269,12 @@ def _list_effects(proposal: Proposal, recorded_state: RecordedState) -> tuple[Ef
             else allow_in_new_ledger(each)
             for each in effects
         )
+    losses = [loss for loss in _list_replaced(proposal) if loss.name == GENESIS]
+    if GENESIS in proposal.command.allowed and proposal.command.goal.runs_preset and not losses:
+        losses = list_lost_channels(proposal)  # peers that kept their blocks would reject those of the new channels
     effects += tuple(
         Effect(f"{loss.cluster}/{loss.namespace}", "deployed", "missing", "found", GENESIS, _NEW_LEDGER)
-        for loss in _list_replaced(proposal)
-        if loss.name == GENESIS
+        for loss in losses
     )
     closed_state = recorded_state.with_exposure(_list_closing(proposal), "closed")
     return (*effects, *list_unapplied_changes(closed_state, proposal.network, effects, proposal.command.planner))

@@ -89,7 +89,9 @@ def _join_remedies(refused: Sequence[Refusal]) -> str:
         if refusal.row is changes[0].row:
             remedies += refusal.list_remedies(permissions)
     remedies.sort(key=lambda remedy: remedy.cost)
-    return " ".join(dict.fromkeys(remedy.text for remedy in remedies))
+    # remedies about clusters end with a command, which must not run into the next sentence
+    separator = "\n" if any("remedy" in refusal.effect.words for refusal in refused) else " "
+    return separator.join(dict.fromkeys(remedy.text for remedy in remedies))
 
 
 def enforce(refusals: Iterable[Refusal]) -> None:

@@ -13,6 +13,7 @@ from dataclasses import replace
 
 from bevel_tui.network.model import Network
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.node_roles import find_consensus_container, list_consensus_sets
 from bevel_tui.plan.observed.observed_state import select_each
 from bevel_tui.plan.observed.questions import NewestBlocks
@@ -25,7 +26,7 @@ from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import Endpoint, ReleaseStep, Step
 from bevel_tui.records.text.shell import quoted
 
-#: the ``--allow-destructive`` value that permits starting a sole validator with a restored volume
+#: the ``--allow-destructive`` value that permits starting a node with a volume that may lack the newest data
 OLDER_VOLUME = "older-volume"
 
 
@@ -33,11 +34,16 @@ def list_new_ledgers(proposal: Proposal) -> list[Effect]:
     """Return effects for the nodes that would start a new ledger while other nodes still have the old one."""
     if proposal.former_state is None or proposal.was_deployed or GENESIS in proposal.command.allowed:
         return []
+    return list_lost_channels(proposal) or _list_sole_validators(proposal, proposal.former_state.applied)
+
+
+def list_lost_channels(proposal: Proposal) -> list[Effect]:
+    """Return an effect if half or more of the ordering nodes have no volumes, while other nodes have the ledger."""
     orderers = list_orderers(proposal)
     absent = _list_absent(proposal, orderers)
     if absent and len(absent) * 2 >= len(orderers):
         return list_lost_majority(proposal, absent, len(orderers))
-    return _list_sole_validators(proposal, proposal.former_state.applied)
+    return []
 
 
 def list_orderers(proposal: Proposal) -> list[ReleaseStep]:
@@ -57,10 +63,11 @@ def find_loss_pattern(step: ReleaseStep) -> str | None:
 
 
 def list_lost_majority(proposal: Proposal, absent: Sequence[ReleaseStep], total: int) -> list[Effect]:
-    """Return an effect for starting the `absent` orderers, if another organization's nodes have the ledger."""
+    """Return an effect for starting the `absent` orderers, if other nodes have the ledger, even stopped ones."""
     homes = {(step.cluster, step.namespace) for step in absent}
     others = [step for step in _list_storing_nodes(proposal) if (step.cluster, step.namespace) not in homes]
     holders = _list_installed(proposal, others)
+    holders = holders or select_each(lambda step: _has_used_volume(proposal, step), _list_storing_nodes(proposal))
     if not holders:
         return []
     names = ", ".join(step.release for step in absent)
@@ -69,6 +76,14 @@ def list_lost_majority(proposal: Proposal, absent: Sequence[ReleaseStep], total:
         f"cluster {holders[0].cluster} has the old ledger."
     )
     return [_describe_new_ledger(proposal, absent[0], subject)]  # orderers cannot fetch their blocks from these nodes
+
+
+def _has_used_volume(proposal: Proposal, step: ReleaseStep) -> bool:
+    """Return whether a node has a volume from a complete deployment or a backup, rather than from a first attempt."""
+    running = proposal.running
+    refs = running.claims_of(step) if running.is_own(step) else ()
+    claims = [running.find(step.cluster, ref) or {} for ref in refs]
+    return any(fingerprints.read_mark(claim)[0] or read_backup_time(claim) for claim in claims)
 
 
 def _list_sole_validators(proposal: Proposal, applied: Network) -> list[Effect]:
@@ -91,8 +106,8 @@ def _list_sole_validators(proposal: Proposal, applied: Network) -> list[Effect]:
 def _list_validators_behind(
     proposal: Proposal, nodes: Iterable[ReleaseStep], ids: Collection[str]
 ) -> list[ReleaseStep]:
-    """Return the validators that would be installed with no volume, or with one restored from a backup."""
-    validators = [step for step in nodes if step.id in ids]
+    """Return the validators that would be installed with no volume, or with one from a backup that may be older."""
+    validators = [step for step in nodes if step.id in ids and step.id not in proposal.current_copies]
     installed = _list_installed(proposal, validators, ("uninstalled", "uninstalling", "pending-install", "failed"))
     starting = [step for step in validators if step not in installed]
     return [step for step in starting if _find_backup_time(proposal, step) or not proposal.running.claims_of(step)]

@@ -114,7 +114,7 @@ def _list_uses(proposal: Proposal, organization: Organization) -> list[Effect]:
     """Return the effects of starting an organization's nodes with the data that is already in its namespace."""
     running = proposal.running
     use = _describe_use(proposal, organization)
-    claims = running.list_if_allowed(use.cluster, "v1", "PersistentVolumeClaim", use.namespace)
+    claims = running.list(use.cluster, "v1", "PersistentVolumeClaim", use.namespace)
     effects = list(_list_unfinished_uses(running, use, claims))
     use = replace(use, consents=frozenset({organization.name, GENESIS}), name=organization.name)
     expected = [fingerprints.read_mark(claim)[1] for claim in claims]
@@ -132,7 +132,7 @@ def _list_unfinished_uses(running: ObservedState, use: Effect, claims: Iterable[
     unfinished = [claim.name for claim in map(KubeObject, claims) if UNFINISHED in claim.labels]
     if unfinished:
         yield replace(use, action="use-unfinished", subject=", ".join(unfinished), facts=Fact.OTHER_CONTENT)
-    sets = running.list_if_allowed(use.cluster, "apps/v1", "StatefulSet", use.namespace, labels=STOPPED)
+    sets = running.list(use.cluster, "apps/v1", "StatefulSet", use.namespace, labels=STOPPED)
     stopped = " ".join(f"statefulset/{node.name}" for node in map(Workload, sets) if node.replicas == 0)
     if stopped:
         command = f"{kubectl(running.clusters[use.cluster].context, use.namespace)} scale --replicas=1 {stopped}"
@@ -190,7 +190,7 @@ def _find_marked_networks(proposal: Proposal, organization: Organization) -> set
     """Return the networks named in the fingerprints on the keys and claims that an organization would use."""
     running = proposal.running
     namespace = proposal.namespace_of(organization)
-    claims = running.list_if_allowed(namespace.cluster, "v1", "PersistentVolumeClaim", namespace.name)
+    claims = running.list(namespace.cluster, "v1", "PersistentVolumeClaim", namespace.name)
     data_objects = map(KubeObject, (*namespace.secrets, *claims))
     networks: dict[ObjectRef, str] = {}
     for obj in data_objects:

@@ -5,18 +5,18 @@ Only a deployment may adopt a copy, because that is how a lost cluster is recove
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Iterable
+from dataclasses import replace
 from typing import NamedTuple
 
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.observed.observed_state import ObservedState, Question, pair_each
+from bevel_tui.plan.observed.observed_state import ObservedState
 from bevel_tui.plan.observed.placement import NetworkSite, SiteStanding, Standing
-from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.objects import Workload
+from bevel_tui.records.labels import HOME
+from bevel_tui.records.network_record import founding_name
 from bevel_tui.records.text.shell import kubectl, quoted
 
 
@@ -25,7 +25,7 @@ class _Explanation(NamedTuple):
     remedy: str
 
 
-_CLEAN_UP = "To empty only this cluster: bevel-tui cleanup {network} --context {context}{kubeconfig}"
+_CLEAN_UP = "To empty only this cluster: {cleanup}"
 _ADOPT = "If it replaces {cluster}, deploy first: bevel-tui deploy {network} --context {assignment}{kubeconfig}"
 _EXPLANATIONS = {
     Standing.COPY: _Explanation(
@@ -55,29 +55,14 @@ _EXPLANATIONS = {
         "preset, to point to the previous cluster, then run the command again.",
     ),
 }
+_CLEANED_UP = _Explanation(
+    _EXPLANATIONS[Standing.RETIRED].problem,
+    "Use the context of the new cluster. To move back, restore a new backup into this one, then deploy "
+    "(docs/reference/moving.md).\nTo use this cluster for something else under the name {network}, delete the record of "
+    "the move: {kubectl} delete configmap {record}",
+)
 #: a deployment turns clusters with these standings into members
 _ADOPTABLE = (Standing.COPY, Standing.UNCONFIRMED, Standing.DROPPED)
-
-
-@dataclass(frozen=True, slots=True)
-class Predecessor:
-    """A cluster that a deployment replaces, with its still running StatefulSets by namespace."""
-
-    site: NetworkSite
-    nodes: dict[str, list[str]]
-
-
-@dataclass(frozen=True, slots=True)
-class FindPredecessor(Question[Predecessor | None]):
-    """Query for the cluster with this UID, if a context points to it and it still has the network's records.
-
-    `kubeconfig` is a file to search in addition to the command's own kubeconfig.
-    """
-
-    network: str
-    uid: str
-    namespaces: tuple[str, ...]
-    kubeconfig: str | None = None
 
 
 def describe_outsider(outsider: SiteStanding, sites: Iterable[NetworkSite] = ()) -> Effect:
@@ -91,15 +76,41 @@ def describe_outsider(outsider: SiteStanding, sites: Iterable[NetworkSite] = ())
         "context": quoted(site.context),
         "assignment": quoted(f"{site.cluster}={site.context}"),
         "kubeconfig": f" --kubeconfig {quoted(site.kubeconfig)}" if site.kubeconfig else "",
+        "kubectl": kubectl(site.context, HOME, kubeconfig=site.kubeconfig),
+        "cleanup": format_cleanup_command(site),
+        "record": founding_name(site.network),
     }
-    problem, remedy = (text.format(cluster=site.cluster, **words) for text in _EXPLANATIONS[outsider.standing])
+    explanation = _CLEANED_UP if site.history.is_cleaned_up else _EXPLANATIONS[outsider.standing]
+    problem, remedy = (text.format(cluster=site.cluster, **words) for text in explanation)
+    return describe_cluster_problem(site.cluster, problem, _describe_mismatch(outsider, sites), remedy)
+
+
+def describe_cluster_problem(cluster: str, problem: str, reason: str, remedy: str, consent: str = "") -> Effect:
+    """Return an effect that the loss gate refuses with the given texts, unless the user has allowed `consent`."""
     return Effect(
         action="use-cluster",
-        subject=_describe_mismatch(outsider, sites),
-        cluster=site.cluster,
+        subject=reason,
+        cluster=cluster,
+        name=consent,
+        consents=frozenset({consent} - {""}),
         facts=Fact.CONTRADICTS_RECORDS,
         words={"problem": problem, "remedy": remedy},
     )
+
+
+def format_backup_command(site: NetworkSite) -> str:
+    """Return the command that backs up the keys and volumes in a cluster, even if it is retired."""
+    return f"bevel-tui backup {_format_target(site)} --to PUBLIC-KEY --volumes copy"
+
+
+def format_cleanup_command(site: NetworkSite) -> str:
+    """Return the command that empties a retired or spare cluster."""
+    return f"bevel-tui cleanup {_format_target(site)}"
+
+
+def _format_target(site: NetworkSite) -> str:
+    kubeconfig = f" --kubeconfig {quoted(site.kubeconfig)}" if site.kubeconfig else ""
+    return f"{site.network} --context {quoted(site.context)}{kubeconfig}"
 
 
 def _describe_mismatch(outsider: SiteStanding, sites: Iterable[NetworkSite]) -> str:
@@ -138,66 +149,15 @@ def list_misplacements(proposal: Proposal) -> list[Effect]:
     """Return an effect for each copy or former member that the command is not allowed to adopt."""
     command = proposal.command
     running = proposal.running
+    if command.goal.only_copies:
+        return list_outsider_uses(running, (Standing.RETIRED, Standing.DROPPED))
     if not command.goal.uses_data or command.close:
         return list_outsider_uses(running)
     disputed = running.placement.select(Standing.DISPUTED)
-    effects = [
+    return [
         replace(effect, consents=frozenset({f"cluster/{effect.cluster}"})) if effect.cluster in disputed else effect
         for effect in list_outsider_uses(running, _ADOPTABLE)
     ]
-    if command.scope == "plan" or loss_gate.evaluate(effects, command.allowed):
-        return effects
-    predecessors = find_predecessors(proposal)
-    return effects + [_describe_duplicate_nodes(running, name, old) for name, old in predecessors.items() if old.nodes]
-
-
-def find_predecessors(proposal: Proposal) -> dict[str, Predecessor]:
-    """Return the reachable clusters that a deployment replaces, by cluster name."""
-    running = proposal.running
-    applied = proposal.former_state.applied if proposal.former_state else proposal.network
-
-    def find(name: str) -> Predecessor | None:
-        rival = running.placement.standings[name].rival
-        if rival is None:
-            return None
-        namespaces = tuple(namespace_of(applied, org) for org in applied.organizations if org.cluster == name)
-        kubeconfig = next((cluster.kubeconfig for cluster in applied.clusters if cluster.name == name), None)
-        return running.answer(FindPredecessor(running.network, rival.uid, namespaces, kubeconfig))
-
-    adopted = running.placement.select(Standing.COPY, Standing.UNCONFIRMED, Standing.DISPUTED)
-    return {name: predecessor for name, predecessor in pair_each(find, adopted) if predecessor is not None}
-
-
-def list_running_nodes(running: ObservedState, cluster: str, namespaces: Iterable[str]) -> dict[str, list[str]]:
-    """Return the names of the StatefulSets that have a ready pod, by namespace. Namespaces with none are omitted."""
-
-    def list_ready(namespace: str) -> list[str]:
-        workloads = map(Workload, running.list_if_allowed(cluster, "apps/v1", "StatefulSet", namespace))
-        return [workload.name for workload in workloads if workload.ready_replicas]
-
-    return {namespace: names for namespace, names in pair_each(list_ready, namespaces) if names}
-
-
-def format_stop_command(site: NetworkSite, nodes: Mapping[str, Sequence[str]]) -> str:
-    """Return a shell command that stops the given StatefulSets, which are grouped by namespace."""
-    return "; ".join(
-        f"{kubectl(site.context, namespace, kubeconfig=site.kubeconfig)} scale --replicas=0 statefulset {' '.join(names)}"
-        for namespace, names in nodes.items()
-    )
-
-
-def _describe_duplicate_nodes(running: ObservedState, cluster: str, predecessor: Predecessor) -> Effect:
-    old = predecessor.site
-    context = running.clusters[cluster].context
-    remedy = f"To move the cluster, stop the old nodes first: {format_stop_command(old, predecessor.nodes)}"
-    problem = f"Cluster {cluster} of network {running.network} is still running in context {quoted(old.context)}."
-    return Effect(
-        action="use-cluster",
-        subject=f"context {context} holds a copy of its keys, and two nodes must never run with the same keys",
-        cluster=cluster,
-        facts=Fact.CONTRADICTS_RECORDS,
-        words={"problem": problem, "remedy": remedy},
-    )
 
 
 def explain_outsiders(outsiders: Iterable[SiteStanding], sites: Iterable[NetworkSite]) -> BevelError | None:

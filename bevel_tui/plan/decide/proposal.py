@@ -30,8 +30,8 @@ from bevel_tui.records.steps import AddressStep, NamespaceStep, Step
 
 #: builds the plan for a network and its recorded state
 Planner = Callable[[Network, PermanentFacts | None], Plan]
-#: ``operate`` covers commands that change something other than releases, such as a backup
-CommandName = Literal["deploy", "destroy", "check", "operate", "read"]
+#: ``operate`` covers commands that change something other than releases, such as a renewal
+CommandName = Literal["deploy", "destroy", "check", "operate", "back-up", "read"]
 #: how much `decide` evaluates. ``plan``: the plan and its effects on the ledger. ``preview``: also each step's action
 #: and what the clusters would reject, even after a refusal. ``execution``: also the user's permissions, but it stops at
 #: the first refusal
@@ -47,6 +47,8 @@ class Goal(NamedTuple):
     uses_data: bool = False
     #: this operator's releases after the command: unchanged, as in the preset, or removed
     releases: Literal["kept", "planned", "removed"] = "kept"
+    #: the command only copies data out of the clusters, so they don't have to be members of the network any more
+    only_copies: bool = False
 
     @property
     def runs_preset(self) -> bool:
@@ -64,6 +66,7 @@ _GOALS: Mapping[CommandName, Goal] = {
     "destroy": Goal(uses_clusters=True, releases="removed"),
     "check": Goal(uses_clusters=True, uses_data=True),
     "operate": Goal(uses_clusters=True),
+    "back-up": Goal(uses_clusters=True, only_copies=True),
     "read": Goal(),
 }
 
@@ -146,6 +149,8 @@ class Proposal:
     staying: tuple[str, ...] = ()
     #: what happens to the ledger, described in ledger terms
     effects: tuple[Effect, ...] = ()
+    #: the IDs of the moving nodes whose volumes are known to have everything that they had in the old cluster
+    current_copies: frozenset[str] = frozenset()
     #: keys that are recorded but missing from the clusters
     losses: tuple[Effect, ...] = ()
     #: the effects that the loss gate refuses or skips

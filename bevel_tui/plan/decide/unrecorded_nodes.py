@@ -53,7 +53,7 @@ def _list_marked_claims(proposal: Proposal, cluster: str) -> list[KubeObject]:
         claims = list(running.list(cluster, "v1", kind))
     except Forbidden:
         names = {proposal.namespace_of(each).name for each in proposal.own_organizations if each.cluster == cluster}
-        claims = [claim for name in sorted(names) for claim in running.list_if_allowed(cluster, "v1", kind, name)]
+        claims = [claim for name in sorted(names) for claim in running.list(cluster, "v1", kind, name)]
     marked = (KubeObject(claim) for claim in claims if fingerprints.read_mark(claim)[0] == running.network)
     return [claim for claim in marked if not claim.is_being_deleted]
 

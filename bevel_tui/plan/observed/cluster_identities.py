@@ -18,6 +18,8 @@ KEY = "clusters.json"
 MOVES_KEY = "moves.json"
 #: annotation on the records in a retired cluster that identifies the `Home` that replaced it
 MOVED_TO = "bevel-tui.dev/moved-to"
+#: annotation on the empty record that `cleanup` leaves in a retired cluster, with the cluster's name in the preset
+FORMER_NAME = "bevel-tui.dev/former-name"
 #: describes a cluster that the network has never used
 UNKNOWN = "another cluster"
 #: the object whose UID identifies a cluster

@@ -24,7 +24,7 @@ from bevel_tui.plan.observed.volume_marks import is_claim_of
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network import Network, Organization
-from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject, Object
+from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject, Object, Workload
 from bevel_tui.records.release_revision import Record
 from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
@@ -194,7 +194,11 @@ class ObservedState:
     def list_if_allowed(
         self, cluster: str, api_version: str, kind: str, namespace: str | None = None, *, labels: str | None = None
     ) -> tuple[Object, ...]:
-        """Like `list`, but return no objects if listing is forbidden. The permission check reports that later."""
+        """Like `list`, but return no objects if listing is forbidden.
+
+        Use this only for hints and optional features. A rule that protects data or keys must use `list`, because the
+        missing objects could turn its refusal into permission.
+        """
         try:
             return self.list(cluster, api_version, kind, namespace, labels=labels)
         except Forbidden:
@@ -338,3 +342,8 @@ class ObservedNamespace:
     def pods(self) -> tuple[Object, ...]:
         """The pods in the namespace."""
         return self.running.list(self.cluster, "v1", "Pod", self.name)
+
+    @property
+    def stateful_sets(self) -> tuple[Workload, ...]:
+        """The StatefulSets in the namespace."""
+        return tuple(map(Workload, self.running.list(self.cluster, "apps/v1", "StatefulSet", self.name)))

@@ -46,7 +46,7 @@ class Standing(Enum):
 #: the standings that a deployment accepts, unless the cluster belongs to another network with the same name
 _CANDIDATES = (Standing.MEMBER, Standing.COPY, Standing.UNCONFIRMED)
 #: ``--context CLUSTER=CONTEXT`` can substitute clusters with these standings for a member
-_ASSIGNABLE = (Standing.COPY, Standing.UNCONFIRMED, Standing.DISPUTED)
+_ASSIGNABLE = (Standing.COPY, Standing.UNCONFIRMED, Standing.DISPUTED, Standing.RETIRED)
 
 
 @dataclass(frozen=True, eq=False)
@@ -114,6 +114,15 @@ class NetworkSite:
         ours = fingerprints.read_recorded(self.history.founding)
         return any(keys and keys == theirs.get(name) for name, keys in ours.items())
 
+    def has_other_ledger_than(self, other: NetworkSite) -> bool:
+        """Return whether the sites have recorded some of the same private keys by name, and all of those differ."""
+        theirs = fingerprints.read_recorded(other.history.founding)
+        matches = []
+        for name, keys in fingerprints.read_recorded(self.history.founding).items():
+            common = keys.keys() & theirs.get(name, {}).keys()
+            matches += [keys[entry] == theirs[name][entry] for entry in common if entry.startswith("Secret/")]
+        return bool(matches) and not any(matches)
+
 
 @dataclass(frozen=True, slots=True)
 class SiteStanding:
@@ -134,6 +143,8 @@ def find_standing(site: NetworkSite, sites: Iterable[NetworkSite]) -> SiteStandi
 
     The result is never `NAMESAKE`, because that depends on a preset.
     """
+    if site.history.is_cleaned_up:
+        return SiteStanding(site, Standing.RETIRED, site.history.successor, site)
     if not (site.history.inventory or site.history.founding):
         return SiteStanding(site, Standing.EMPTY)
     others = [other for other in sites if other.is_deployed and other.identity != site.identity]

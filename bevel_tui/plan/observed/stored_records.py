@@ -81,6 +81,13 @@ class StoredHistory:
     successor: cluster_identities.Home | None = None
     #: when the founding record was last changed (RFC 3339); empty if the API server does not report it
     written: str = field(default="", compare=False)
+    #: the name that the cluster had in the network, if `cleanup` has emptied it
+    former_name: str = ""
+
+    @property
+    def is_cleaned_up(self) -> bool:
+        """Whether only the mark of a move remains."""
+        return self.successor is not None and not self.inventory and not self.founding
 
     @property
     def is_restored(self) -> bool:
@@ -104,7 +111,7 @@ class StoredHistory:
     def name_cluster(self, uid: str) -> str:
         """Return the name that the network uses for this cluster, given its UID, or "" if it is unknown."""
         names = {home.uid: name for name, home in cluster_identities.read_homes(self.founding).items()}
-        return self.last_inventory.get("cluster") or names.get(uid, "")
+        return self.last_inventory.get("cluster") or names.get(uid, self.former_name)
 
 
 def group_records(config_maps: Iterable[Object]) -> dict[str, StoredHistory]:
@@ -244,7 +251,9 @@ def make_history(applied: Object | None, founding: Object | None) -> StoredHisto
     backups = read_backup_time(applied), read_backup_time(founding)
     successor = cluster_identities.read_successor({**applied.annotations, **founding.annotations})
     written = max((entry.text("time") for entry in founding.meta.parts("managedFields")), default="")
-    return StoredHistory(applied.data, founding.data, *backups, applied.annotations.get(OWED), successor, written)
+    former_name = founding.annotations.get(cluster_identities.FORMER_NAME, "")
+    pending_checks = applied.annotations.get(OWED)
+    return StoredHistory(applied.data, founding.data, *backups, pending_checks, successor, written, former_name)
 
 
 @functools.lru_cache(maxsize=16)

@@ -22,6 +22,7 @@ PLATFORM = replace(
     labels={"cenm_version": "CENM version"},
     only_in_volumes={
         "cenm": {"": "the identity manager and network map databases"},
+        "cenm-networkmap": {"": "the identity manager and network map databases"},
         "enterprise-node": {"": "states and transactions"},
     },
     requests={},

@@ -50,6 +50,7 @@ PLATFORM = Platform(
     steady_blocks=True,
     shell_question=("system_health", "[]"),
     genesis_refusal=_find_genesis_problem,
+    only_in_volumes={"dscp-ipfs-node": {"ipfs": "files that no other IPFS node has"}},
     volumes={
         "substrate-node": (VolumeSize("storage.size", "ledger"),),
     },

@@ -9,8 +9,9 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
-from bevel_tui.operations.backup.decide.completeness import describe_gaps, missing_objects, produced_objects
+from bevel_tui.operations.backup.decide.completeness import describe_gaps, missing_objects
 from bevel_tui.operations.backup.decide.completeness import plan_steps as steps_of
+from bevel_tui.plan.observed.irreplaceable_objects import list_produced_objects
 
 
 def backup_of(network: Any, organization: str, *without: str, volumes: tuple[str, ...] = ()) -> Backup:
@@ -21,7 +22,7 @@ def backup_of(network: Any, organization: str, *without: str, volumes: tuple[str
             "metadata": {"name": produced.ref.name, "namespace": produced.ref.namespace},
             "data": dict.fromkeys(produced.private, "a2V5"),
         }
-        for produced in produced_objects(steps_of(network, organization))
+        for produced in list_produced_objects(steps_of(network, organization))
         if produced.ref.name not in without
     ]
     claims = [SavedVolume(release=release, claim={}) for release in volumes]

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import asyncio
 from pathlib import Path
 
 import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.clusters.wait_until_gone import wait_for_pods
 from bevel_tui.network.context_option import use_contexts
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import seen_by
@@ -52,8 +52,12 @@ async def scale(sandbox: RunningSandbox, context: str, kind: str, namespace: str
     async with await KubeClient.connect(context, str(sandbox.kubeconfig)) as client:
         for workload in map(Workload, await client.list("apps/v1", kind, namespace)):
             await client.patch(workload.ref, {"spec": {"replicas": replicas}})
-            while Workload(await client.get(workload.ref)).ready_replicas != replicas:
-                await asyncio.sleep(0.05)
+            await wait_for_pods(
+                client,
+                namespace,
+                lambda pod, selector=workload.match_labels: selector.items() <= pod.labels.items(),
+                lambda pods: len(pods) == replicas and all(pod.is_ready for pod in pods),
+            )
 
 
 async def stop_west(sandbox: RunningSandbox, context: str) -> None:
@@ -112,3 +116,4 @@ async def test_a_drill_a_move_and_the_way_back(tmp_path: Path) -> None:
         assert await list_namespaces(sandbox, "spare") - {"bevel-tui"} == empty
         assert not [path for method, path in requests if method == "POST" and path.endswith("/jobs")]
         assert names.values("*.west.pay.test", "A") and count_writes(sandbox, "east", "west") == writes
+        assert await deploy(sandbox, seen_by(MOVED, ["bank"])) == Code.DESTRUCTIVE  # only the mark of the move is left

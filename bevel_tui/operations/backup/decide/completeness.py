@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass
 
 from bevel_tui.network.model import Network
 from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.operations.backup.backup_file import Backup
+from bevel_tui.operations.backup.decide.backup_source import read_saved_records
 from bevel_tui.plan.build import build
+from bevel_tui.plan.observed.irreplaceable_objects import list_produced_objects
 from bevel_tui.plan.observed.stored_records import read_facts
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network_record import founding_name
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.steps import KeysStep, ObjectRef, Produced, ReleaseStep, Step
+from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,15 +36,6 @@ def plan_steps(network: Network, organization: str) -> tuple[Step, ...]:
         return ()
 
 
-def produced_objects(steps: Iterable[Step]) -> Iterator[Produced]:
-    """Yield the objects created by these steps that a chart could not recreate with the same content."""
-    for step in steps:
-        if isinstance(step, ReleaseStep):
-            yield from (produced for produced in step.produces if produced.keep)
-        elif isinstance(step, KeysStep):
-            yield Produced(ObjectRef("v1", "Secret", step.name, step.namespace), keep=True)
-
-
 def missing_objects(network: Network, backup: Backup) -> tuple[ObjectRef, ...]:
     """Return the organization's keys, certificates and genesis objects that are missing from the backup.
 
@@ -51,7 +44,7 @@ def missing_objects(network: Network, backup: Backup) -> tuple[ObjectRef, ...]:
     """
     saved = {(obj.kind, obj.namespace, obj.name): obj.data for obj in map(KubeObject, backup.objects)}
     missing: dict[ObjectRef, None] = {}
-    for produced in produced_objects(plan_steps(_resolve_as_recorded(network, backup), backup.organization)):
+    for produced in list_produced_objects(plan_steps(_resolve_as_recorded(network, backup), backup.organization)):
         ref = produced.ref
         if network.vault is not None and ref.kind == "Secret":
             continue
@@ -110,6 +103,11 @@ def _is_ledger_in_one_cluster(network: Network) -> bool:
 def describe_gaps(network: Network, backup: Backup) -> tuple[str, ...]:
     """Return warnings about data that is not in the backup and may not exist anywhere else."""
     gaps = []
+    if read_saved_records(backup).successor is not None:
+        gaps.append(
+            f"The backup of {backup.organization} is from a retired cluster (context {backup.context}), so it does not "
+            "contain anything that was written after the move."
+        )
     if network.vault is not None and not backup.vault:
         gaps.append(f"The backup of {backup.organization} does not contain its secrets in HashiCorp Vault.")
     by_content: dict[str, list[str]] = {}

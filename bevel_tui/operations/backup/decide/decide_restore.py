@@ -8,97 +8,99 @@ show which network and keys were deployed, and the key fingerprints on the names
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup.backup_file import Backup
+from bevel_tui.operations.backup.decide.backup_source import (
+    find_source,
+    is_left_behind,
+    read_saved_homes,
+    read_saved_records,
+    read_saved_site,
+)
 from bevel_tui.operations.backup.decide.restore_conflicts import OrganizationIdentity, contradicts, identity_of
+from bevel_tui.operations.backup.decide.stale_copies import list_stale_secrets
 from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.decide.cluster_domain import refuse_restore_to_other_domain
+from bevel_tui.plan.decide.old_nodes import OldCluster, check_old_cluster, describe_silent_cluster
+from bevel_tui.plan.decide.replaced_clusters import select_other_sites
 from bevel_tui.plan.observed import cluster_identities, fingerprints, stored_records
-from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, Question, apply_to_each
-from bevel_tui.plan.observed.placement import NetworkSite
+from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, apply_to_each
+from bevel_tui.plan.observed.site_search import SiteSearch
 from bevel_tui.plan.observed.stored_records import NETWORK_KEY, StoredHistory
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.permit import Permit
 from bevel_tui.records.labels import HOME, NETWORK
-from bevel_tui.records.objects import KubeObject, Object, Workload
-from bevel_tui.records.text.shell import kubectl
-
-
-@dataclass(frozen=True, slots=True)
-class SourceClusterNodes:
-    """The StatefulSets still running in the cluster that a backup was taken from, and the kubeconfig for that cluster."""
-
-    identity: str = ""
-    namespace: str = ""
-    names: tuple[str, ...] = ()
-    kubeconfig: str | None = None
-
-
-@dataclass(frozen=True, slots=True)
-class NodesInSourceCluster(Question[SourceClusterNodes]):
-    """A query for the nodes still running in the backup's source cluster.
-
-    The result is empty if that cluster does not respond, because it may have been lost.
-    """
+from bevel_tui.records.objects import KubeObject, Object
 
 
 @dataclass(frozen=True, slots=True)
 class RestoreProposal:
     """The objects that a restore will create, and the permit from `loss_gate` to create them.
 
-    `outdated` is set if the target cluster used to be part of the network and still has stale records. It holds those
-    records, with the data to write to them. Once written, they count as restored, so the next deployment can move back
-    to that cluster.
+    `outdated` holds the records to replace, with their new data: those of a retired cluster, or of an earlier rehearsal.
+    Once written, they count as restored, so the next deployment can move to that cluster.
     """
 
     missing: tuple[Object, ...]
     permit: Permit
     outdated: tuple[Object, ...] = ()
+    warnings: tuple[str, ...] = ()
 
 
-def decide_restore(backup: Backup, allowed: Collection[str], running: ObservedState) -> RestoreProposal:
+def decide_restore(
+    backup: Backup, allowed: Collection[str], search: SiteSearch, running: ObservedState
+) -> RestoreProposal:
     """Decide what a restore creates. Raises BevelError(destructive-change) if the restore is refused.
 
-    In `running`, the target cluster must have the same name as the backup's cluster.
+    In `running`, the target cluster must have the same name as the backup's cluster. `search` finds the cluster that
+    the backup was taken from.
     """
     missing = list_missing_objects(backup, running)
     restore = _describe_restore(backup, running)
-    effects = [restore]
+    effects = [restore, *list_stale_secrets(backup, running)]
+    warnings: list[str] = []
     outdated = _list_outdated_records(backup, running)
     if missing or outdated:
         effects += _compare_records(backup, running, restore)
-        effects += _find_duplicate_nodes(backup, running, restore)
+        duplicates, warnings = _check_source_cluster(backup, search, running)
+        effects += duplicates
         _check_cluster_domain(backup, running)
-    return RestoreProposal(tuple(missing), loss_gate.issue_permit(effects, allowed), tuple(outdated))
+    return RestoreProposal(tuple(missing), loss_gate.issue_permit(effects, allowed), tuple(outdated), tuple(warnings))
 
 
 def _list_outdated_records(backup: Backup, running: ObservedState) -> list[Object]:
-    """Return the target cluster's network records if the network has since moved to another cluster.
+    """Return the target cluster's network records if they are left from before a move, or from an earlier backup.
 
-    If the backup was taken after a move that these records do not reflect, their data is replaced with the backup's.
+    Their data is replaced with the backup's, unless the backup is from before the move too.
     """
     site = running.placement.standings[backup.cluster].site
+    history = site.history
     own = site.homes.get(backup.cluster)
-    saved = _read_saved_homes(backup).get(backup.cluster)
-    if not site.is_deployed or own is None or saved is None:
+    saved = read_saved_homes(backup).get(backup.cluster)
+    moves = saved.moves - own.moves if own and saved else 0
+    if site.is_deployed or history.is_cleaned_up:
+        is_outdated = is_left_behind(backup, site)
+        is_newer = history.is_cleaned_up or moves > 0
+    else:
+        is_later = "" < max(history.inventory_backup, history.founding_backup) < backup.taken
+        is_outdated = is_newer = is_later and moves >= 0 and site.cluster == backup.cluster
+    if not is_outdated:
         return []
-    is_from_replacement = saved.uid != own.uid and saved.moves >= own.moves  # 0.6.0 and earlier did not count moves
-    if not is_from_replacement and site.history.successor is None:
-        return []
-    newer_data = {obj.ref: obj.data for obj in map(KubeObject, backup.objects) if saved.moves > own.moves}
-    refs = (stored_records.inventory_ref(backup.network), stored_records.founding_ref(backup.network))
-    records = [running.view(backup.cluster, ref) for ref in refs]
-    return [{**record.json, "data": dict(newer_data.get(record.ref, record.data))} for record in records if record.data]
-
-
-def _read_saved_homes(backup: Backup) -> Mapping[str, cluster_identities.Home]:
-    return NetworkSite(backup.network, backup.context, "", _read_saved_records(backup)).homes
+    newer = {obj.ref: obj for obj in map(KubeObject, backup.objects) if is_newer}
+    outdated: list[Object] = []
+    for ref in (stored_records.inventory_ref(backup.network), stored_records.founding_ref(backup.network)):
+        record = running.view(backup.cluster, ref)
+        source = newer.get(ref, record)
+        if record:
+            metadata = {**record.meta, "labels": dict(source.labels)}
+            outdated.append({**record.json, "metadata": metadata, "data": dict(source.data)})
+    return outdated
 
 
 def list_missing_objects(backup: Backup, running: ObservedState) -> list[Object]:
@@ -127,7 +129,7 @@ def list_missing_objects(backup: Backup, running: ObservedState) -> list[Object]
 
 def read_deployed_network(backup: Backup) -> Network:
     """Return the network as it was deployed when the backup was taken. Raises BevelError."""
-    saved = _read_saved_records(backup).last_inventory
+    saved = read_saved_records(backup).last_inventory
     if NETWORK_KEY not in saved:
         raise BevelError(Code.USAGE, "The backup does not contain the preset used for the deployment.")
     return parse_stored(saved[NETWORK_KEY], source="the preset in the backup")
@@ -138,29 +140,12 @@ def list_namespaces(backup: Backup) -> list[str]:
     return [obj.name for obj in map(KubeObject, backup.objects) if obj.kind == "Namespace"]
 
 
-def find_source_cluster_nodes(backup: Backup, running: ObservedState) -> SourceClusterNodes:
-    """Return the nodes still running in the backup's source cluster, as the result of a `NodesInSourceCluster` query."""
-    identity = running.identity(backup.cluster)
-    kubeconfig = running.clusters[backup.cluster].kubeconfig
-    for namespace in list_namespaces(backup):
-        sets = map(Workload, running.list(backup.cluster, "apps/v1", "StatefulSet", namespace))
-        names = tuple(stateful_set.name for stateful_set in sets if stateful_set.ready_replicas)
-        if names:
-            return SourceClusterNodes(identity, namespace, names, kubeconfig)
-    return SourceClusterNodes()
-
-
 def _check_cluster_domain(backup: Backup, running: ObservedState) -> None:
     try:
         network = read_deployed_network(backup)
     except BevelError:  # the next deployment checks its own preset
         return
     refuse_restore_to_other_domain(network, running, backup.cluster)
-
-
-def _read_saved_records(backup: Backup) -> StoredHistory:
-    records = stored_records.group_records(obj for obj in backup.objects if obj["metadata"].get("namespace") == HOME)
-    return records.get(backup.network, StoredHistory())
 
 
 def _read_identity(backup: Backup) -> OrganizationIdentity | None:
@@ -183,15 +168,21 @@ def _describe_restore(backup: Backup, running: ObservedState) -> Effect:
     return Effect(action="restore", steps=(backup.organization,), organization=backup.organization, words=words)
 
 
-def _find_duplicate_nodes(backup: Backup, running: ObservedState, restore: Effect) -> list[Effect]:
-    """Return an effect if nodes with the same keys are still running in the backup's source cluster."""
-    former = running.answer(NodesInSourceCluster())
-    identity = running.identity(backup.cluster)
-    if not (former.names and former.identity and identity) or former.identity == identity:
-        return []
-    nodes = tuple(f"statefulset/{name}" for name in former.names)
-    command = f"{kubectl(backup.context, former.namespace, kubeconfig=former.kubeconfig)} scale --replicas=0 {' '.join(nodes)}"
-    return [replace(restore, users=nodes, words={**restore.words, "command": command})]
+def _check_source_cluster(backup: Backup, search: SiteSearch, running: ObservedState) -> tuple[list[Effect], list[str]]:
+    """Return an effect unless the backup's nodes are stopped in their own cluster, or a warning if that is lost."""
+    target = running.placement.standings[backup.cluster].site
+    source = find_source(backup)
+    if source.is_at(target) and ((source.uid and target.uid) or target.is_deployed):
+        return [], []
+    results = running.answer(search)
+    found = [each for each in select_other_sites(results, target) if source.is_at(each.site)]
+    if not found:
+        return [], [] if source.is_at(target) else [describe_silent_cluster(backup.cluster)]
+    effects = []
+    for result in found:
+        if not result.site.history.is_cleaned_up and not result.site.has_other_ledger_than(read_saved_site(backup)):
+            effects += check_old_cluster(running, OldCluster(backup.cluster, result, tuple(list_namespaces(backup))))
+    return effects, []
 
 
 def _compare_records(backup: Backup, running: ObservedState, restore: Effect) -> list[Effect]:
@@ -221,7 +212,7 @@ def _compare_history(backup: Backup, history: StoredHistory) -> Iterator[str]:
     elif history.inventory and not history.inventory_backup:
         # Older versions did not record fingerprints. If the backup shares no cluster with this network, it belongs to a
         # different one.
-        saved = {home.uid for home in _read_saved_homes(backup).values()}
+        saved = {home.uid for home in read_saved_homes(backup).values()}
         present = {home.uid for home in cluster_identities.read_homes(history.inventory).values()}
         if saved and present and saved.isdisjoint(present):
             yield "the backup is from a network in different clusters"
@@ -237,7 +228,7 @@ def _compare_fingerprints(backup: Backup, running: ObservedState) -> Iterator[st
 
 def _compare_neighbours(backup: Backup, running: ObservedState) -> Iterator[str]:
     """Describe each other organization in the cluster whose keys differ from those recorded in the backup."""
-    saved = _read_saved_records(backup).founding
+    saved = read_saved_records(backup).founding
     try:
         recorded_state = stored_records.read_facts(saved)
     except stored_records.UNREADABLE:  # the record is missing or was written by a newer version

@@ -10,7 +10,7 @@ provision the volumes, and deletes it once they are bound.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.diagnosis.preflight.storage import DEFAULT_CLASS
@@ -18,10 +18,11 @@ from bevel_tui.network.model import Network
 from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
 from bevel_tui.operations.backup.decide.decide_volumes import SNAPSHOTS
 from bevel_tui.operations.backup.decide.pull_secrets import list_missing_pull_secrets
+from bevel_tui.operations.backup.decide.stale_copies import can_fill, is_restored_from, list_stale_volumes
 from bevel_tui.operations.object_parts import select_fields
+from bevel_tui.plan.decide import loss_gate
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, UnknownKind, apply_to_each
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.labels import RESTORED, UNFINISHED
 from bevel_tui.records.network import Storage
 from bevel_tui.records.objects import JsonField, JsonView, KubeObject, Object
 from bevel_tui.records.steps import SecretStep
@@ -50,21 +51,23 @@ class RestoredVolumes:
 
 
 def decide_restored_volumes(
-    backup: Backup, network: Network, storage_class: str | None, running: ObservedState
+    backup: Backup, network: Network, storage_class: str | None, allowed: Collection[str], running: ObservedState
 ) -> RestoredVolumes:
     """Decide which volumes to restore. `storage_class` is the StorageClass that the user specified, if any.
 
-    Raises BevelError if the cluster cannot create the volumes.
+    `allowed` holds the ``--allow-destructive`` values. Raises BevelError if the cluster has stale copies of the volumes,
+    or cannot create them.
     """
+    loss_gate.enforce(loss_gate.evaluate(list_stale_volumes(backup, running), allowed))
     cluster = backup.cluster
     missing = []
     notes = []
     claims = apply_to_each(lambda volume: running.get(cluster, KubeObject(volume.claim).ref), backup.volumes)
     for volume, claim in zip(backup.volumes, map(KubeObject, claims), strict=True):
-        if not claim or UNFINISHED in claim.labels:
+        if not claim or can_fill(volume, claim):
             missing.append(volume)
         else:
-            notes.append(_describe_existing_volume(volume, claim))
+            notes.append(_describe_existing_volume(backup, volume, claim))
     storage = next((each.storage for each in network.clusters if each.name == cluster), None)
     missing = _assign_cluster_classes(running, cluster, missing, storage, storage_class)
     classes = _list_temporary_classes(running, cluster, missing, storage, storage_class)
@@ -74,8 +77,8 @@ def decide_restored_volumes(
     return RestoredVolumes(tuple(missing), tuple(classes), tuple(pull_secrets), tuple(notes))
 
 
-def _describe_existing_volume(volume: SavedVolume, claim: KubeObject) -> str:
-    if RESTORED in claim.annotations:
+def _describe_existing_volume(backup: Backup, volume: SavedVolume, claim: KubeObject) -> str:
+    if is_restored_from(backup, volume, claim):
         return f"{volume.name} was already restored and is left unchanged"
     return (
         f"{volume.name} already exists and is left unchanged, so its data differs from the backup. To use the backup's data, "

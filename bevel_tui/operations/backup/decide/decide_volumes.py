@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
+from datetime import UTC, datetime
 from functools import partial
 from typing import Literal
 
@@ -16,7 +17,8 @@ from bevel_tui.operations.backup.decide.pull_secrets import list_missing_pull_se
 from bevel_tui.operations.backup.decide.volume_nodes import WORKLOAD_KINDS, Place, VolumeNode, list_volume_nodes
 from bevel_tui.operations.object_parts import select_fields
 from bevel_tui.plan.decide.proposal import Proposal
-from bevel_tui.plan.observed import volume_marks
+from bevel_tui.plan.observed import data_origins, volume_marks
+from bevel_tui.plan.observed.data_origins import DataOrigin
 from bevel_tui.plan.observed.installed_values import FLUX_NAME
 from bevel_tui.plan.observed.observed_state import (
     Forbidden,
@@ -65,6 +67,8 @@ class NodeCopy:
     node: VolumeNode
     volumes: Mapping[str, SavedVolume]
     snapshot_classes: Mapping[str, str]
+    #: the stop tokens to store on the claims that have neither a workload nor a token (see `data_origins`)
+    new_stop_tokens: Mapping[str, str]
 
 
 @dataclass(frozen=True, slots=True)
@@ -237,12 +241,20 @@ def require_volume_permissions(running: ObservedState, cluster: str, namespace: 
 
 
 def _plan_copy(running: ObservedState, method: Method, node: VolumeNode, claims: Mapping[str, KubeObject]) -> NodeCopy:
-    volumes = {name: _describe_volume(running, node, claim) for name, claim in claims.items()}
+    installed = [workload for workload in node.workloads if workload.uid]
+    now = datetime.fromtimestamp(running.time, UTC).isoformat()
+    volumes = {}
+    new_tokens = {}
+    for name, claim in claims.items():
+        stop_token = data_origins.read_stop_token(claim, installed)
+        if not stop_token and not data_origins.select_users(claim, installed):
+            stop_token = new_tokens[name] = now
+        volumes[name] = _describe_volume(running, node, claim, DataOrigin(now, claim=claim.uid, stop_token=stop_token))
     by_driver = _find_snapshot_classes(running, node.cluster) if method == "snapshot" else {}
     drivers = {name: _find_driver(running, node.cluster, claim) if by_driver else "" for name, claim in claims.items()}
     if not by_driver.keys() >= set(drivers.values()):
-        return NodeCopy(node, volumes, {})
-    return NodeCopy(node, volumes, {name: by_driver[driver] for name, driver in drivers.items()})
+        return NodeCopy(node, volumes, {}, new_tokens)
+    return NodeCopy(node, volumes, {name: by_driver[driver] for name, driver in drivers.items()}, new_tokens)
 
 
 def _find_snapshot_classes(running: ObservedState, cluster: str) -> dict[str, str]:
@@ -272,15 +284,17 @@ def _find_driver(running: ObservedState, cluster: str, claim: KubeObject) -> str
     return _get_if_allowed(running, cluster, ref).spec.text("csi", "driver")
 
 
-def _describe_volume(running: ObservedState, node: VolumeNode, claim: KubeObject) -> SavedVolume:
+def _describe_volume(running: ObservedState, node: VolumeNode, claim: KubeObject, origin: DataOrigin) -> SavedVolume:
     """Return the claim and its StorageClass in a form that can be recreated, without the binding to a volume or
     machine.
     """
     metadata = _select_metadata(claim)
+    origins = data_origins.format_origins([origin, *data_origins.read_origins(claim)])
+    metadata.setdefault("annotations", {})[data_origins.RESTORED_FROM] = origins
     pods = running.namespace(node.cluster, node.namespace).pods
     mark = volume_marks.read_mark(claim, volume_marks.find_pod(claim, pods))
     if mark is not None:  # a restored volume must record which versions can read it
-        metadata.setdefault("annotations", {})[volume_marks.ANNOTATION] = volume_marks.format_mark(mark)
+        metadata["annotations"][volume_marks.ANNOTATION] = volume_marks.format_mark(mark)
     spec = select_fields(claim.spec, "accessModes", "resources", "storageClassName", "volumeMode")
     saved_claim = {"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": metadata, "spec": spec}
     name = claim.spec.text("storageClassName")

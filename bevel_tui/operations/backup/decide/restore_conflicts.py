@@ -13,17 +13,15 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 
 from bevel_tui.network.model import Network
-from bevel_tui.operations.backup.decide.completeness import plan_steps, produced_objects
+from bevel_tui.operations.backup.decide.completeness import plan_steps
 from bevel_tui.plan.observed.fingerprints import list_password_secrets
+from bevel_tui.plan.observed.irreplaceable_objects import is_controller_managed, list_produced_objects
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, USER_STATE, read_public_key
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.labels import HOME
 from bevel_tui.records.objects import KubeObject
 
 _CERTIFICATE = re.compile(rb"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
-#: label and annotation prefixes of objects that a controller (Istio, trust-manager, Kyverno, Reflector) creates and
-#: maintains in every namespace
-_CONTROLLERS = ("istio.io/config", "trust.cert-manager.io/", "generate.kyverno.io/", "reflector.v1.k8s.emberstack.com/")
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,15 +47,10 @@ def identity_of(network: Network, organization: str) -> OrganizationIdentity:
     """Return the names of the objects that identify an organization."""
     record = platform(network.platform.type)
     steps = plan_steps(network, organization)
-    private = {item.ref.name: item.private for item in produced_objects(steps) if item.private}
+    private = {item.ref.name: item.private for item in list_produced_objects(steps) if item.private}
     return OrganizationIdentity(
         (f"{record.name}-genesis", *record.genesis_objects(network)), private, list_password_secrets(steps)
     )
-
-
-def is_controller_managed(obj: KubeObject) -> bool:
-    """Return whether a controller in the cluster manages the object and would recreate it."""
-    return bool(obj.owners) or any(name.startswith(_CONTROLLERS) for name in (*obj.labels, *obj.annotations))
 
 
 def contradicts(saved: KubeObject, present: KubeObject, identity: OrganizationIdentity | None) -> bool:

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from bevel_tui.plan.chart_manifests import manifests
+from bevel_tui.plan.observed.data_origins import list_mounted_claims
 from bevel_tui.plan.step_queries import list_rendered
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.labels import STOPPED
@@ -94,7 +95,7 @@ def list_volume_nodes(
 
     for workload in live:
         release = workload.annotations.get(_RELEASE_ANNOTATION) or workload.name
-        add_workload(release, workload, (*_list_template_claims(workload), *_list_named_claims(workload)))
+        add_workload(release, workload, (*_list_template_claims(workload), *list_mounted_claims(workload.pod_spec)))
     for step in releases:
         for workload in _list_uninstalled(step, live):
             # Helm deletes a chart's named claims with the release. An adopted release may differ from its plan.
@@ -127,16 +128,11 @@ def _list_template_claims(workload: Workload) -> Iterator[str]:
             yield f"{template.name}-{workload.name}-{number}"
 
 
-def _list_named_claims(workload: Workload) -> Iterator[str]:
-    for volume in workload.pod_spec.volumes:
-        name = volume.text("persistentVolumeClaim", "claimName")
-        if name:
-            yield name
-
-
 def _uses_claim(workload: Workload, name: str) -> bool:
     prefixes = (re.escape(f"{template.name}-{workload.name}-") for template in workload.claim_templates)
-    return name in _list_named_claims(workload) or any(re.fullmatch(rf"{prefix}\d+", name) for prefix in prefixes)
+    return name in list_mounted_claims(workload.pod_spec) or any(
+        re.fullmatch(rf"{prefix}\d+", name) for prefix in prefixes
+    )
 
 
 def _count_pods(workload: Workload) -> int:

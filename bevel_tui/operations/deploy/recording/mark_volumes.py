@@ -9,6 +9,7 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.operations.deploy.run.run_lifecycle import Run
 from bevel_tui.plan.decide.storage_formats import index_completed_releases
 from bevel_tui.plan.observed import volume_formats, volume_marks
+from bevel_tui.plan.observed.data_origins import IDLE_SINCE
 from bevel_tui.plan.observed.node_volumes import (
     NodeVolume,
     infer_volume_mark,
@@ -57,6 +58,7 @@ async def _store_mark(run: Run, volume: NodeVolume, mark: VolumeMark, former_ste
     storage_format = volume_formats.read_format(run.network, volume, former_step)
     if storage_format:
         wanted[volume_formats.ANNOTATION] = storage_format
+    wanted[IDLE_SINCE] = None  # the node may write to the volume from now on
     claim = KubeObject(volume.claim)
     if Pod(volume.pod).is_ready:  # the volume has changed since it was restored
         wanted[RESTORED] = None

@@ -184,6 +184,10 @@ class Removal:
             self._retained_namespaces.add((step.cluster, str(step.namespace)))
             return retained
         purge = self.permit.allows("delete", step.id)
+        if records and purge and not self.runs_hooks:
+            # The workload is the evidence that its volumes are unchanged since their backup, so it must outlive them
+            # in case this run is interrupted.
+            await self._delete_data(step, access)
         if records:
             await aggregated_roles.remove(access.client, step)
             failed = await self._uninstall_release(step, access, hooks=purge and self._needs_hooks(step, records))

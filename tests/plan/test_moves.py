@@ -1,0 +1,273 @@
+"""A move never starts a second copy of a key, and never drops the newest data without consent."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui.plan.decide.network_state import describe_as_checks
+from bevel_tui.plan.observed.observed_state import Forbidden
+from bevel_tui.plan.observed.stored_records import founding_ref
+from bevel_tui.records.errors import Code
+from bevel_tui.records.labels import RESTORED, STOPPED, UNFINISHED
+from bevel_tui.records.objects import KubeObject
+from tests.plan.moving_world import CLAIM, LAYOUTS, deployed, find_refusal
+
+DENIED = Forbidden(Code.ACCESS_DENIED, "Denied.")
+
+
+def list_consents(command, *arguments, **options):
+    """The ``--allow-destructive`` values that a command's refusal offers."""
+    error = find_refusal(command, *arguments, **options)
+    assert error is not None and error.code is Code.DESTRUCTIVE
+    return set(re.findall(r"--allow-destructive ([\w/-]+)", error.remedy))
+
+
+def stopped(layout):
+    world = deployed(layout)
+    world.scale("old", 0)
+    return world
+
+
+@pytest.mark.parametrize("layout", LAYOUTS)
+def test_the_documented_drill_and_move_need_no_consent(layout):
+    drill = deployed(layout)
+    drill.rehearse(drill.back_up())
+    assert drill.clean_up("new").successor is None
+    world = deployed(layout)
+    world.move()
+    assert world.clean_up().successor.uid == "new"
+
+
+@pytest.mark.parametrize("layout", ["whole-besu", "all-validators", "all-orderers", "peer"])
+@pytest.mark.parametrize("mistake", ["backup-before-stop", "restarted-after-backup", "backup-by-0.7.0"])
+def test_an_older_copy_of_unique_data_needs_consent_to_start_and_to_clean_up(layout, mistake):
+    world = deployed(layout) if mistake == "backup-before-stop" else stopped(layout)
+    backups = world.back_up(origins=mistake != "backup-by-0.7.0")
+    if mistake != "backup-by-0.7.0":
+        world.scale("old", 1)
+        world.scale("old", 0)
+    world.restore_backups(backups)
+    assert list_consents(world.deploy_to) == {"older-volume"}
+    assert "older-volume" in {notice.code for notice in world.deploy_to(allowed=("older-volume",)).notices}
+    owners = {backup.organization for backup in backups}
+    assert list_consents(world.clean_up) == owners
+    assert {notice.code for notice in world.clean_up(allowed=owners).proposal.notices} == {"last-copy-deleted"}
+
+
+@pytest.mark.parametrize("layout", LAYOUTS)
+def test_only_nodes_that_can_catch_up_move_without_their_volumes(layout):
+    world = stopped(layout)
+    world.restore_backups(world.back_up(volumes=False))
+    if layout in {"member", "one-of-five-validators"}:
+        world.deploy_to()
+        assert not world.clean_up().proposal.notices
+    else:
+        assert list_consents(world.deploy_to) == {"older-volume"}
+
+
+@pytest.mark.parametrize("is_old_cluster_lost", [False, True])
+def test_the_only_validator_moves_past_a_member_with_blocks_only_with_a_current_copy(is_old_cluster_lost):
+    world = deployed("only-validator")
+    world.height = 100
+    for context in ("east", "old"):
+        for genesis in world.select(context, "ConfigMap"):
+            if genesis.name == "besu-genesis":
+                world.put(context, {**genesis, "data": {"genesis.json": '{"config": {"chainId": 1337}}'}})
+    if is_old_cluster_lost:
+        world.responding = ("east", "new")
+        assert list_consents(world.move) == {"older-volume"}
+    else:
+        assert find_refusal(world.move) is None
+
+
+def test_a_member_is_kept_if_the_validators_have_lost_their_volumes():
+    world = stopped("member")
+    world.restore_backups(world.back_up(volumes=False))
+    world.deploy_to()
+    world.forget("east", lambda ref: ref.kind == CLAIM)
+    assert list_consents(world.clean_up) == {"bank"}
+
+
+@pytest.mark.parametrize("has_origins", [True, False])
+def test_restore_refuses_the_volumes_of_a_rehearsal(has_origins):
+    world = deployed("whole-besu")
+    rehearsed = world.back_up(origins=has_origins)
+    world.rehearse(rehearsed)
+    world.scale("old", 0)
+    assert find_refusal(world.restore_backups, rehearsed) is None
+    assert list_consents(world.restore_backups, world.back_up()) == {"older-volume"}
+    world.restore_backups(world.back_up(), allowed=("older-volume",))
+    assert list_consents(world.deploy_to) == {"older-volume"}
+
+
+def test_restore_refuses_a_rehearsals_secret_that_has_changed_since():
+    world = deployed("member")
+    world.rehearse(world.back_up(volumes=False))
+    secret = next(
+        each for each in world.select("old", "Secret") if each.ref in world.reach("new") and "nodekey" in each.data
+    )
+    world.put("old", {**secret, "data": {**secret.data, "certificate": "cmVuZXdlZA=="}})
+    world.scale("old", 0)
+    assert list_consents(world.restore_backups, world.back_up()) == {"older-volume"}
+
+
+def test_restore_replaces_the_records_of_a_rehearsal():
+    world = deployed("member")
+    world.rehearse(world.back_up(volumes=False))
+    world.scale("old", 0)
+    (backup,) = world.back_up()
+    world.restore_backups([backup])
+    assert KubeObject(world.reach("new")[founding_ref("pay")]).annotations[RESTORED] == backup.taken
+
+
+def test_an_interrupted_restore_resumes_with_a_later_backup():
+    world = deployed("whole-besu")
+    world.rehearse(world.back_up())
+    for claim in world.select("new", CLAIM):
+        world.put("new", claim, labels={UNFINISHED: "unfinished"}, annotations={})
+    assert find_refusal(world.move) is None
+
+
+def test_moving_back_refuses_the_stale_original():
+    world = deployed("whole-besu")
+    world.move()
+    assert list_consents(world.move, "new", "old") == {"older-volume"}
+    world.forget("old", lambda ref: ref.kind == CLAIM)
+    world.move("new", "old")
+    assert world.clean_up("new").successor.uid == "old"
+
+
+@pytest.mark.parametrize("context", ["old", "new"])
+def test_a_restore_in_the_live_cluster_keeps_its_volumes(context):
+    world = deployed("whole-besu")
+    backups = world.back_up()
+    if context == "new":
+        world.move()
+    claims = world.select(context, CLAIM)
+    world.restore_backups(backups, context)
+    assert world.select(context, CLAIM) == claims
+
+
+def test_the_first_of_three_clusters_can_be_cleaned_up_last():
+    world = deployed("whole-besu")
+    world.move()
+    world.move("new", "third")
+    assert not world.clean_up().proposal.notices
+
+
+def test_a_node_without_a_ready_pod_is_not_stopped():
+    world = deployed("member")
+    backups = world.back_up()
+    assert list_consents(world.restore_backups, backups, allowed=("old-nodes",)) == set()
+    world.rehearse(backups)
+    assert list_consents(world.deploy_to, allowed=("old-nodes",)) == set()
+
+
+def test_a_node_that_a_backup_will_start_again_is_not_stopped():
+    world = stopped("member")
+    world.put("old", world.select("old", "StatefulSet")[0], labels={STOPPED: "1"})
+    assert list_consents(world.restore_backups, world.back_up()) == set()
+
+
+def test_pods_on_dead_machines_need_consent_only_during_the_move():
+    world = stopped("member")
+    world.leave_pod("old")
+    for command, arguments in ((world.restore_backups, [world.back_up()]), (world.deploy_to, []), (world.clean_up, [])):
+        assert list_consents(command, *arguments) == {"old-nodes"}
+        command(*arguments, allowed=("old-nodes",))
+    assert find_refusal(world.deploy_to) is None
+
+
+def test_a_lost_cluster_is_recovered_with_a_warning_and_reported_when_it_returns():
+    world = deployed("whole-besu")
+    backups = world.back_up()
+    world.responding = ("new",)
+    assert len(world.restore_backups(backups)) == len(backups)
+    assert "old-cluster-unchecked" in {notice.code for notice in world.deploy_to().notices}
+    assert not describe_as_checks(world.propose(world.preset("new"), "check"))
+    world.responding = ("new", "old")
+    (check,) = describe_as_checks(world.propose(world.preset("new"), "check"))
+    assert check.summary == "Nodes of network pay are still running in context old"
+
+
+@pytest.mark.parametrize("kind", ["ConfigMap", "StatefulSet"])
+def test_everyday_commands_need_no_access_to_a_retired_cluster(kind):
+    world = deployed("whole-besu")
+    world.move()
+    world.failures["old", kind] = DENIED
+    world.stop(world.preset("new"))
+    assert find_refusal(world.deploy_to) is None
+
+
+def test_a_user_who_cannot_read_the_old_cluster_can_accept_the_risks():
+    world = stopped("whole-besu")
+    world.restore_backups(world.back_up())
+    world.failures["old", "StatefulSet"] = DENIED
+    assert list_consents(world.deploy_to) == {"old-nodes", "older-volume"}
+    assert find_refusal(world.deploy_to, allowed=("old-nodes", "older-volume")) is None
+
+
+@pytest.mark.parametrize("kind", ["Secret", CLAIM])
+def test_cleanup_keeps_what_the_new_cluster_has_lost(kind):
+    world = deployed("peer")
+    world.move()
+    world.forget("new", lambda ref: ref.kind == kind)
+    assert list_consents(world.clean_up) == {"bank"}
+    assert [backup.organization for backup in world.back_up()] == ["bank"]
+
+
+@pytest.mark.parametrize("kind", ["Secret", CLAIM])
+def test_cleanup_keeps_what_the_user_added_to_a_namespace(kind):
+    world = deployed("member")
+    world.move()
+    metadata = {"name": "wallet", "namespace": "bank-bes"}
+    world.put("old", {"apiVersion": "v1", "kind": kind, "metadata": metadata, "data": {"key": "a2V5"}})
+    assert list_consents(world.clean_up) == {"bank"}
+
+
+def test_cleanup_has_no_exception_for_a_live_cluster_that_does_not_respond():
+    world = deployed("member")
+    world.move()
+    world.responding = ("old", "east")
+    assert list_consents(world.clean_up) == {"bank"}
+
+
+def test_cleanup_keeps_the_gateway_and_needs_consent_if_it_cannot_look_for_external_dns():
+    world = deployed("member")
+    world.move()
+    world.failures["old", "Deployment"] = DENIED
+    assert list_consents(world.clean_up) == {"dns-records"}
+    assert {step.namespace for step in world.clean_up(allowed=("dns-records",)).proposal.removed} == {"bank-bes"}
+
+
+@pytest.mark.parametrize("is_own_namespace", [True, False])
+def test_cleanup_finds_keys_that_the_stored_preset_does_not_place_in_the_cluster(is_own_namespace):
+    world = deployed("member")
+    (backup,) = world.back_up()
+    namespace = backup.objects[0]
+    labels = namespace["metadata"]["labels"] if is_own_namespace else {}
+    secret = {
+        "apiVersion": "v1",
+        "kind": "Secret",
+        "metadata": {"name": "keys", "namespace": "late"},
+        "data": {"a": "Yg=="},
+    }
+    objects = ({**namespace, "metadata": {"name": "late", "labels": labels}}, secret)
+    world.rehearse([backup, replace(backup, organization="late", objects=objects, volumes=())])
+    cleanup = world.clean_up("new")
+    assert ("late" in {step.namespace for step in cleanup.proposal.removed}) == is_own_namespace
+    assert cleanup.leftovers == (() if is_own_namespace else (KubeObject(secret).ref,))
+
+
+def test_new_channels_after_losing_the_orderers_also_replace_the_peers():
+    world = deployed("all-orderers")
+    backups = world.back_up(volumes=False)
+    world.forget("old", lambda ref: ref.namespace == "mint-net")
+    world.restore_backups(backups, "old")
+    assert list_consents(world.propose(world.network).enforce) == {"genesis"}
+    proposal = world.propose(world.network, allowed=("genesis",))
+    assert proposal.error is None
+    assert {step.organization for step in proposal.removed} == {"mint", "bank"}
