@@ -11,6 +11,7 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.wait_until_gone import wait_for_pods
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.events import RunFinished
 from bevel_tui.records.steps import ObjectRef
@@ -81,10 +82,11 @@ async def test_keys_of_running_nodes_are_not_restored_elsewhere(tmp_path: Path) 
             async for _, found in client.watch("apps/v1", "StatefulSet", SPACE):
                 if (found.get("status") or {}).get("readyReplicas"):
                     break
-            with pytest.raises(BevelError, match="are still running in context 'east'") as refused:
+            with pytest.raises(BevelError, match="are still running in context east") as refused:
                 await api.restore_backup(backup, "west", kubeconfig=kubeconfig)
             assert refused.value.code is Code.DESTRUCTIVE
             await client.delete(ObjectRef("apps/v1", "StatefulSet", "validator", SPACE))
+            await wait_for_pods(client, SPACE, bool, lambda pods: not pods)
             assert await api.restore_backup(backup, "west", kubeconfig=kubeconfig) == 2
 
 

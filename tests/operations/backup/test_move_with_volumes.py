@@ -1,0 +1,140 @@
+"""The manual's move, with volumes, on simulated clusters: each ledger arrives whole, and no step needs consent."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pyrage
+import pytest
+
+from bevel_tui import api
+from bevel_tui.api.backup import save_network_volumes
+from bevel_tui.api.backup_files import RestoreOptions, restore_files
+from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.clusters.stop_pause_retry import Cancellation
+from bevel_tui.clusters.wait_until_gone import wait_for_pods
+from bevel_tui.network.context_option import use_contexts
+from bevel_tui.network.model import Network
+from bevel_tui.operations.deploy.cleanup_cluster import clean_up, find_cleanup_target, wait_for_removed_pods
+from bevel_tui.records.errors import Code
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.sandbox.process import ClusterSpec, serve
+from tests.marks import repeat_except
+from tests.sequences.networks import PLATFORMS, preset
+
+pytestmark = pytest.mark.sandbox
+
+KEY = pyrage.x25519.Identity.generate()
+
+
+class Mover:
+    """Runs the commands that move cluster east. Each returns the code of its error, or None."""
+
+    def __init__(self, sandbox, document, folder):
+        self.kubeconfig = str(sandbox.kubeconfig)
+        self.network = Network.model_validate(document)
+        self.folder = folder
+
+    def _preset(self, context):
+        return use_contexts(self.network, [f"east={context}"])
+
+    async def _finish(self, command, subject, *more, **options):
+        run_options = api.RunOptions(kubeconfig=self.kubeconfig, journal=False, check=False, timeout=60, **options)
+        last = [event async for event in command(subject, run_options, *more)][-1]
+        print(last)
+        assert last.code or last.exit_code == 0
+        return last.code
+
+    async def deploy(self, context, *allowed):
+        return await self._finish(api.deploy, self._preset(context), allow_destructive=allowed)
+
+    async def destroy(self, context):
+        return await self._finish(api.destroy, self._preset(context))
+
+    async def clean_up(self, context):
+        target = await find_cleanup_target(self.network.name, context, self.kubeconfig)
+        return await self._finish(clean_up, target, Cancellation(), purge_data=True)
+
+    async def list_all(self, context, api_version, kind):
+        async with await KubeClient.connect(context, self.kubeconfig) as client:
+            return [KubeObject(obj) for obj in await client.list(api_version, kind)]
+
+    async def scale_to_zero(self, context):
+        async with await KubeClient.connect(context, self.kubeconfig) as client:
+            for node in await client.list("apps/v1", "StatefulSet"):
+                await client.patch(KubeObject(node).ref, {"spec": {"replicas": 0}})
+
+    async def copy(self, source, target):
+        network, folder = self._preset(source), self.folder / source
+        backups = await api.take_backup(network, kubeconfig=self.kubeconfig)
+        options = RestoreOptions(
+            context=target, folder=folder, identities=[str(KEY).encode()], kubeconfig=self.kubeconfig
+        )
+        for backup in await save_network_volumes(
+            network, backups, [str(KEY.to_public())], folder, kubeconfig=self.kubeconfig
+        ):
+            api.publish_volumes(backup, folder)
+            await restore_files(backup, options, tell=print, warn=print)
+
+
+def start_clusters(folder):
+    return serve([ClusterSpec("east"), ClusterSpec("spare")], speed=60, state_dir=folder / "state")
+
+
+@pytest.mark.parametrize("platform", repeat_except(PLATFORMS, "besu"))
+async def test_a_network_moves_and_returns_without_consent(platform, tmp_path):
+    async with start_clusters(tmp_path) as sandbox:
+        mover = Mover(sandbox, preset(platform, 1), tmp_path)
+        assert await mover.deploy("east") is None
+        await mover.scale_to_zero("east")
+        await mover.copy("east", "spare")
+        assert await mover.deploy("spare") is None
+        assert await mover.clean_up("east") is None
+        assert not await mover.list_all("east", "v1", "PersistentVolumeClaim")
+        assert await mover.deploy("east") == Code.DESTRUCTIVE
+
+        assert await mover.destroy("spare") is None
+        await mover.copy("spare", "east")
+        assert await mover.deploy("east") is None
+        assert await mover.clean_up("spare") is None
+        assert not await mover.list_all("spare", "v1", "Secret")
+
+
+async def test_a_copy_is_outdated_once_a_stopped_network_has_run_again(tmp_path):
+    document = preset("besu", 1)
+    del document["organizations"][1]
+    async with start_clusters(tmp_path) as sandbox:
+        mover = Mover(sandbox, document, tmp_path)
+        assert await mover.deploy("east") is None
+        assert await mover.destroy("east") is None
+        await mover.copy("east", "spare")
+        assert await mover.deploy("east") is None
+        assert await mover.destroy("east") is None
+        assert await mover.deploy("spare", "old-nodes") == Code.DESTRUCTIVE
+        assert await mover.deploy("spare", "old-nodes", "older-volume") is None
+
+
+async def test_cleanup_waits_for_a_removed_deployments_pod_that_is_not_terminating_yet(tmp_path):
+    labels = {"app": "dns"}
+    template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "dns", "image": "busybox"}]}}
+    spec = {"selector": {"matchLabels": labels}, "template": template}
+    deployment = KubeObject(
+        {
+            "apiVersion": "apps/v1",
+            "kind": "Deployment",
+            "metadata": {"name": "dns", "namespace": "default"},
+            "spec": spec,
+        }
+    )
+    async with start_clusters(tmp_path) as sandbox, await KubeClient.connect("east", str(sandbox.kubeconfig)) as client:
+        await client.create(deployment.json)
+        await wait_for_pods(client, "default", bool, bool)
+        await wait_for_removed_pods(client, [deployment.ref])  # a Deployment that is kept is not waited for
+        await client.delete(deployment.ref, propagation="Orphan")
+        waiting = asyncio.create_task(wait_for_removed_pods(client, [deployment.ref]))
+        await asyncio.wait([waiting], timeout=0.5)
+        assert not waiting.done()
+        (replica_set,) = await client.list("apps/v1", "ReplicaSet", "default")
+        await client.delete(KubeObject(replica_set).ref)
+        await waiting
+        assert not await client.list("v1", "Pod", "default")
