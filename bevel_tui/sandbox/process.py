@@ -83,6 +83,7 @@ async def serve(
     from bevel_tui.sandbox.imitations.catalogue import apply_imitations
     from bevel_tui.sandbox.workloads.commands import run_command
 
+    shrink_tls_buffers()
     async with AsyncExitStack() as stack:
         try:
             folder = state_folder(state_dir)
@@ -134,7 +135,6 @@ async def run_foreground(
 
     Once the sandbox is up, `ready` is called with the kubeconfig path. Raise BevelError(SANDBOX) if it cannot start.
     """
-    shrink_tls_buffers()
     loop = asyncio.get_running_loop()
     end = asyncio.Event()
     for name in ("SIGINT", "SIGTERM", "SIGHUP"):

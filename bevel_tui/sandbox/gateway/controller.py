@@ -6,7 +6,7 @@ import asyncio
 
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES
 from bevel_tui.records.gateways.listeners import find_listener, is_admitted, list_certificates, list_parents
-from bevel_tui.records.gateways.routes import Route, read_routes
+from bevel_tui.records.gateways.routes import Route
 from bevel_tui.records.objects import KubeObject, Object
 from bevel_tui.sandbox.workloads.services import balancer_addresses
 from bevel_tui.sandbox.workloads.shared_state import Site
@@ -35,7 +35,7 @@ class GatewayController:
             for gateway in site.view.all("Gateway"):
                 await _assign_address(site, KubeObject(gateway))
             for kind in GATEWAY_API_ROUTES:
-                for route in read_routes(kind, site.view.all(kind)):
+                for route in site.view.list_routes(kind):
                     reason = evaluate_route(site.view, route)
                     condition = {"type": "Accepted", "status": str(reason == "Accepted"), "reason": reason}
                     await site.cluster_writer.status(route.object, {"parents": [{"conditions": [condition]}]})

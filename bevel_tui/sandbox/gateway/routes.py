@@ -15,7 +15,7 @@ from typing import Literal
 
 from bevel_tui.records.gateways.facts import GATEWAY_API_ROUTES, GATEWAYS
 from bevel_tui.records.gateways.listeners import list_parents
-from bevel_tui.records.gateways.routes import Route, covers_host, read_routes
+from bevel_tui.records.gateways.routes import Route, covers_host
 from bevel_tui.records.objects import JsonView, KubeObject, MutableObject, Object, Pod
 from bevel_tui.sandbox.gateway.controller import evaluate_route, find_certificate, find_gateway
 from bevel_tui.sandbox.gateway.forwarder import list_public_addresses
@@ -98,7 +98,7 @@ def find_open_ports(site: Site) -> list[OpenPort]:
         if not pods:
             continue
         pod, kind = pods[0]
-        haproxy_ports = {80, 443, *(route.port for route in read_routes("Ingress", site.view.all("Ingress")))}
+        haproxy_ports = {80, 443, *(route.port for route in site.view.list_routes("Ingress"))}
         for address in addresses:
             for entry in service["spec"].get("ports") or ():
                 target = target_port(entry, pod)
@@ -166,7 +166,7 @@ def _list_routes(view: WatchCache, open_port: OpenPort) -> list[Route]:
     routes = [
         route
         for kind in GATEWAYS[open_port.kind].route_kinds
-        for route in read_routes(kind, view.all(kind))
+        for route in view.list_routes(kind)
         if route.gateway == open_port.name and open_port.target in _list_ports(view, route)
     ]
     return sorted(routes, key=lambda route: str(route.object["metadata"].get("creationTimestamp")))

@@ -14,6 +14,7 @@ from typing import TypeVar
 
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.records.gateways.facts import AMBASSADOR_API, GATEWAY_API, GATEWAY_API_ROUTES
+from bevel_tui.records.gateways.routes import Route, read_routes
 from bevel_tui.records.objects import WITHOUT_HELM_RECORDS, KubeObject, MutableObject, Object
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.tasks import gather_or_stop, stop_tasks
@@ -92,6 +93,7 @@ class WatchCache:
         self._objects: dict[str, dict[tuple[str | None, str], MutableObject]] = defaultdict(dict)
         self._listeners: dict[str, list[Listener]] = defaultdict(list)
         self._waiters: dict[str, set[asyncio.Future[None]]] = defaultdict(set)
+        self._routes: dict[str, tuple[Route, ...]] = {}
         self._tasks: dict[str, asyncio.Task[None]] = {}
 
     # ------------------------------------------------------------ reading
@@ -114,6 +116,12 @@ class WatchCache:
         if namespace is None:
             return list(objects.values())
         return [obj for (object_namespace, _), obj in objects.items() if object_namespace == namespace]
+
+    def list_routes(self, kind: str) -> tuple[Route, ...]:
+        """Return the routes that the objects of a kind define. They are cached, because every connection needs them."""
+        if kind not in self._routes:
+            self._routes[kind] = tuple(read_routes(kind, self.all(kind)))
+        return self._routes[kind]
 
     async def until(self, kinds: Iterable[str], condition: Callable[[], T | None]) -> T:
         """Wait until `condition` returns a truthy value, and return that value.
@@ -180,6 +188,7 @@ class WatchCache:
             self._notify("DELETED", kind, old)
 
     def _notify(self, change: str, kind: str, obj: MutableObject) -> None:
+        self._routes.pop(kind, None)
         for listener in list(self._listeners[kind]):
             try:
                 listener(change, kind, obj)
