@@ -90,7 +90,7 @@ async def writes(kubeconfig: str) -> int:
         async with await KubeClient.connect(context, kubeconfig) as client:
             metrics = await client.request("GET", "/bevel-tui/metrics")
             for line in metrics["requests"]:
-                if line["user"] == "admin" and line["verb"] not in {"get", "list", "watch"}:
+                if line["user"] == "kubernetes-admin" and line["verb"] not in {"get", "list", "watch"}:
                     total += line["count"] if "review" not in line["resource"] else 0
     return total
 
@@ -119,7 +119,7 @@ def test_the_whole_life_of_a_network(bevel: Run, kubeconfig: str, tmp_path: Path
     again = bevel("--preset", PRESET, "--kubeconfig", kubeconfig, "--yes")
     assert again.returncode == 0, again.stderr
     assert asyncio.run(objects(kubeconfig)) == state
-    assert asyncio.run(writes(kubeconfig)) == counted
+    assert asyncio.run(writes(kubeconfig)) == counted > 0
     assert bevel("plan", "--preset", PRESET, "--kubeconfig", kubeconfig, "--exit-code").returncode == 0
 
     # checked by itself, as text and as JSON
@@ -263,7 +263,7 @@ def test_kubeconfig_contexts_are_named_as_the_preset_names_them(kubeconfig: str)
 
 def test_sandbox_flag_needs_nothing_and_leaves_nothing(bevel: Run, tmp_path: Path) -> None:
     state = tmp_path / "state"
-    result = bevel("--preset", "besu-one-cluster", "--sandbox", "--speed", "10", XDG_STATE_HOME=str(state))
+    result = bevel("--preset", "tests/faults/tiny.yaml", "--sandbox", "--speed", "10", XDG_STATE_HOME=str(state))
     assert result.returncode == 0, result.stderr
     assert "simulated" in result.stdout
     assert not list((state / "bevel-tui" / "sandbox").glob("*"))
