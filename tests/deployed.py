@@ -48,8 +48,7 @@ class Deployed:
 
 
 @contextlib.asynccontextmanager
-async def deploy_in_sandbox(preset: str) -> AsyncIterator[Deployed]:
-    """Deploy a preset in a sandbox that no other test shares."""
+async def _deploy_in_sandbox(preset: str) -> AsyncIterator[Deployed]:
     network = api.load(preset)
     specs = [ClusterSpec(cluster.context) for cluster in network.clusters]
     domains = [cluster.domain for cluster in network.clusters if cluster.domain]
@@ -80,7 +79,7 @@ def with_deployed_copy(preset: str) -> Callable[[Callable[..., Awaitable[None]]]
 
 
 async def _deploy_and_run(preset: str, test: Callable[[Deployed], Awaitable[None]]) -> None:
-    async with deploy_in_sandbox(preset) as deployed:
+    async with _deploy_in_sandbox(preset) as deployed:
         await test(deployed)
 
 
@@ -96,7 +95,7 @@ class _PausedNetwork:
         self._loop = VirtualLoop()
         self._runner = asyncio.Runner(loop_factory=lambda: self._loop)
         self._stack = contextlib.AsyncExitStack()
-        self._deployed = self._run(self._stack.enter_async_context(deploy_in_sandbox(preset)))
+        self._deployed = self._run(self._stack.enter_async_context(_deploy_in_sandbox(preset)))
         self._run(self._wait_for_helm_exit())
         atexit.register(self._close)
 

@@ -26,7 +26,9 @@ from tests.marks import repeated
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
 
-two = pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
+two_clusters = pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
+#: for faults that stop every node's release in the same way, so that more nodes would only repeat the failure
+one_node = pytest.mark.parametrize("scene", [str(Path(__file__).with_name("tiny.yaml"))], indirect=True, ids=["tiny"])
 
 
 # ---------------------------------------------------------------- what is slow or passing is lived with
@@ -234,7 +236,7 @@ async def test_next_run_repairs_a_hook_that_met_an_outage(scene: Scene, resource
     assert code == 0, reasons
 
 
-@two
+@two_clusters
 @fault("one cluster down from the start", "exit code 3 names it; nothing is changed anywhere")
 async def test_unreachable_cluster_at_the_start_prevents_all_changes(scene: Scene) -> None:
     await scene.servers["west"].stop()
@@ -246,7 +248,7 @@ async def test_unreachable_cluster_at_the_start_prevents_all_changes(scene: Scen
 
 
 @pytest.mark.repeated
-@two
+@two_clusters
 @fault("one cluster dying half-way", "the others go on as far as their needs allow; the next start finishes")
 async def test_failed_cluster_does_not_stop_the_other(scene: Scene, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(silence, "OUTAGE_TIMEOUT", 3.0)  # it is not worth more of a test's time
@@ -269,7 +271,7 @@ async def test_failed_cluster_does_not_stop_the_other(scene: Scene, monkeypatch:
     assert ended(await scene.deploy())[0] == 0
 
 
-@two
+@two_clusters
 @fault(
     "DNS server dead", "the gate waits, names the servers that do not answer, and ends at the budget with exit code 4"
 )
@@ -300,6 +302,7 @@ async def test_an_unreachable_chart_repository_changes_nothing(scene: Scene) -> 
     assert scene.writes("east") == before
 
 
+@one_node
 @fault("webhook down", "the refusal is quoted with the name of the webhook")
 async def test_a_webhook_without_endpoints_is_quoted(scene: Scene) -> None:
     words = 'failed calling webhook "policy.example.test": no endpoints available for service "policy"'

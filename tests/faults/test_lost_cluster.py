@@ -14,6 +14,7 @@ from bevel_tui.clusters.state import recorded_state_store
 from bevel_tui.network.history import CREATED_KEY
 from bevel_tui.network.model import Network
 from bevel_tui.records.steps import ObjectRef
+from tests.deployed import Deployed, with_deployed_copy
 from tests.faults.scene import Scene, ended
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(300)]
@@ -29,7 +30,7 @@ async def delete_namespaces(scene: Scene, cluster: str, *names: str) -> None:
             await asyncio.sleep(0.05)
 
 
-async def refusal(scene: Scene, network: Network | None = None) -> str:
+async def expect_refusal(scene: Scene, network: Network | None = None) -> str:
     """The reasons for which a deployment is refused. `plan --diff` must refuse it, too, and nothing may be written."""
     before = [scene.writes(cluster) for cluster in scene.servers]
     events = await scene.deploy(network=network)
@@ -49,14 +50,14 @@ def with_member(network: Network, name: str, cluster: str) -> Network:
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("scene", [SMALL], indirect=True)
-async def test_lost_keys_are_created_anew_only_on_request(scene: Scene) -> None:
-    assert ended(await scene.deploy())[0] == 0
+@with_deployed_copy(SMALL)
+async def test_lost_keys_are_created_anew_only_on_request(deployed: Deployed) -> None:
+    scene = Scene(deployed.network, deployed.sandbox)
     grown = with_member(scene.network, "gamma", "west")
     assert ended(await scene.deploy(network=grown))[0] == 0
 
     await delete_namespaces(scene, "west", "beta-bes", "gamma-bes", "bevel-tui")
-    reasons = await refusal(scene, grown)
+    reasons = await expect_refusal(scene, grown)
     assert "beta: its releases and keys are missing" in reasons
     assert "gamma: its releases and keys are missing" in reasons
     assert "--allow-destructive gamma" in reasons
@@ -64,16 +65,16 @@ async def test_lost_keys_are_created_anew_only_on_request(scene: Scene) -> None:
     assert ended(await scene.deploy(network=grown, allow_destructive=allowed))[0] == 0
 
     await delete_namespaces(scene, "east", "alpha-bes")
-    reasons = await refusal(scene, grown)
+    reasons = await expect_refusal(scene, grown)
     assert "cluster east contains nothing that belongs to alpha" in reasons
     assert "--allow-destructive genesis" in reasons
     assert ended(await scene.deploy(network=grown, allow_destructive=("alpha",)))[0] == 2
     assert ended(await scene.deploy(network=grown, allow_destructive=("genesis",)))[0] == 0
 
 
-@pytest.mark.parametrize("scene", [SMALL], indirect=True)
-async def test_records_of_earlier_versions_protect_a_founder(scene: Scene) -> None:
-    assert ended(await scene.deploy())[0] == 0
+@with_deployed_copy(SMALL)
+async def test_records_of_earlier_versions_protect_a_founder(deployed: Deployed) -> None:
+    scene = Scene(deployed.network, deployed.sandbox)
     for cluster in scene.servers:
         async with await scene.client(cluster) as client:
             record = await client.get(recorded_state_store.ref(scene.network.name))
@@ -81,15 +82,15 @@ async def test_records_of_earlier_versions_protect_a_founder(scene: Scene) -> No
             del record["data"][CREATED_KEY]
             await client.replace(record)
     await delete_namespaces(scene, "east", "alpha-bes")
-    assert "cluster east contains nothing that belongs to alpha" in await refusal(scene)
+    assert "cluster east contains nothing that belongs to alpha" in await expect_refusal(scene)
     await delete_namespaces(scene, "east", "bevel-tui")
     await delete_namespaces(scene, "west", "bevel-tui")
-    assert "cluster east contains nothing that belongs to alpha" in await refusal(scene)
+    assert "cluster east contains nothing that belongs to alpha" in await expect_refusal(scene)
 
 
-@pytest.mark.parametrize("scene", [str(Path(__file__).parent / "tiny.yaml")], indirect=True)
-async def test_lost_keys_in_one_cluster_are_refused(scene: Scene) -> None:
-    assert ended(await scene.deploy(check=False))[0] == 0
+@with_deployed_copy(str(Path(__file__).parent / "tiny.yaml"))
+async def test_lost_keys_in_one_cluster_are_refused(deployed: Deployed) -> None:
+    scene = Scene(deployed.network, deployed.sandbox)
     organization = scene.network.organizations[0]
     cluster, namespace = organization.cluster, f"{organization.name}-bes"
     key = "besu-node-validator-1-keys"
@@ -107,15 +108,15 @@ async def test_lost_keys_in_one_cluster_are_refused(scene: Scene) -> None:
         await client.delete(pod)
         while ((await client.get(pod)) or {"metadata": {"uid": former}})["metadata"]["uid"] == former:
             await asyncio.sleep(0.05)
-    assert f"Secret {key} is missing" in await refusal(scene)
+    assert f"Secret {key} is missing" in await expect_refusal(scene)
     await delete_namespaces(scene, cluster, namespace)
-    assert f"contains nothing that belongs to {organization.name}" in await refusal(scene)
+    assert f"contains nothing that belongs to {organization.name}" in await expect_refusal(scene)
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("scene", [SMALL], indirect=True)
-async def test_a_network_continues_without_a_cluster_that_is_gone(scene: Scene, tmp_path: Path) -> None:
-    assert ended(await scene.deploy(check=False))[0] == 0
+@with_deployed_copy(SMALL)
+async def test_a_network_continues_without_a_cluster_that_is_gone(deployed: Deployed, tmp_path: Path) -> None:
+    scene = Scene(deployed.network, deployed.sandbox)
     east, west = scene.network.clusters
     contexts_swapped = (
         east.model_copy(update={"context": west.context}),

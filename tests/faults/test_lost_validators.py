@@ -14,6 +14,7 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.network.model import Network
 from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.workloads.jobs import is_ready
+from tests.deployed import Deployed, with_deployed_copy
 from tests.faults.besu_scenarios import blocks, delete_namespaces
 from tests.faults.scene import Scene, ended
 
@@ -22,7 +23,7 @@ pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(400)]
 SMALL = str(Path(__file__).parent / "small.yaml")
 
 
-async def lose(scene: Scene, *, new_address: bool = False) -> int:
+async def restore_east_without_volumes(scene: Scene, *, new_address: bool = False) -> int:
     """Empty cluster east when the ledger has some blocks, and restore only the keys. Return the height of the ledger."""
     while min(height for height, _ in blocks(scene, "west").values()) < 5:
         await asyncio.sleep(0.2)
@@ -58,13 +59,13 @@ async def isolate_member(scene: Scene) -> None:
     await west.view.until(["Pod"], find_new_member)
 
 
-def waits(events: list[Any]) -> set[str]:
+def list_awaited_validators(events: list[Any]) -> set[str]:
     """The validators for whose ledger others waited."""
     told = (words for event in events if event.type == "step-waiting" for words in event.waiting_for)
     return {words.partition(" ")[0] for words in told if "to download the ledger" in words}
 
 
-def impatient(network: Network) -> Network:
+def shorten_retries(network: Network) -> Network:
     """The network, whose failed checks are repeated for a few seconds only."""
     return network.model_copy(update={"probe": network.probe.model_copy(update={"retry": 5.0})})
 
@@ -74,7 +75,7 @@ def impatient(network: Network) -> Network:
 async def test_restored_validators_take_the_ledger_of_the_others(scene: Scene) -> None:
     assert ended(await scene.deploy())[0] == 0
     ((_, first),) = blocks(scene, "west").values()
-    height = await lose(scene)
+    height = await restore_east_without_volumes(scene)
     events = await scene.deploy()
     assert ended(events)[0] == 0, ended(events)
     now = blocks(scene, "east", "west").values()
@@ -83,15 +84,15 @@ async def test_restored_validators_take_the_ledger_of_the_others(scene: Scene) -
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
-async def test_validators_wait_until_the_others_reach_them(scene: Scene) -> None:
-    assert ended(await scene.deploy())[0] == 0
+@with_deployed_copy("besu-two-clusters")
+async def test_validators_wait_until_the_others_reach_them(deployed: Deployed) -> None:
+    scene = Scene(deployed.network, deployed.sandbox)
     ((_, first),) = blocks(scene, "west").values()
-    await lose(scene, new_address=True)
+    await restore_east_without_volumes(scene, new_address=True)
     await isolate_member(scene)
-    events = await scene.deploy(network=impatient(scene.network))
+    events = await scene.deploy(network=shorten_retries(scene.network))
     code, reasons = ended(events)
-    assert (code, waits(events)) == (1, {"validator-1", "validator-2"})
+    assert (code, list_awaited_validators(events)) == (1, {"validator-1", "validator-2"})
     assert "received no blocks from the nodes that have the ledger" in reasons
     assert {height for height, _ in blocks(scene, "east").values()} == {0}
 
@@ -105,23 +106,23 @@ async def test_validators_wait_until_the_others_reach_them(scene: Scene) -> None
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
-async def test_a_new_ledger_begins_if_the_user_allows_it(scene: Scene) -> None:
-    assert ended(await scene.deploy())[0] == 0
+@with_deployed_copy("besu-two-clusters")
+async def test_a_new_ledger_begins_if_the_user_allows_it(deployed: Deployed) -> None:
+    scene = Scene(deployed.network, deployed.sandbox)
     ((_, first),) = blocks(scene, "west").values()
-    await lose(scene, new_address=True)
+    await restore_east_without_volumes(scene, new_address=True)
     await isolate_member(scene)
     events = await scene.deploy(allow_destructive=("genesis",), check=False)
-    assert (ended(events)[0], waits(events)) == (0, set())
+    assert (ended(events)[0], list_awaited_validators(events)) == (0, set())
     await scene.world.clock.sleep(30)
     assert all(height > 0 and block != first for height, block in blocks(scene, "east").values())
     assert {block for _, block in blocks(scene, "west").values()} == {first}
 
 
-@pytest.mark.parametrize("scene", [SMALL], indirect=True)
-async def test_a_single_validator_without_its_volume_is_refused(scene: Scene) -> None:
-    assert ended(await scene.deploy())[0] == 0
-    await lose(scene)
+@with_deployed_copy(SMALL)
+async def test_a_single_validator_without_its_volume_is_refused(deployed: Deployed) -> None:
+    scene = Scene(deployed.network, deployed.sandbox)
+    await restore_east_without_volumes(scene)
     before = scene.writes("east")
     events = await scene.deploy()
     code, reasons = ended(events)
@@ -135,9 +136,9 @@ async def test_a_single_validator_without_its_volume_is_refused(scene: Scene) ->
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
-async def test_one_replaced_validator_waits_for_nobody(scene: Scene) -> None:
-    assert ended(await scene.deploy())[0] == 0
+@with_deployed_copy("besu-two-clusters")
+async def test_one_replaced_validator_waits_for_nobody(deployed: Deployed) -> None:
+    scene = Scene(deployed.network, deployed.sandbox)
     async with await scene.client("east") as client:
         space = "supplychain-bes"
         node = "besu-node-validator-1"
@@ -147,18 +148,18 @@ async def test_one_replaced_validator_waits_for_nobody(scene: Scene) -> None:
         while await client.get(ObjectRef("v1", "PersistentVolumeClaim", f"data-{node}-0", space)):
             await asyncio.sleep(0.1)
     events = await scene.deploy()
-    assert (ended(events)[0], waits(events)) == (0, set())
+    assert (ended(events)[0], list_awaited_validators(events)) == (0, set())
 
 
 @pytest.mark.repeated
-@pytest.mark.parametrize("scene", ["besu-two-clusters"], indirect=True)
-async def test_a_silent_ledger_elsewhere_is_only_a_warning(scene: Scene) -> None:
-    assert ended(await scene.deploy())[0] == 0
-    await lose(scene)
+@with_deployed_copy("besu-two-clusters")
+async def test_a_silent_ledger_elsewhere_is_only_a_warning(deployed: Deployed) -> None:
+    scene = Scene(deployed.network, deployed.sandbox)
+    await restore_east_without_volumes(scene)
     async with await scene.client("west") as client:
         route = "besu-node-member-carrier-1-json-rpc"
         await client.delete(ObjectRef("getambassador.io/v3alpha1", "Mapping", route, "carrier-bes"))
     events = await scene.deploy()
-    assert (ended(events)[0], waits(events)) == (0, set())
+    assert (ended(events)[0], list_awaited_validators(events)) == (0, set())
     warnings = [event.text for event in events if event.type == "notice" and event.level == "warning"]
     assert any("cannot determine whether they have the ledger" in text for text in warnings), warnings

@@ -29,7 +29,7 @@ async def wait_for_health(watching, is_reached):
         while True:
             if is_reached(health := await query_nodes_once(watching, watching.now().networks[0].name)):
                 return health
-            await asyncio.sleep(0.5)
+            await asyncio.sleep(2)
 
 
 async def wait_for_roots(watching, is_reached):

@@ -97,9 +97,13 @@ async def test_a_fabric_transaction_is_endorsed_and_read_in_both_clusters(tmp_pa
         assert found.command.endswith("-n carrier-net get pods")
 
 
-async def test_wrong_genesis_and_a_halted_chain_are_reported(rehearse: Any) -> None:
-    async with rehearse("besu-two-clusters") as run:
-        await run.run(seconds=300.0)
+def test_wrong_genesis_and_a_halted_chain_are_reported(tmp_path: Path) -> None:
+    play(check_wrong_genesis_and_halted_chain(tmp_path))
+
+
+async def check_wrong_genesis_and_halted_chain(tmp_path: Path) -> None:
+    async with rehearsal(tmp_path, "besu-two-clusters", speed=1.0) as run:
+        await run.run(seconds=3600.0)
         client: Any = run.box.clients[run.contexts["west"]]
         genesis = ref("ConfigMap", "carrier-bes", "besu-genesis")
         text = (await client.get(genesis))["data"]["genesis.json"]

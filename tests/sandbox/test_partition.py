@@ -6,13 +6,13 @@ import asyncio
 import base64
 from contextlib import asynccontextmanager, suppress
 from itertools import chain
+from pathlib import Path
 
 import pytest
 
 from bevel_tui import api
 from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
-from bevel_tui.network.save import dump
 from bevel_tui.operations.watch.checks import query_nodes_once
 from bevel_tui.operations.watch.repair_actions import offer_deployment
 from bevel_tui.records.contracts import ContractCall
@@ -23,7 +23,7 @@ from bevel_tui.sandbox.ledger_certificates import self_signed
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers
 from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
 from bevel_tui.views.network_state import evaluate_networks
-from tests.deployed import deploy_in_sandbox, with_deployed_copy
+from tests.deployed import with_deployed_copy
 from tests.sandbox.health_watch import find_line, wait_for_health, wait_for_roots, watch_healthy_network
 from tests.views.marks import draw_snapshot, list_marks
 
@@ -84,12 +84,10 @@ def count_measuring_requests(sandbox):
     return leases + sum(count for (_, _, resource), count in chain(*counts) if resource == "nodes/proxy")
 
 
-async def test_each_fault_of_fabric_has_one_root_cause(tmp_path):
-    preset = tmp_path / "network.yaml"
-    chaincode = "  chaincodes: [{name: assets, external: {image: example.test/assets:1}}]\n"
-    preset.write_text(dump(api.load("fabric-two-clusters")).replace("  type: fabric\n", f"  type: fabric\n{chaincode}"))
-    async with deploy_in_sandbox(str(preset)) as deployed, watch_healthy_network(deployed) as watching:
-        network, sandbox, options = deployed.network, deployed.sandbox, deployed.options
+@with_deployed_copy(str(Path(__file__).with_name("fabric_with_chaincode.yaml")))
+async def test_each_fault_of_fabric_has_one_root_cause(deployed):
+    network, sandbox, options = deployed.network, deployed.sandbox, deployed.options
+    async with watch_healthy_network(deployed) as watching:
         calls = count_gateway_calls(sandbox)
         assert (await query_nodes_once(watching, network.name, relays=False)).sentence == "accepts transactions"
         assert count_gateway_calls(sandbox) == calls > 0

@@ -12,8 +12,7 @@ from bevel_tui.clusters.kube.client import KubeClient
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.rules.manual_changes import list_suspects, summarize_changes
 from bevel_tui.records.steps import ObjectRef
-from bevel_tui.sandbox.process import ClusterSpec, serve
-from tests.virtual import play
+from tests.deployed import with_deployed_copy
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -36,7 +35,7 @@ async def deploy(network, kubeconfig):
     return events
 
 
-async def count(command, network, sandbox, folder):
+async def count_requests(command, network, sandbox, folder):
     """Return the round trips that a command waits for, with those of TLS, and its reads of objects."""
     reads, seconds = Counter(), []
 
@@ -56,10 +55,11 @@ async def count(command, network, sandbox, folder):
     return round((seconds[1] - seconds[0]) / DISTANCE), reads
 
 
-async def check_costs(network, sandbox, folder):
+@with_deployed_copy("fabric-one-cluster")
+async def test_status_and_an_unchanged_deploy_need_few_requests(deployed, tmp_path):
     """The search for the network adds two round trips to a command, and the aim is fifteen."""
     for command in (read_status, deploy):
-        rounds, reads = await count(command, network, sandbox, folder)
+        rounds, reads = await count_requests(command, deployed.network, deployed.sandbox, tmp_path)
         assert [read for read, times in reads.items() if times > 1] == [], command
         assert (0 < rounds <= 13, reads.total() <= 75) == (True, True), (command, rounds, reads.total())
 
@@ -96,18 +96,9 @@ async def check_broken_gateway(network, kubeconfig, client):
     assert (first.code, first.severity, first.name) == ("CHANGED", "error", GATEWAY.name)
 
 
-def test_one_reading_is_short_and_shows_manual_changes(tmp_path):
-    async def story():
-        network = api.load("fabric-one-cluster")
-        domains = [cluster.domain for cluster in network.clusters]
-        async with serve(
-            [ClusterSpec("bevel-east")], speed=40, state_dir=tmp_path / "state", domains=domains
-        ) as sandbox:
-            await deploy(network, sandbox.kubeconfig)
-            await check_costs(network, sandbox, tmp_path)
-            async with await KubeClient.connect("bevel-east", str(sandbox.kubeconfig)) as client:
-                client.manager = "kubectl-edit"
-                for check in (check_harmless_change, check_repair, check_broken_gateway):
-                    await check(network, sandbox.kubeconfig, client)
-
-    play(story())
+@with_deployed_copy("fabric-one-cluster")
+async def test_manual_changes_are_shown_and_repaired(deployed):
+    async with await KubeClient.connect("bevel-east", deployed.options.kubeconfig) as client:
+        client.manager = "kubectl-edit"
+        for check in (check_harmless_change, check_repair, check_broken_gateway):
+            await check(deployed.network, deployed.options.kubeconfig, client)
