@@ -93,6 +93,10 @@ class Fact(Flag):
     LACKS_RECORDS = auto()
     #: the network is known only from records, and they do not identify any of these clusters
     PRESUMED = auto()
+    #: the chain's rules change, so a validator that misses the change rejects the new blocks
+    NEEDS_ALL_VALIDATORS = auto()
+    #: an interrupted run has already begun the change
+    BEGUN = auto()
 
 
 @dataclass(frozen=True, slots=True)

@@ -16,6 +16,7 @@ from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.network.history import RecordedState
 from bevel_tui.network.membership import needs_ledger_lists
 from bevel_tui.network.model import Network, Organization
+from bevel_tui.network.outside_validators import check_rule_changes, is_rule_change
 from bevel_tui.network.recorded_domains import use_recorded_domains
 from bevel_tui.network.rpc_effects import list_rpc_effects
 from bevel_tui.plan.build import refuse_new_network
@@ -225,8 +226,10 @@ def _add_ledger_lists(
         return proposal, recorded_state
     effects = list_effects(recorded_state, proposal.network)
     moved = list_moved(effects)
-    ends_ledger = any(effect.kind in {"found", "never"} and effect.path for effect in effects)
-    if ends_ledger or not needs_ledger_lists(recorded_state, proposal.network, moved):
+    if not _keeps_ledger(effects):
+        return proposal, recorded_state
+    needs_lists = any(map(is_rule_change, effects)) or needs_ledger_lists(recorded_state, proposal.network, moved)
+    if not needs_lists:
         return proposal, recorded_state
     try:
         listed = find_ledger_lists(proposal.running, recorded_state, replace(proposal.plan, steps=former_steps))
@@ -234,6 +237,11 @@ def _add_ledger_lists(
         text = f"{error.message} bevel-tui counts the members from its records, which don't include manual changes."
         return proposal.add_notices([Notice(text=text, code="members-from-records")]), recorded_state
     return proposal, replace(recorded_state, listed=listed)
+
+
+def _keeps_ledger(effects: tuple[Effect, ...]) -> bool:
+    """Return whether all changed fields can be applied to the running ledger."""
+    return not any(effect.kind in {"found", "never"} and effect.path for effect in effects)
 
 
 def _plan_applied(command: Command, recorded_state: RecordedState) -> Plan:
@@ -264,8 +272,8 @@ def _list_effects(proposal: Proposal, recorded_state: RecordedState) -> tuple[Ef
         effects += tuple(list_rpc_effects(None, proposal.network))  # there is no record of who had access before
     if GENESIS in proposal.command.allowed:  # in earlier versions, this was the only way to change a rule of the ledger
         effects = tuple(
-            replace(each, kind="found", reason=_ALLOWED_LEDGER)
-            if each.name == GENESIS and not each.is_guarded
+            replace(each, kind="found", name=GENESIS, reason=_ALLOWED_LEDGER)
+            if is_rule_change(each) or (each.name == GENESIS and not each.is_guarded)
             else allow_in_new_ledger(each)
             for each in effects
         )
@@ -276,6 +284,8 @@ def _list_effects(proposal: Proposal, recorded_state: RecordedState) -> tuple[Ef
         Effect(f"{loss.cluster}/{loss.namespace}", "deployed", "missing", "found", GENESIS, _NEW_LEDGER)
         for loss in losses
     )
+    if proposal.command.goal.runs_preset and _keeps_ledger(effects):
+        effects = check_rule_changes(effects, recorded_state)
     closed_state = recorded_state.with_exposure(_list_closing(proposal), "closed")
     return (*effects, *list_unapplied_changes(closed_state, proposal.network, effects, proposal.command.planner))
 

@@ -65,6 +65,11 @@ def _list_timed_effects(recorded_state: PermanentFacts, wanted: Network) -> Iter
     if change is None:
         return
     obstacle = _find_obstacle(recorded_state, wanted, old, change.rules)
+    rollout_obstacle = _find_rollout_obstacle(recorded_state, wanted, change.rules)
+    facts = {
+        Fact.NEEDS_ALL_VALIDATORS: True,
+        Fact.BEGUN: change.rules == read_history(recorded_state).interrupted_rules,
+    }
     minutes = math.ceil(
         estimate_delay(versions.read_settings(recorded_state.founding), read_history(recorded_state).changes, change)
         / 60
@@ -77,21 +82,20 @@ def _list_timed_effects(recorded_state: PermanentFacts, wanted: Network) -> Iter
             continue
         if obstacle:
             yield _make_effect(setting, old_value, new_value, "found", obstacle)
+        elif rollout_obstacle:
+            yield _make_effect(setting, old_value, new_value, "never", rollout_obstacle).with_facts(facts)
         elif setting == "evm_version":
             code_limit = ". Contract creation code will be limited to 49,152 bytes"
             reason = f"{start}. A fork cannot be undone{code_limit if old_value == FORKS[0] else ''}"
-            yield _make_effect(setting, old_value, new_value, "warning", reason)
+            yield _make_effect(setting, old_value, new_value, "warning", reason).with_facts(facts)
         else:
-            yield _make_effect(setting, old_value, new_value, "note", start)
+            yield _make_effect(setting, old_value, new_value, "note", start).with_facts(facts)
 
 
 def _find_obstacle(recorded_state: PermanentFacts, wanted: Network, old: ChainRules, new: ChainRules) -> str:
     """Return the reason why the running chain cannot switch to the `new` rules, or "" if it can."""
     besu = versions.read_settings(wanted)
     ledger = read_history(recorded_state)
-    obstacle = _find_rollout_obstacle(wanted)
-    if obstacle:
-        return obstacle
     if _has_unfinished_change(ledger):
         return "the previous rule change has not finished; to keep the ledger, redeploy that preset first"
     if FORKS.index(new.evm_version) < FORKS.index(old.evm_version):
@@ -100,11 +104,6 @@ def _find_obstacle(recorded_state: PermanentFacts, wanted: Network, old: ChainRu
         return "bevel-tui can only change the rules of a running QBFT or IBFT 2.0 chain"
     if besu.transaction_manager == "tessera" and new.evm_version != old.evm_version:
         return "private transactions with Tessera have not been tested with later forks"
-    if new.evm_version == FORKS[0] and ledger.observed_at and ledger.newest_block is None:
-        return (
-            "the change requires the latest block number, but no running node reported it. To keep the ledger, deploy "
-            "when `bevel-tui status` shows new blocks; you need permission for pods/portforward"
-        )
     for network in (recorded_state.deployed, wanted):
         if not _supports_transition(versions.read_version(network), besu.consensus, old, new):
             return (
@@ -114,7 +113,7 @@ def _find_obstacle(recorded_state: PermanentFacts, wanted: Network, old: ChainRu
     return ""
 
 
-def _find_rollout_obstacle(network: Network) -> str:
+def _find_rollout_obstacle(recorded_state: PermanentFacts, network: Network, new: ChainRules) -> str:
     """Return the reason why this run cannot deliver a change to all nodes, or "" if it can."""
     if any(organization.state == "existing" for organization in network.organizations):
         return _ADOPTED
@@ -123,6 +122,12 @@ def _find_rollout_obstacle(network: Network) -> str:
         return (
             f"all nodes must receive the change before it takes effect, and this run cannot confirm that for {', '.join(others)}. "
             "A node that misses it would fork off. A single operator with access to all clusters must deploy it"
+        )
+    ledger = read_history(recorded_state)
+    if new.evm_version == FORKS[0] and ledger.observed_at and ledger.newest_block is None:
+        return (
+            "the change requires the latest block number, but no running node reported it. Deploy when "
+            "`bevel-tui status` shows new blocks; you need permission for pods/portforward"
         )
     return ""
 

@@ -67,6 +67,8 @@ class BesuHistory(ValidatorHistory):
     min_rollout_seconds: int = field(default=0, compare=False)
     absent_leavers: tuple[Member, ...] = field(default=(), compare=False)
     failed_leavers: tuple[Member, ...] = field(default=(), compare=False)
+    #: the rules of an unconfirmed change that an interrupted run began, until the change expires; not stored
+    interrupted_rules: ChainRules | None = field(default=None, compare=False)
 
 
 def read_history(recorded_state: PermanentFacts | None) -> BesuHistory:
@@ -301,6 +303,7 @@ def _settle_last_change(recorded_state: PermanentFacts, now: float, read: Read) 
         return ledger  # there is still time to confirm the change everywhere
     if _keeps_previous_rules(network, unconfirmed):
         was_too_short = has_started or (now >= change.confirm_by and _has_reached_all_nodes(network, change, read))
+        ledger = replace(ledger, interrupted_rules=change.rules if now < change.time else None)
         return replace(ledger, changes=tuple(earlier), min_rollout_seconds=2 * change.room if was_too_short else 0)
     return replace(ledger, changes=(*earlier, replace(change, state="confirmed")))
 

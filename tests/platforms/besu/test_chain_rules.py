@@ -142,7 +142,7 @@ def test_an_edit_is_announced_or_needs_a_new_ledger(founded, edit, expected):
 
 def test_london_gets_a_block_that_comes_after_the_restarts():
     recorded_state, wanted = RecordedState.of(chain(**OLD)), chain(block_period=2)
-    assert evaluate(observe(recorded_state, wanted), wanted) == [("block_period", "found")]  # no node answers
+    assert evaluate(observe(recorded_state, wanted), wanted) == [("block_period", "never")]  # no node answers
     seen = replace(
         recorded_state, ledger=history.observe(recorded_state, wanted, NOW, lambda cluster, ref: None, lambda: 5000)
     )
@@ -156,7 +156,7 @@ def test_london_gets_a_block_that_comes_after_the_restarts():
 
 def test_one_of_several_operators_cannot_change_a_timed_rule():
     assert evaluate(RecordedState.of(chain(**NEW)), seen_by(chain(block_period=5), ["mint"])) == [
-        ("block_period", "found")
+        ("block_period", "never")
     ]
 
 
