@@ -87,17 +87,6 @@ def _collect_missing_states(
     return {node: states.get(node, "unknown") for node in service.quorum.list_nodes() if node not in present}
 
 
-def counts_all_peers(peer_counts: Sequence[int | None], node: LedgerNode, nodes: Collection[LedgerNode]) -> bool:
-    """Return whether another node's per-channel peer counts prove that it is connected to `node`.
-
-    The counts must come from a node with the same role. Orderers count other orderers and peers count other peers,
-    while validators and members count nodes of both roles.
-    """
-    roles = {"validator", "member"} if node.role in {"validator", "member"} else {node.role}
-    other_count = sum(other.role in roles for other in nodes) - 1
-    return bool(peer_counts) and all(count is not None and count >= other_count for count in peer_counts)
-
-
 def _is_broken_by(quorum: NodeQuorum, node: LedgerNode, remaining: Collection[LedgerNode]) -> bool:
     """Return whether stopping the node takes down one of the quorum's parts, and too few parts remain to meet it."""
     return _loses_part(quorum, node, remaining) and not quorum.is_met(remaining)

@@ -5,7 +5,7 @@ Nodes are queried in their pods if this operator has access to them, and through
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
@@ -15,7 +15,7 @@ from bevel_tui.clusters.nodes.node_pods import NodePods, evaluate_pod, is_ready
 from bevel_tui.clusters.nodes.node_queries import read_figures
 from bevel_tui.clusters.nodes.node_roles import count_led_channels
 from bevel_tui.network.model import Network
-from bevel_tui.network.stop_rule import State, counts_all_peers
+from bevel_tui.network.stop_rule import State
 from bevel_tui.plan.observed.node_roles import find_consensus_container, list_consensus_sets
 from bevel_tui.platforms.common.quorums import LedgerNode
 from bevel_tui.platforms.registry import platform
@@ -90,25 +90,9 @@ class NodeReader:
         except ApiError:
             return 0
 
-    async def infer_states_from_peers(
-        self, witness: LedgerNode, unknown_nodes: Iterable[LedgerNode], all_nodes: Collection[LedgerNode]
-    ) -> dict[LedgerNode, State]:
-        """Infer which of the `unknown_nodes` in other clusters are working, from the peer count of `witness`.
-
-        `witness` is one of this operator's nodes. The unknown nodes are considered to be working if it is connected to
-        all nodes.
-        """
-        asked = [
-            node
-            for node in unknown_nodes
-            if node.role == witness.role and not (node.managed and node.cluster in self.clusters)
-        ]
-        peer_counts = [figures.peers for figures in await self._read_figures(witness)] if asked else []
-        return {node: "working" for node in asked if counts_all_peers(peer_counts, node, all_nodes)}
-
     async def count_known_peers(self, peers: Sequence[LedgerNode]) -> dict[tuple[LedgerNode, str], int]:
         """Return how many other peers each peer knows on each channel. Peers that do not report a count are omitted."""
-        all_figures = await gather_all(map(self._read_figures, peers))
+        all_figures = await gather_all(map(self.read_figures, peers))
         return {
             (peer, figures.channel): figures.peers
             for peer, own_figures in zip(peers, all_figures, strict=True)
@@ -116,7 +100,7 @@ class NodeReader:
             if figures.peers is not None
         }
 
-    async def _read_figures(self, node: LedgerNode) -> Sequence[LedgerMetrics]:
+    async def read_figures(self, node: LedgerNode) -> Sequence[LedgerMetrics]:
         """Read a node's metrics through a forwarded port, falling back to its endpoints.
 
         Return nothing if neither responds.

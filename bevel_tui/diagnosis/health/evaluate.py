@@ -58,7 +58,8 @@ def evaluate_cluster_links(snapshot: Snapshot) -> dict[tuple[str, str], str]:
     for network in snapshot.networks:
         health = evaluate_health(snapshot, network)
         broken |= health.cuts
-        for channel in health.channels:
+        # an outside voter can take the place of a missing node in the peer counts
+        for channel in health.channels.keys() - {voters.channel for voters in network.voters if voters.strangers}:
             reports = list_peer_reports(health.nodes, channel)
             if count_seen(reports) == len(reports):  # a higher count would include nodes in unknown clusters
                 clusters = {report.source.cluster for report in reports if count_seen([report]) == len(reports)}

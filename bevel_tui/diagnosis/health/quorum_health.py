@@ -271,7 +271,9 @@ class ServiceEvaluator:
 
     def _evaluate_consensus(self, service: Service) -> Availability:
         if self._shape.metrics is None:
-            return YES if service.quorum.is_met(self._ready) else self._report_unknown(service, self._ready, "")
+            if service.quorum.count_met(self._ready) >= service.quorum.needed + len(service.unknown_voters):
+                return YES
+            return self._report_unknown(service, self._ready, self._describe_unknown_voters(service))
         if not any(service.quorum.is_met(self._list_reachable(voter.cluster)) for voter in self.list_states(service)):
             return Availability("no", describe_cuts(self._cuts))
         if not self._is_ordering(service):
@@ -329,10 +331,16 @@ class ServiceEvaluator:
         missed_count = len(peers) - count_seen(own)
         confirmed = {node for node in self._ready if node.role != "peer"} | {report.source.node for report in own}
         if missed_count <= 0:
-            confirmed |= peers
+            confirmed |= {peer for peer in peers if self._has_responded(peer, own)}
         sizes = Counter(report.figures.organization for report in reports)
         confirmed |= {report.source.node for report in reports if sizes[report.figures.organization] > missed_count}
         return {node for node in confirmed if not self._by_node[node].unasked}
+
+    def _has_responded(self, peer: LedgerNode, own: Sequence[NodeReport]) -> bool:
+        """Return whether there is more evidence for a peer than a peer count, which includes peers outside the preset."""
+        state = self._by_node[peer]
+        partners = {answer.partner for report in own for answer in report.source.relayed if answer.state == "answers"}
+        return state.state == "ready" or bool(state.figures) or peer.organization in partners
 
     def _describe_uncertainty(self, service: Service, cluster: str, *, sees_all_peers: bool) -> str:
         """Return a clause about what could still stop a transaction that a cluster's peers have endorsed, or "" if

@@ -8,6 +8,7 @@ from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, list_node_states, read_shape
 from bevel_tui.network import stop_rule
 from bevel_tui.network.fatal_losses import FatalLoss, Host, list_fatal_losses
+from bevel_tui.network.ledger_quorum import has_all_consenters
 from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 
 
@@ -78,9 +79,5 @@ def evaluate_restart(
 def _classify_node(state: NodeState, states: list[NodeState]) -> stop_rule.State:
     if state.state != "unseen":
         return "working" if state.state == "ready" else "down"
-    nodes = [other.node for other in states]
-    for witness in states:
-        peer_counts = [figures.peers for figures in witness.figures]
-        if witness.node.role == state.node.role and stop_rule.counts_all_peers(peer_counts, state.node, nodes):
-            return "working"
-    return "unknown"
+    is_vouched_for = any(other.node.role == state.node.role and has_all_consenters(other.figures) for other in states)
+    return "working" if state.figures or is_vouched_for else "unknown"

@@ -10,6 +10,7 @@ from functools import partial
 from typing import cast
 
 from bevel_tui.clusters.cluster_values import fill_cluster_values, fill_object_values
+from bevel_tui.clusters.endpoint_addresses import find_address
 from bevel_tui.clusters.helm import bevel_release
 from bevel_tui.clusters.helm.driver import Verb
 from bevel_tui.clusters.helm.generated_charts import PLACEHOLDER_ANNOTATION
@@ -19,7 +20,6 @@ from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.observe import evaluate
 from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.clusters.read_revisions import unpack_record
-from bevel_tui.operations.deploy.dns.addresses import find_address
 from bevel_tui.operations.deploy.run.step_tools import StepTools, describe_operation
 from bevel_tui.plan.decide.steps.release_digests import LENGTH
 from bevel_tui.plan.decide.steps.step_actions import PlannedCharts

@@ -11,13 +11,13 @@ from contextlib import AbstractAsyncContextManager, aclosing
 from dataclasses import replace
 from pathlib import Path
 
+from bevel_tui.clusters.cluster_ledger import ClusterLedger
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.network import load, rules
 from bevel_tui.network.model import Network
 from bevel_tui.network.save import dump
 from bevel_tui.operations.deploy.entry_points import deploy
-from bevel_tui.operations.deploy.ledger_access import ClusterLedger
 from bevel_tui.operations.ledger.read_ledger import open_ledger
 from bevel_tui.platforms.common.module_protocols import Contracts
 from bevel_tui.platforms.registry import platform

@@ -147,7 +147,7 @@ async def restart_certificate_users(
     for org in owners_first:
         await _replace_all_copies(clusters[org.cluster], namespace_of(network, org), changed)
     steps = [step for step in proposal.steps if isinstance(step, ReleaseStep)]
-    stops = NodeStops(network, steps, clusters)
+    stops = NodeStops(network, proposal.steps, clusters)
     ends = min(read_expiry(secret.pem) for secret in changed)
     for org in owners_first:
         access = clusters[org.cluster]

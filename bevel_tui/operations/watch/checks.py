@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Protocol
 
 from bevel_tui.clusters.connect_clusters import read_simulation
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.endpoint_addresses import find_gateway_step, locate_endpoints
 from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.nodes.node_queries import NO_ANSWERS, NodeAnswers, query_nodes, recount_requests
 from bevel_tui.clusters.options import RunOptions
@@ -24,7 +25,6 @@ from bevel_tui.diagnosis.health.broken_path import list_all_path_pods
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.dns.addresses import find_gateway_step, locate_endpoints
 from bevel_tui.operations.deploy.probe.listed_voters import needs_listed_voters, read_listed_voters
 from bevel_tui.operations.deploy.probe.reachability import LiveReachability
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds

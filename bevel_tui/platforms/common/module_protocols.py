@@ -37,6 +37,7 @@ Part = Literal[
     "change_rules",
     "members",
     "member_reader",
+    "peer_reader",
     "history",
     "early_starts",
     "keys",
@@ -146,6 +147,14 @@ class MemberReader(Protocol):
 
         Raises LedgerUnreadable or BevelError on failure.
         """
+        ...
+
+
+class PeerReader(Protocol):
+    """The `peer_reader` module, for ledgers whose nodes identify their peers by the keys that they vote with."""
+
+    async def read_peer_keys(self, network: Network, access: ContractAccess) -> Collection[str] | None:
+        """Return the keys that this operator's nodes have or are connected to, or None if no node reports them."""
         ...
 
 

@@ -33,6 +33,7 @@ if TYPE_CHECKING:
         MemberReader,
         Members,
         Part,
+        PeerReader,
         Planner,
         ReleasePlanner,
         Rules,
@@ -259,6 +260,10 @@ class Platform(PlatformNaming):
     def member_reader(self) -> MemberReader | None:
         """Return the `member_reader` module, if the platform has one."""
         return cast("MemberReader | None", self._load_optional("member_reader"))
+
+    def peer_reader(self) -> PeerReader | None:
+        """Return the module that reads the keys of the nodes' peers, or None if the platform has none."""
+        return cast("PeerReader | None", self._load_optional("peer_reader"))
 
     def connection(self) -> Connection | None:
         """Return the `connection` module, if the platform has one."""

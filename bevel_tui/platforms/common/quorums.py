@@ -16,7 +16,10 @@ from bevel_tui.platforms.common.step_ids import release_id
 
 @dataclass(frozen=True, slots=True)
 class LedgerNode:
-    """A release with long-running pods. `managed` is False if it belongs to another operator."""
+    """A release with long-running pods. `managed` is False if it belongs to another operator.
+
+    For a voter outside the preset, `organization` is empty and `release` is its name in the ledger.
+    """
 
     organization: str
     cluster: str
@@ -31,7 +34,7 @@ class LedgerNode:
         return release_id(self.cluster, self.namespace, self.release)
 
     def __str__(self) -> str:
-        return f"{self.organization}/{self.release}"
+        return f"{self.organization}/{self.release}" if self.organization else f"{self.release} (not in the preset)"
 
 
 @dataclass(frozen=True, slots=True)

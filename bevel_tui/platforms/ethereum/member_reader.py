@@ -1,4 +1,4 @@
-"""Read the current validators from a Besu or GoQuorum ledger.
+"""Read the current validators from a Besu or GoQuorum ledger, and the keys that its nodes are connected to.
 
 The RPC method that lists the validators is part of the voting API, which the nodes of closed (hardened) organizations
 do not expose. With QBFT and IBFT, the validators are read from the block header instead, so only Clique needs that
@@ -8,23 +8,30 @@ method.
 from __future__ import annotations
 
 import asyncio
-from contextlib import AsyncExitStack
+import json
+import re
+from contextlib import AsyncExitStack, suppress
 from dataclasses import replace
+from typing import Any
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess
 from bevel_tui.platforms.ethereum.contracts.node_session import forward_node
 from bevel_tui.platforms.ethereum.ledger.abi import parse_hex
 from bevel_tui.platforms.ethereum.ledger.ledger_requests import request_batch
-from bevel_tui.platforms.ethereum.members import VALIDATORS
+from bevel_tui.platforms.ethereum.members import VALIDATORS, derive_address
+from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, HTTP_PORT
 from bevel_tui.platforms.ethereum.settings import read_settings
 from bevel_tui.platforms.ethereum.signing import decode_validators
-from bevel_tui.reachability.protocols.streams import ProbeError
+from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.reachability.protocols.http import http
+from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.records.network import Network
-from bevel_tui.tasks import run_tasks
+from bevel_tui.tasks import gather_all, run_tasks
 
 #: how many seconds to wait for the other nodes once one has responded
 _GRACE_SECONDS = 1.0
+_PUBLIC_KEY = re.compile(r"[0-9a-fA-F]{128}")
 
 
 async def read_members(network: Network, access: ContractAccess) -> dict[str, dict[str, str]]:
@@ -70,3 +77,35 @@ async def _query_node(network: Network, access: ContractAccess, node: NodeAccess
         return int(header["number"], 16) if addresses else 0, addresses
     except (ProbeError, LedgerUnreadable, LookupError, TypeError, ValueError, AttributeError):
         return 0, []
+
+
+async def read_peer_keys(network: Network, access: ContractAccess) -> set[str] | None:
+    """Return the addresses of this operator's responding nodes and their peers. See `PeerReader.read_peer_keys`."""
+    own_names = {one.name for one in network.organizations if one.managed and one.cluster in access.clusters}
+    nodes = [node for node in await access.nodes("json-rpc") if node.endpoint.organization in own_names]
+    responses = await gather_all(_query_peers(network, access, node) for node in nodes)
+    return set[str]().union(*responses) or None
+
+
+async def _query_peers(network: Network, access: ContractAccess, node: NodeAccess) -> set[str]:
+    service, _, namespace = node.endpoint.service.rpartition(":")[0].partition(".")
+    seconds = network.probe.timeout
+    # the nodes of open organizations have no separate port for the admin API
+    for port in (ADMINISTRATION_PORT, HTTP_PORT):
+        forwarding = access.forward_port(node.endpoint.cluster, namespace, f"{service}-0", port)
+        with suppress(ProbeError, LedgerUnreadable, OSError, LookupError, TypeError, ValueError, AttributeError):
+            async with asyncio.timeout(seconds), forwarding as local_port:
+                target = Target("localhost", local_port, "127.0.0.1", Dialer(), seconds)
+                own = await _call_method(target, "admin_nodeInfo")
+                peers = await _call_method(target, "admin_peers")
+            # GoQuorum's `id` is only a hash of the key
+            matches = (_PUBLIC_KEY.search(f"{entry.get('id')} {entry.get('enode')}") for entry in (own, *peers))
+            return {derive_address(bytes.fromhex(match[0])) for match in matches if match}
+    return set()
+
+
+async def _call_method(target: Target, method: str) -> Any:
+    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": []}).encode()
+    headers = {"Content-Type": "application/json"}
+    response = await http(target, None, False, {}, method="POST", headers=headers, body=body, limit=1 << 20)
+    return json.loads(response.body)["result"]

@@ -81,13 +81,18 @@ def find_key(
     organization: Organization, release: NamedRelease, namespace: str, secrets: Mapping[str, Mapping[str, bytes]]
 ) -> str:
     """Return the lowercase address of a node's key. In GoQuorum, the Secret's name includes the namespace."""
-    from eth_hash.auto import keccak
-
     name = full_name(release.chart, release.name)
     keys = secrets.get(f"{name}-keys") or secrets[f"{name}-{namespace}-keys"]
     public = bytes.fromhex(keys["nodekey.pub"].decode().strip().removeprefix("0x"))
     if len(public) != 64:
         raise ValueError("the Secret has no public key")
+    return derive_address(public)
+
+
+def derive_address(public: bytes) -> str:
+    """Return the lowercase address of a 64-byte public key."""
+    from eth_hash.auto import keccak
+
     return f"0x{keccak(public)[-20:].hex()}"
 
 

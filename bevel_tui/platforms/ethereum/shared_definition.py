@@ -16,6 +16,7 @@ MODULES = {
     "connection": "bevel_tui.platforms.ethereum.connection",
     "members": "bevel_tui.platforms.ethereum.members",
     "member_reader": "bevel_tui.platforms.ethereum.member_reader",
+    "peer_reader": "bevel_tui.platforms.ethereum.member_reader",
     "early_starts": "bevel_tui.platforms.ethereum.early_starts",
     "certificates": "bevel_tui.platforms.ethereum.certificates",
     "checks": "bevel_tui.platforms.ethereum.checks",

@@ -8,6 +8,7 @@ from typing import Any, cast
 
 import pytest
 
+from bevel_tui.clusters import endpoint_addresses
 from bevel_tui.clusters.cluster_values import fill_cluster_values
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.client import ApiError
@@ -82,7 +83,7 @@ def endpoint(**more: Any) -> Endpoint:
 
 async def test_the_gateways_address_is_an_ipv4_one() -> None:
     world = World({"ip": "2001:db8::1"}, {"ip": "192.0.2.7"})
-    assert await addresses.find_address(GATEWAY, "east", client(world), PLAN) == "192.0.2.7"
+    assert await endpoint_addresses.find_address(GATEWAY, "east", client(world), PLAN) == "192.0.2.7"
 
 
 @pytest.mark.parametrize(
@@ -90,7 +91,7 @@ async def test_the_gateways_address_is_an_ipv4_one() -> None:
 )
 async def test_gateway_without_an_address_gives_an_error_with_remedy(ingress: list[Any], words: str) -> None:
     with pytest.raises(BevelError, match=words) as caught:
-        await addresses.find_address(GATEWAY, "east", client(World(*ingress)), PLAN)
+        await endpoint_addresses.find_address(GATEWAY, "east", client(World(*ingress)), PLAN)
     assert "public_ip" in str(caught.value.remedy)
 
 
@@ -101,14 +102,14 @@ async def test_a_nodes_outer_address_comes_first_and_nodes_by_name() -> None:
         node("c", InternalIP="2001:db8::3"),
     ]
     world = World(nodes=nodes)
-    assert await addresses.node_addresses(client(world)) == ("192.0.2.1", "10.0.0.2")
-    assert await addresses.find_address(NODE, "east", client(world), PLAN) == "192.0.2.1"
+    assert await endpoint_addresses.node_addresses(client(world)) == ("192.0.2.1", "10.0.0.2")
+    assert await endpoint_addresses.find_address(NODE, "east", client(world), PLAN) == "192.0.2.1"
     with pytest.raises(BevelError, match="no node in cluster east"):
-        await addresses.find_address(NODE, "east", client(World(nodes=[])), PLAN)
+        await endpoint_addresses.find_address(NODE, "east", client(World(nodes=[])), PLAN)
 
 
 async def test_nodes_that_may_not_be_read_are_unknown() -> None:
-    assert await addresses.read_node_addresses_if_allowed(client(World())) == ()
+    assert await endpoint_addresses.read_node_addresses_if_allowed(client(World())) == ()
 
 
 async def test_values_get_the_addresses_of_all_clusters() -> None:
@@ -130,7 +131,7 @@ async def test_values_get_the_addresses_of_all_clusters() -> None:
 
 
 async def located(world: World, **more: Any) -> Endpoint:
-    (found,) = await addresses.locate_endpoints([endpoint(**more)], client(world), PLAN)
+    (found,) = await endpoint_addresses.locate_endpoints([endpoint(**more)], client(world), PLAN)
     return found
 
 

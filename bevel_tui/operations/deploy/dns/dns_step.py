@@ -14,11 +14,11 @@ from collections.abc import AsyncIterator
 from dataclasses import replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.endpoint_addresses import read_gateway_addresses
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.gateways.common import exposed_endpoints
 from bevel_tui.operations.deploy.dns import external_dns
-from bevel_tui.operations.deploy.dns.addresses import read_gateway_addresses
 from bevel_tui.operations.deploy.dns.wait_cluster_dns import has_address_names, query_early
 from bevel_tui.operations.deploy.run.reachability_interface import Reachability
 from bevel_tui.operations.deploy.run.run_context import RunContext

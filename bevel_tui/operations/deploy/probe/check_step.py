@@ -12,10 +12,10 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, replace
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.endpoint_addresses import find_gateway_step, locate_endpoints
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.diagnosis.object_fields import workload_of
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.dns.addresses import find_gateway_step, locate_endpoints
 from bevel_tui.operations.deploy.probe.round_timeouts import reset_grown_round_timeouts
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.operations.deploy.run.event_log import Emitter

@@ -21,8 +21,8 @@ import asyncio
 from collections.abc import Iterable
 from dataclasses import replace
 
+from bevel_tui.clusters.endpoint_addresses import find_gateway_step
 from bevel_tui.clusters.pod_commands import ClusterPods
-from bevel_tui.operations.deploy.dns.addresses import find_gateway_step
 from bevel_tui.operations.deploy.probe import check_step
 from bevel_tui.operations.deploy.probe.check_step import STOPPED, choose_retry_time, summarize_results
 from bevel_tui.operations.deploy.probe.ledger_health import check_ledger_health, find_first_cause

@@ -29,7 +29,7 @@ def needs_listed_voters(health: Health) -> bool:
 
     The lists could change the health verdict in that case.
     """
-    return health.is_consensus_down and any(state.figures for state in health.nodes)
+    return health.is_consensus_down and any(state.figures or state.is_working for state in health.nodes)
 
 
 async def read_listed_voters(
@@ -39,7 +39,7 @@ async def read_listed_voters(
 
     If the ledger does not respond in time, the voters are taken from the network's records instead.
     """
-    from bevel_tui.operations.deploy.ledger_access import read_ledger_members
+    from bevel_tui.clusters.cluster_ledger import read_ledger_members
 
     def find_voters(running: ObservedState) -> tuple[ListedVoters, ...]:
         return list_voters(network, replace(recorded_state, listed=find_ledger_lists(running, recorded_state, plan)))

@@ -11,13 +11,13 @@ from typing import TYPE_CHECKING
 
 from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.endpoint_addresses import read_node_addresses_if_allowed
 from bevel_tui.clusters.gateway_access import make_dialer, make_resolver, read_dialer
 from bevel_tui.clusters.gateway_service import read_gateway_service
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.probe_pod import place_in, run_probe
 from bevel_tui.clusters.route_objects import Routes
 from bevel_tui.network.model import Network
-from bevel_tui.operations.deploy.dns.addresses import read_node_addresses_if_allowed
 from bevel_tui.operations.deploy.probe import exposure
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.platforms.common.checks import BetweenNodes, Checks, ReachedNode

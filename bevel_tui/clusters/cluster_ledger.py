@@ -1,0 +1,196 @@
+"""Give a platform's ledger reader and contract commands access to the ledger.
+
+Like `bevel-tui check`, they reach it through the gateways or from short-lived pods.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncGenerator, AsyncIterator, Iterator, Mapping, Sequence
+from contextlib import AsyncExitStack, aclosing, asynccontextmanager, contextmanager
+
+from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
+from bevel_tui.clusters.connect_clusters import cluster_error
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.endpoint_addresses import locate_endpoints
+from bevel_tui.clusters.follow_pod_log import follow_pod_lines
+from bevel_tui.clusters.gateway_access import make_resolver, read_dialer
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.pod_commands import ClusterPods
+from bevel_tui.clusters.secret_references import read_secret
+from bevel_tui.network.model import Network
+from bevel_tui.plan.graph import Plan
+from bevel_tui.plan.observed.ledger_members import LedgerMembers
+from bevel_tui.plan.observed.observed_state import NoAnswer
+from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, NodeAccess, PodUnavailable
+from bevel_tui.platforms.common.pod_commands import PodCommand
+from bevel_tui.platforms.registry import platform
+from bevel_tui.reachability.checks import SOCKETS
+from bevel_tui.reachability.dns_records import is_ip
+from bevel_tui.reachability.protocols.streams import Target
+from bevel_tui.reachability.protocols.tls import Trust
+from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.fields import SecretRef
+from bevel_tui.records.labels import FOR_CONTRACTS, network_labels
+from bevel_tui.records.objects import KubeObject, MutableObject, Object
+from bevel_tui.records.steps import CheckStep, Endpoint, ObjectRef, SecretValue
+from bevel_tui.tasks import gather_or_stop
+
+#: The overall timeout for reading the member list, as a multiple of the preset's timeout for one request.
+_MEMBER_TIMEOUTS = 6
+
+
+class ClusterLedger(ClusterPods):
+    """Implements `ContractAccess` for connected clusters.
+
+    If the user has disabled pods, `unwanted` gives the reason. Otherwise it is empty.
+    """
+
+    def __init__(
+        self, network: Network, plan: Plan, clusters: Mapping[str, ConnectedCluster], unwanted: str = ""
+    ) -> None:
+        super().__init__(network, clusters, unwanted)
+        self._plan = plan
+        self._sockets = asyncio.Semaphore(SOCKETS)
+
+    @property
+    def network(self) -> Network:
+        """The network, resolved with the defaults, version and domains that it is running with."""
+        return self._network
+
+    async def pause(self, seconds: float) -> None:
+        """Sleep for `seconds` between requests."""
+        await asyncio.sleep(seconds)
+
+    async def nodes(self, probe: str) -> Sequence[NodeAccess]:
+        """Return the nodes that use `probe` across all of the network's clusters, including other operators' nodes."""
+        nodes: list[NodeAccess] = []
+        for step in self._plan.steps:
+            if not isinstance(step, CheckStep):
+                continue
+            endpoints = [endpoint for endpoint in step.endpoints if endpoint.probe == probe]
+            if endpoints:
+                nodes += await self._find_nodes(step.cluster, endpoints)
+        return nodes
+
+    async def _find_nodes(self, cluster: str, endpoints: Sequence[Endpoint]) -> list[NodeAccess]:
+        """Return a `NodeAccess` for each of one cluster's endpoints.
+
+        If the cluster cannot be read, the endpoints are reached by hostname.
+        """
+        access = self._clusters.get(cluster)
+        dialing_cluster = access or next(iter(self._clusters.values()))
+        certificates: dict[str, str] = {}
+        tokens: dict[str, str] = {}
+        if access is not None:
+            endpoints = await locate_endpoints(endpoints, access.client, self._plan)
+            certificates = await read_ca_certificates(access, endpoints)
+            tokens = await read_tokens(access, endpoints)
+        dialer = await read_dialer(dialing_cluster)
+        resolver = make_resolver(dialing_cluster, self._network, dialer)
+
+        async def reach(endpoint: Endpoint) -> NodeAccess:
+            if not endpoint.exposed:
+                return NodeAccess(endpoint, None)
+            via = endpoint.host
+            if f"{endpoint.host}:{endpoint.port}" not in dialer.routes and not is_ip(endpoint.host):
+                via = next(iter((await resolver.lookup(endpoint.host)).addresses), endpoint.host)
+            pem = certificates.get(endpoint.id)
+            return NodeAccess(
+                endpoint,
+                Target(endpoint.host, endpoint.port, via, dialer, self._network.probe.timeout, self._sockets),
+                None if pem is None else Trust(pem, endpoint.certificate_names, tokens.get(endpoint.id)),
+            )
+
+        return list(await gather_or_stop(*map(reach, endpoints)))
+
+    async def lines(self, command: PodCommand) -> AsyncGenerator[str]:
+        """Run a command in a pod and yield its output line by line, then delete the pod. Raises PodUnavailable."""
+        if self._unwanted:
+            raise PodUnavailable(
+                self._unwanted, "To allow pods, set probe.pods to true in the preset and omit --readonly."
+            )
+        access = self._clusters[command.cluster]
+        async with aclosing(follow_pod_lines(access, command, self._build_job(command))) as lines:
+            async for line in lines:
+                yield line
+
+    def is_simulated(self, cluster: str) -> bool:
+        """Return whether the cluster is simulated by the sandbox."""
+        return cluster in self._clusters and self._clusters[cluster].simulation is not None
+
+    def read_secret(self, reference: SecretRef) -> str:
+        """Return a secret's value from its environment variable or file. Raises BevelError."""
+        return read_secret(SecretValue(env=reference.env, file=reference.file))
+
+    @asynccontextmanager
+    async def forward_port(self, cluster: str, namespace: str, pod: str, port: int) -> AsyncIterator[int]:
+        """Forward a port on 127.0.0.1 to a pod's port, and yield the local port. Raises LedgerUnreadable."""
+        client = self._clusters[cluster].client
+        async with AsyncExitStack() as stack:
+            try:
+                local_port = await stack.enter_async_context(client.forward_port(namespace, pod, port))
+            except ApiError as error:
+                remedy = f"The pod must be running, and you need get and create permissions on pods/portforward in namespace {namespace}."
+                raise LedgerUnreadable(error.message, remedy) from None
+            yield local_port
+
+    async def get_object(self, cluster: str, ref: ObjectRef) -> MutableObject | None:
+        """Return an object, or None if it does not exist."""
+        with self._use_client(cluster) as client:
+            return await client.get(ref)
+
+    async def list_objects(self, cluster: str, kind: str, namespace: str, labels: str) -> Sequence[Object]:
+        """Return the core (``v1``) objects of a kind that match a label selector."""
+        with self._use_client(cluster) as client:
+            return await client.list("v1", kind, namespace, labels=labels)
+
+    async def create_object(self, cluster: str, obj: Object) -> MutableObject:
+        """Create an object, or return the existing one unchanged if the name is taken."""
+        with self._use_client(cluster) as client:
+            try:
+                return await client.create(self._add_labels(obj))
+            except ApiError as error:
+                existing = await client.get(KubeObject(obj).ref) if error.status == 409 else None
+                if existing is None:
+                    raise
+                return existing
+
+    async def apply_object(self, cluster: str, obj: Object) -> None:
+        """Create or update an object."""
+        with self._use_client(cluster) as client:
+            await client.apply(self._add_labels(obj), force=True)
+
+    @contextmanager
+    def _use_client(self, cluster: str) -> Iterator[ClusterClient]:
+        """Yield a cluster's client, converting API errors to BevelError."""
+        client = self._clusters[cluster].client
+        try:
+            yield client
+        except ApiError as error:
+            raise cluster_error(client, error) from None
+
+    def _add_labels(self, obj: Object) -> Object:
+        labels = {**network_labels(self._network.name), FOR_CONTRACTS: "true", **KubeObject(obj).labels}
+        return {**obj, "metadata": {**obj["metadata"], "labels": labels}}
+
+
+async def read_ledger_members(
+    clusters: Mapping[str, ConnectedCluster], question: LedgerMembers
+) -> Mapping[str, Mapping[str, str]]:
+    """Read the list of members from the ledger. Raises NoAnswer if it cannot be read."""
+    network = question.network
+    reader = platform(network.platform.type).member_reader()
+    if reader is None:
+        return {}
+    try:
+        async with asyncio.timeout(_MEMBER_TIMEOUTS * network.probe.timeout):
+            return await reader.read_members(network, ClusterLedger(network, question.plan, clusters))
+    except LedgerUnreadable as error:
+        reason = error.problem.cause
+    except (BevelError, ApiError) as error:
+        reason = error.message.rstrip(".")
+    except TimeoutError:
+        reason = "no node responded in time"
+    raise NoAnswer(Code.LEDGER_UNREACHABLE, f"Cannot read the ledger's member list: {reason}.")
