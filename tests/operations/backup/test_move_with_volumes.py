@@ -20,7 +20,7 @@ from bevel_tui.records.errors import Code
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.process import ClusterSpec, serve
 from tests.marks import repeat_except
-from tests.sequences.networks import PLATFORMS, preset
+from tests.sequences.networks import preset
 
 pytestmark = pytest.mark.sandbox
 
@@ -28,7 +28,7 @@ KEY = pyrage.x25519.Identity.generate()
 
 
 class Mover:
-    """Runs the commands that move cluster east. Each returns the code of its error, or None."""
+    """Runs the commands that move the last cluster. Each returns the code of its error, or None."""
 
     def __init__(self, sandbox, document, folder):
         self.kubeconfig = str(sandbox.kubeconfig)
@@ -36,7 +36,7 @@ class Mover:
         self.folder = folder
 
     def _preset(self, context):
-        return use_contexts(self.network, [f"east={context}"])
+        return use_contexts(self.network, [f"{self.network.clusters[-1].name}={context}"])
 
     async def _finish(self, command, subject, *more, **options):
         run_options = api.RunOptions(kubeconfig=self.kubeconfig, journal=False, check=False, timeout=60, **options)
@@ -67,6 +67,7 @@ class Mover:
     async def copy(self, source, target):
         network, folder = self._preset(source), self.folder / source
         backups = await api.take_backup(network, kubeconfig=self.kubeconfig)
+        backups = [backup for backup in backups if backup.context == source]
         options = RestoreOptions(
             context=target, folder=folder, identities=[str(KEY).encode()], kubeconfig=self.kubeconfig
         )
@@ -78,10 +79,12 @@ class Mover:
 
 
 def start_clusters(folder):
-    return serve([ClusterSpec("east"), ClusterSpec("spare")], speed=60, state_dir=folder / "state")
+    specs = [ClusterSpec(context) for context in ("east", "west", "spare")]
+    return serve(specs, speed=60, state_dir=folder / "state", domains=["east.example.test", "west.example.test"])
 
 
-@pytest.mark.parametrize("platform", repeat_except(PLATFORMS, "besu"))
+# Indy cannot move to other IP addresses, because they are in its genesis.
+@pytest.mark.parametrize("platform", repeat_except(["besu", "fabric", "quorum", "substrate"], "besu"))
 async def test_a_network_moves_and_returns_without_consent(platform, tmp_path):
     async with start_clusters(tmp_path) as sandbox:
         mover = Mover(sandbox, preset(platform, 1), tmp_path)
@@ -98,6 +101,19 @@ async def test_a_network_moves_and_returns_without_consent(platform, tmp_path):
         assert await mover.deploy("east") is None
         assert await mover.clean_up("spare") is None
         assert not await mover.list_all("spare", "v1", "Secret")
+
+
+# The sandbox keeps the database of Corda's network map outside its volume, so only a member can move.
+@pytest.mark.repeated
+@pytest.mark.parametrize("platform", ["corda", "corda-enterprise"])
+async def test_a_corda_member_moves_without_consent(platform, tmp_path):
+    async with start_clusters(tmp_path) as sandbox:
+        mover = Mover(sandbox, preset(platform, 2), tmp_path)
+        assert await mover.deploy("west") is None
+        await mover.scale_to_zero("west")
+        await mover.copy("west", "spare")
+        assert await mover.deploy("spare") is None
+        assert await mover.clean_up("west") is None
 
 
 async def test_a_copy_is_outdated_once_a_stopped_network_has_run_again(tmp_path):
