@@ -15,8 +15,8 @@ from pathlib import Path
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.create_missing import create_missing
 from bevel_tui.clusters.operation import connect_cluster, evaluate_in
+from bevel_tui.clusters.search_sites import list_site_readers, search_sites
 from bevel_tui.clusters.state.lease import hold_network_leases
-from bevel_tui.clusters.state.search_sites import list_site_readers, search_sites
 from bevel_tui.clusters.wait_until_gone import wait_until_deleted
 from bevel_tui.operations.backup import vault_secrets
 from bevel_tui.operations.backup.backup_file import Backup

@@ -16,10 +16,10 @@ from bevel_tui.clusters.kube import contexts
 from bevel_tui.clusters.kube.contexts import ContextChoice
 from bevel_tui.clusters.operation import connect_cluster, evaluate_in
 from bevel_tui.clusters.options import RunOptions
+from bevel_tui.clusters.search_sites import list_site_readers
 from bevel_tui.clusters.secret_references import environment_without_secrets
 from bevel_tui.clusters.state import inventory, received_bundles, recorded_state_store
 from bevel_tui.clusters.state.find_networks import FoundNetwork, read_sites
-from bevel_tui.clusters.state.search_sites import list_site_readers
 from bevel_tui.clusters.stop_pause_retry import Cancellation
 from bevel_tui.clusters.wait_until_gone import wait_for_pods
 from bevel_tui.network.model import Network

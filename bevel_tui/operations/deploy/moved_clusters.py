@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from bevel_tui.clusters.observe import apply_rule
 from bevel_tui.clusters.operation import connect_cluster
-from bevel_tui.clusters.state.search_sites import list_site_readers
+from bevel_tui.clusters.search_sites import list_site_readers
 from bevel_tui.plan.decide.old_nodes import OldCluster
 from bevel_tui.plan.decide.placement_rules import (
     format_cleanup_command,

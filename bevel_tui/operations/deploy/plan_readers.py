@@ -12,7 +12,7 @@ from bevel_tui.clusters.nodes.chain_height import read_chain_height
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_answers import Readers, list_namespace_questions, read_answers, start_observation
 from bevel_tui.clusters.read_revisions import unpack_record
-from bevel_tui.clusters.state.search_sites import list_site_readers
+from bevel_tui.clusters.search_sites import list_site_readers
 from bevel_tui.operations.deploy.probe.newest_blocks import read_newest_blocks
 from bevel_tui.operations.deploy.run.backend_interface import BackendFactories
 from bevel_tui.plan.observed.cluster_identities import SYSTEM

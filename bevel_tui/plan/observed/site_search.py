@@ -1,7 +1,7 @@
 """Queries for clusters that a command does not change, such as the one that a network is moving out of.
 
 The result of a search tells a cluster that does not respond at all from one that rejects a read, because only the
-former may be treated as lost. `clusters.state.search_sites` runs the queries.
+former may be treated as lost. `clusters.search_sites` runs the queries.
 """
 
 from __future__ import annotations
