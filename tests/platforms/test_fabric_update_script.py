@@ -1,7 +1,7 @@
-"""The script of our own chart, run as it is: real shell and jq, what the Fabric tools make of it as recorded.
+"""Run the channel update script with a real shell and jq, and with stand-ins for Fabric's tools.
 
-The files in channel_update/ are what Hyperledger's protolator and the algorithm of ``configtxlator compute_update``
-(fabric-config v0.3.0) made of a channel of two organizations; long certificates are shortened.
+The files in channel_update/ are Hyperledger's protolator output for a channel of two organizations, with long
+certificates shortened.
 """
 
 from __future__ import annotations
@@ -23,14 +23,13 @@ from bevel_tui.platforms.fabric.channel_update_scripts import make_script
 RECORDED = Path(__file__).parent / "channel_update"
 pytestmark = pytest.mark.skipif(shutil.which("jq") is None, reason="jq is not installed")
 
-#: encodes JSON as itself; of a difference it knows the two recorded ones
+#: Encodes JSON as itself. Its update is the whole wanted configuration, so it depends on everything the script computes.
 TRANSLATOR = """#!/bin/sh
 for last; do :; done
 case "$1 $3" in
   "proto_decode common.Block") cp "$RECORDED/block.json" "$last" ;;
   "proto_decode "*|"proto_encode "*) cp "$5" "$last" ;;
-  "compute_update "*) if grep -q orderer4 wanted.pb; then what=orderer-join; elif grep -q brokerMSP wanted.pb; then what=join; else what=leave; fi
-    cp "$RECORDED/$what.json" "$last" ;;
+  "compute_update "*) jq --arg c "$3" '{channel_id: $c, write_set: .channel_group}' "$7" > "$last" ;;
 esac
 """
 #: the configuration block changes with each update
@@ -60,6 +59,7 @@ class Job:
         orderer: str = "",
         batch: str = "",
         leaver: str = "",
+        definition: str = "broker-new-data",
     ) -> subprocess.CompletedProcess[str]:
         subject = "batch" if batch else "orderer" if orderer else "group" if leaver else "member"
         text = make_script(makes=makes, submits=submits, joins=joins, subject=subject)
@@ -75,7 +75,7 @@ class Job:
             "CORE_PEER_LOCALMSPID": "supplychainMSP",
             "MEMBER": member,
             "JOINS": str(joins).lower(),
-            "DEFINITION": "broker-new-data",
+            "DEFINITION": definition,
             "ANCHOR_HOST": "peer0.broker-net",
             "ANCHOR_PORT": "7051",
             "ORDERER_HOST": orderer,
@@ -88,6 +88,8 @@ class Job:
     def hand(self, change: Callable[[dict[str, Any]], object] = lambda update: None) -> None:
         """Hand over what was made, after somebody changed it."""
         envelope = json.loads(base64.b64decode((self.folder / "work" / "update.base64").read_text()))
+        (self.folder / "certificate" / "servercrt").unlink(missing_ok=True)  # only the first signer has it
+        envelope["payload"]["data"]["signatures"] = ["first"]
         change(envelope["payload"]["data"]["config_update"])
         (self.folder / "handed" / "update_base64").write_text(base64.b64encode(json.dumps(envelope).encode()).decode())
 
@@ -121,6 +123,7 @@ def test_the_last_one_submits_what_was_handed_on(job: Job) -> None:
     done = job.run("brokerMSP", makes=False, submits=True, joins=True)
     assert done.returncode == 0, done.stdout + done.stderr
     assert job.calls == ["fetch", "signconfigtx", "fetch", "update", "fetch"]
+    assert json.loads((job.folder / "work" / "update.pb").read_text())["payload"]["data"]["signatures"] == ["first"]
 
 
 def test_who_leaves_is_taken_out(job: Job) -> None:
@@ -161,8 +164,46 @@ def another_member(update: dict[str, Any]) -> None:
     update["write_set"]["groups"]["Application"]["groups"]["strangerMSP"] = {"groups": {}, "values": {}, "policies": {}}
 
 
+def a_policy_dropped(update: dict[str, Any]) -> None:
+    update["write_set"]["groups"]["Application"]["policies"].popitem()
+
+
+def another_mod_policy(update: dict[str, Any]) -> None:
+    update["write_set"]["groups"]["Application"]["mod_policy"] = "Readers"
+
+
+def a_channel_policy(update: dict[str, Any]) -> None:
+    update["write_set"]["policies"]["Admins"] = {"policy": {"type": 3}}
+
+
+def another_root_certificate(update: dict[str, Any]) -> None:
+    newcomer = update["write_set"]["groups"]["Application"]["groups"]["brokerMSP"]
+    newcomer["values"]["MSP"]["value"]["config"]["root_certs"].append("AAAA")
+
+
+def test_an_admission_planned_by_an_older_version_needs_no_definition(job: Job) -> None:
+    job.run("brokerMSP", makes=True, submits=False, joins=True)
+    (job.folder / "definition" / "broker-new-data").unlink()
+    job.hand(a_policy_dropped)
+    assert job.run("brokerMSP", makes=False, submits=False, joins=True, definition="").returncode == 1
+    job.hand()
+    assert job.run("brokerMSP", makes=False, submits=False, joins=True, definition="").returncode == 0
+
+
 @pytest.mark.parametrize(
-    "change", [other_channel, orderers_too, a_policy, a_member_changed, a_member_gone, another_member]
+    "change",
+    [
+        other_channel,
+        orderers_too,
+        a_policy,
+        a_member_changed,
+        a_member_gone,
+        another_member,
+        a_policy_dropped,
+        another_mod_policy,
+        a_channel_policy,
+        another_root_certificate,
+    ],
 )
 def test_an_update_that_does_something_else_is_not_signed(job: Job, change: Callable[[dict[str, Any]], object]) -> None:
     job.run("brokerMSP", makes=True, submits=False, joins=True)
@@ -247,40 +288,25 @@ def test_an_update_that_orders_otherwise_is_not_signed(job: Job, change: Callabl
     assert "update" not in job.calls
 
 
-def hand_batch_update(job: Job, **values: dict[str, Any]) -> None:
-    """Hand over an update of these values of the group Orderer, in the form of ``configtxlator compute_update``."""
-    config = json.loads((RECORDED / "block.json").read_text())["data"]["data"][0]["payload"]["data"]["config"][
-        "channel_group"
-    ]
-    orderer = config["groups"]["Orderer"]
-    written = {
-        name: {**orderer["values"][name], "value": {**orderer["values"][name]["value"], **value}}
-        for name, value in values.items()
-    }
-    group = {"groups": {}, "policies": {}, "values": written, "version": orderer["version"]}
-    write_set = {"groups": {"Orderer": group}, "policies": {}, "values": {}, "version": config["version"]}
-    envelope = {"payload": {"data": {"config_update": {"channel_id": "allchannel", "write_set": write_set}}}}
-    (job.folder / "handed" / "update_base64").write_bytes(base64.b64encode(json.dumps(envelope).encode()))
-
-
 @pytest.mark.parametrize(
     ("values", "is_signed"),
     [
-        ({"BatchTimeout": {"timeout": "1s"}}, True),
-        ({"BatchTimeout": {"timeout": "9s"}}, False),
-        ({"BatchTimeout": {"timeout": "1s"}, "BatchSize": {"max_message_count": 1}}, False),
-        ({"BatchTimeout": {"timeout": "1s"}, "ConsensusType": {}}, False),
+        ({}, True),
+        ({"BatchTimeout": {"value": {"timeout": "9s"}}}, False),
+        ({"BatchSize": {"value": {"max_message_count": 1}}}, False),
+        ({"ConsensusType": {"mod_policy": "Readers"}}, False),
     ],
 )
 def test_only_the_stated_batch_settings_are_signed(job: Job, values: dict[str, Any], is_signed: bool) -> None:
-    hand_batch_update(job, **values)
-    batch = json.dumps({"BatchTimeout": {"value": {"timeout": "1s"}}, "BatchSize": {"value": {}}})
-    done = job.run("supplychainMSP", makes=False, submits=False, joins=False, batch=batch)
-    assert job.calls == ["fetch", *["signconfigtx"] * is_signed], done.stdout + done.stderr
+    stated = {"BatchTimeout": {"value": {"timeout": "1s"}}, "BatchSize": {"value": {}}}
+    job.run("supplychainMSP", makes=True, submits=False, joins=False, batch=json.dumps(stated | values))
+    job.hand()
+    done = job.run("supplychainMSP", makes=False, submits=False, joins=False, batch=json.dumps(stated))
+    assert job.calls[2:] == ["fetch", *["signconfigtx"] * is_signed], done.stdout + done.stderr
 
 
 def record_departure(job: Job, count: int) -> None:
-    """Give carrier `count` consenters, and record the removal of the last one in the form of ``configtxlator compute_update``."""
+    """Give carrier `count` consenters."""
     block = json.loads((RECORDED / "block.json").read_text())
     config = block["data"]["data"][0]["payload"]["data"]["config"]["channel_group"]
     orderer, hosts = config["groups"]["Orderer"], [f"orderer-carrier-{n + 1}.carrier-net" for n in range(count)]
@@ -289,19 +315,6 @@ def record_departure(job: Job, count: int) -> None:
     consenters += [{"host": host, "port": 7050} for host in hosts]
     job.recorded = job.folder
     (job.folder / "block.json").write_text(json.dumps(block))
-    consenters.pop()
-    empty = {"groups": {}, "policies": {}, "values": {}}
-    group = {**empty, "values": {"ConsensusType": orderer["values"]["ConsensusType"]}, "version": orderer["version"]}
-    if count == 1:
-        group = {
-            "groups": {"supplychainMSP": empty},
-            "mod_policy": "Admins",
-            "policies": {name: {"policy": None} for name in orderer["policies"]},
-            "values": {name: {"value": None} for name in orderer["values"]} | group["values"],
-            "version": str(int(orderer["version"]) + 1),
-        }
-    write_set = {**empty, "groups": {"Orderer": group}, "version": config["version"]}
-    (job.folder / "leave.json").write_text(json.dumps({"channel_id": "allchannel", "write_set": write_set}))
 
 
 @pytest.mark.parametrize("count", [1, 2])

@@ -46,15 +46,19 @@ class ReceivedContent:
 
     def source(self, step: HandoffStep) -> MutableObject | None:
         """Return the imported part of a handoff's source object, or None if no bundle contained it."""
-        if step.id not in self.items:
-            return None
-        _, item = self.items[step.id]
-        # If the preset has changed, the same step ID may now refer to a different object.
-        return item.as_object() if item.source.ref == step.source else None
+        entry = self._find_entry(step)
+        return None if entry is None else entry[1].as_object()
 
-    def when(self, handoff: str) -> str:
-        """Return the creation time of the bundle that contained a handoff."""
-        return self.items[handoff][0]
+    def when(self, step: HandoffStep) -> str:
+        """Return the creation time of the bundle that contained a handoff's material, or "" if none did."""
+        entry = self._find_entry(step)
+        return "" if entry is None else entry[0]
+
+    def _find_entry(self, step: HandoffStep) -> tuple[str, Item] | None:
+        entries = (entry for handoff, entry in self.items.items() if handoff == step.id or step.accepts_any_bundle)
+        # If the preset has changed, the same step ID may now refer to a different object.
+        matching = (entry for entry in entries if entry[1].source.ref == step.source)
+        return max(matching, key=lambda entry: entry[0], default=None)
 
     def address(self, fact: ClusterFact) -> str | None:
         """Return an address in another operator's cluster, if a bundle contains it."""

@@ -232,8 +232,8 @@ def _describe_unsigned(recorded_state: PermanentFacts, unsigned: UnsignedUpdate)
         shortfall = f"{required} of {voters} must sign, but none of them can"
     if update.joins:
         reason = (
-            f"{update.orderer or name} cannot join: {shortfall}. The configuration still lists organizations that left without a "
-            "channel update. Create another channel"
+            f"{update.orderer or name} cannot join: {shortfall}. The others were added manually, or left "
+            "without a channel update. Make the update manually with their signatures, or create another channel"
         )
         yield _make_refusal(channel, "too-few-signers", voters, f"with {update.orderer or name}", reason)
     elif name not in recorded_state.joined and recorded_state.is_complete:

@@ -46,6 +46,8 @@ class Update:
     orderer: str = ""
     state: State = field(default="planned", compare=False)
     replaces: Update | None = field(default=None, compare=False, repr=False)
+    #: whether every signer gets the new organization's definition; False for admissions that older versions planned
+    shares_definition: bool = field(default=False, compare=False)
 
     @property
     def release(self) -> str:
@@ -186,7 +188,8 @@ class UpdatePlanner:
             for name, joins in changes:
                 others = [member for member in members_of_channel(channel.name, made, self.updates) if member != name]
                 # the departing organization comes last, so that it only signs if the others have no majority
-                self._add(Update(channel.name, 0, name, joins, ()), others if joins else [*others, name])
+                update = Update(channel.name, 0, name, joins, (), shares_definition=joins)
+                self._add(update, others if joins else [*others, name])
 
     def plan_orderers(self, made: NamesByChannel) -> None:
         """Plan the updates that add and remove orderers, one consenter at a time as Raft requires.

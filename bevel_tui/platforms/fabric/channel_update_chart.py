@@ -1,7 +1,7 @@
 """bevel-tui's own chart for updating a channel's configuration, which Bevel does with playbooks in a CLI pod.
 
 Each signing organization runs a Job. The first Job fetches the configuration from an orderer and creates the update,
-and every Job verifies the update before signing it. The last Job submits the update, while the others pass it on in a
+and the others recompute it before they sign. The last Job submits the update, while the others pass it on in a
 ConfigMap. Only the envelope with its signatures and certificates leaves a namespace, and it contains nothing private.
 
 The commands come from Bevel's playbooks (new_organization/create_block, config_block/sign_and_update,
@@ -74,19 +74,20 @@ def _find_subject(chart: FabricChart) -> str:
 
 
 def _list_inputs(chart: FabricChart) -> list[MutableObject]:
-    """Return the Job's input volume, if any: the partly signed update, or the new member's definition or certificate.
+    """Return the Job's input volumes: the partly signed update, and the new member's definition or certificate.
 
-    The volume is mounted at a path that matches its name.
+    Each volume is mounted at a path that matches its name.
     """
+    volumes = []
     if not chart.on("update.makes"):
-        return [manifest_builders.from_config_map("handed", chart.text("update.handed"), UPDATE_KEY)]
-    if not chart.on("update.joins"):
-        return []
-    if chart.text("update.orderer"):
+        volumes.append(manifest_builders.from_config_map("handed", chart.text("update.handed"), UPDATE_KEY))
+    elif chart.text("update.certificate"):
         source = {"secretName": chart.text("update.certificate"), "items": [{"key": "servercrt", "path": "servercrt"}]}
-        return [{"name": "certificate", "secret": source}]
+        volumes.append({"name": "certificate", "secret": source})
     definition = chart.text("update.definition")
-    return [manifest_builders.from_config_map("definition", definition, definition)]
+    if definition:
+        volumes.append(manifest_builders.from_config_map("definition", definition, definition))
+    return volumes
 
 
 def _list_variables(chart: FabricChart) -> dict[str, str]:
@@ -109,7 +110,7 @@ def _list_variables(chart: FabricChart) -> dict[str, str]:
         "CORE_PEER_TLS_ENABLED": "true",
         "CORE_PEER_TLS_ROOTCERT_FILE": "/crypto/msp/tlscacerts/tlsca.crt",
     }
-    if chart.on("update.makes") and chart.on("update.joins") and not orderer:
+    if chart.on("update.joins") and not orderer:
         host, _, port = chart.text("update.anchor").partition(":")
         variables |= {"DEFINITION": chart.text("update.definition"), "ANCHOR_HOST": host, "ANCHOR_PORT": port}
     return variables

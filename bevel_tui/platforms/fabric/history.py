@@ -8,7 +8,7 @@ that is removed from the preset stays in the record, since it still exists on th
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Container, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -359,12 +359,14 @@ def to_data(ledger: ChannelHistory) -> dict[str, str]:
     Older versions of bevel-tui also read these entries from bundles, except for ``facts.json``.
     """
     sequences = {place: (one.first, one.sequence) for place, one in ledger.definitions.items() if one.sequence > 1}
+    shared = sorted(_list_shared_definitions(ledger.updates))
     facts = {
         "definitions": {place: committed.dump_definition(one) for place, one in ledger.definitions.items()},
         "open_updates": {update.release: _dump_state(update) for update in ledger.updates if update.state != "done"},
         "new_channels": ledger.new_channels,
         "used_numbers": ledger.used_numbers,
         **({"msp_ids": ledger.msp_ids} if ledger.msp_ids else {}),
+        **({"shared_definitions": shared} if shared else {}),
     }
     return {
         "channels.json": _to_json(ledger.participants),
@@ -373,6 +375,14 @@ def to_data(ledger: ChannelHistory) -> dict[str, str]:
         **({"sequences.json": _to_json(sequences)} if sequences else {}),
         **({} if ledger.is_presumed else {"facts.json": json.dumps(facts, sort_keys=True)}),
     }
+
+
+def _list_shared_definitions(updates: Iterable[Update]) -> Iterator[str]:
+    """Yield the releases with `Update.shares_definition`. Older versions would reject the field in an update's entry."""
+    for update in updates:
+        if update.shares_definition:
+            yield update.release
+        yield from _list_shared_definitions(withdraw_update(update))
 
 
 def _dump_update(update: Update) -> dict[str, object]:
@@ -388,9 +398,10 @@ def _dump_state(update: Update) -> dict[str, object]:
     }
 
 
-def _load_update(data: Mapping[str, Any]) -> Update:
-    replaced = data.get("replaces")
-    return Update(**{**data, "signers": tuple(data["signers"]), "replaces": replaced and _load_update(replaced)})
+def _load_update(data: Mapping[str, Any], shared: Container[str] = ()) -> Update:
+    replaced = data.get("replaces") and _load_update(data["replaces"], shared)
+    update = Update(**{**data, "signers": tuple(data["signers"]), "replaces": replaced})
+    return replace(update, shares_definition=update.release in shared)
 
 
 def of_data(data: Mapping[str, str], founding: Network) -> ChannelHistory:
@@ -410,11 +421,12 @@ def of_data(data: Mapping[str, str], founding: Network) -> ChannelHistory:
             is_presumed=True,
         )
     facts = json.loads(data["facts.json"])
+    shared = facts.get("shared_definitions", ())
     states = (facts["open_updates"].get(_load_update(entry).release, {"state": "done"}) for entry in entries)
     return ChannelHistory(
         participants,
         consenters,
-        tuple(_load_update(entry | state) for entry, state in zip(entries, states, strict=True)),
+        tuple(_load_update(entry | state, shared) for entry, state in zip(entries, states, strict=True)),
         {place: committed.load_definition(entry) for place, entry in facts["definitions"].items()},
         facts["new_channels"],
         facts["used_numbers"],

@@ -47,8 +47,12 @@ class Taken:
 
 @dataclass(frozen=True, slots=True)
 class BundleFit:
-    """The result of checking a bundle against this operator's plan. `clusters` lists the clusters that need it."""
+    """The result of checking a bundle against this operator's plan.
 
+    `content` is the part of the bundle to store, and `clusters` lists the clusters that need it.
+    """
+
+    content: Bundle
     clusters: tuple[str, ...]
     notes: tuple[str, ...] = ()
 
@@ -59,6 +63,7 @@ def check_against_plan(network: Network, plan: Plan, bundle: Bundle, agreed: str
     Raises BevelError(HANDOFF_REFUSED), listing every reason for the refusal.
     """
     check_bundle(bundle)
+    bundle = _select_shared_items(network, plan, bundle)
     reasons = list(_check_addressing(network, bundle))
     if reasons:
         raise bundle_error("The bundle is not intended for you", *reasons)
@@ -74,7 +79,27 @@ def check_against_plan(network: Network, plan: Plan, bundle: Bundle, agreed: str
         notes.append(
             f"The sender's preset differs from yours (plan {bundle.plan}, yours {agreed}). Compare the two presets."
         )
-    return BundleFit(tuple(sorted(clusters)), tuple(notes))
+    return BundleFit(bundle, tuple(sorted(clusters)), tuple(notes))
+
+
+def _select_shared_items(network: Network, plan: Plan, bundle: Bundle) -> Bundle:
+    """Reduce a bundle for another operator to the items that this one accepts (`HandoffStep.accepts_any_bundle`).
+
+    A bundle that is addressed to this operator, or has no such items, is returned unchanged.
+    """
+    own_names = tuple(managed_organizations(network))
+    if not set(own_names).isdisjoint(bundle.receivers):
+        return bundle
+    offered = {item.source.ref: item for item in bundle.items}
+    imports = (step for step in plan.steps if isinstance(step, HandoffStep) and step.crossing == "import")
+    items = tuple(
+        offered[step.source].model_copy(update={"handoff": step.id})
+        for step in imports
+        if step.accepts_any_bundle and step.source in offered
+    )
+    if not items:
+        return bundle
+    return bundle.model_copy(update={"receivers": own_names, "items": items, "done": (), "addresses": {}, "memory": {}})
 
 
 def _check_addressing(network: Network, bundle: Bundle) -> Iterator[str]:
@@ -183,12 +208,14 @@ async def store_bundle(
 
     async def store_in(access: ConnectedCluster) -> bool:
         with explain_api_errors(access.client):
-            return await received_bundles.write(access.client, network.name, bundle)
+            return await received_bundles.write(access.client, network.name, fit.content)
 
     async with open_clusters(network, fit.clusters, options.kubeconfig, parts.connect) as clusters:
         with explain_api_errors(None):
             received = await received_bundles.read((access.client for access in clusters.values()), network.name)
-        loss_gate.enforce(loss_gate.evaluate(compare_genesis(network, bundle, received), options.allow_destructive))
+        loss_gate.enforce(
+            loss_gate.evaluate(compare_genesis(network, fit.content, received), options.allow_destructive)
+        )
         new_flags = await gather_all(store_in(clusters[name]) for name in fit.clusters)
     changed_clusters = tuple(name for name, new in zip(fit.clusters, new_flags, strict=True) if new)
     return Taken(fit.clusters, changed_clusters, fit.notes)

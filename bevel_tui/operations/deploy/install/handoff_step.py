@@ -111,7 +111,7 @@ async def _wait_for_bundle(
     if not await wait_for_content(ctx, step, lambda received: received.source(step) is not None):
         return Result("cancelled", f"stopped while waiting for the bundle from {sender}")
     received = ctx.tools.inbox.received
-    origin = f"bundle from {sender}, created {received.when(step.id)}"
+    origin = f"bundle from {sender}, created {received.when(step)}"
     return extract(step, received.source(step) or {}, private), origin
 
 

@@ -71,6 +71,8 @@ def _describe_wait(ctx: RunContext, step: Step) -> tuple[str, ...]:
     else:
         content = f"confirming {step.id}"
     sentences = [f"a bundle from {' or '.join(names)} ({content}): bevel-tui handoff import FILE"]
+    if isinstance(step, HandoffStep) and step.accepts_any_bundle:
+        sentences[0] += " (its bundle for another signer also works)"
     needed_steps = map(ctx.progress.steps.get, run_needs(ctx.plan.steps)[step.id])
     receivers_of_exports = {
         name for s in needed_steps if isinstance(s, HandoffStep) and s.crossing == "export" for name in s.receivers

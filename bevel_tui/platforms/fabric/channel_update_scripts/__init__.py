@@ -1,8 +1,7 @@
 """Assemble the shell scripts of the channel update chart.
 
-The scripts exit on the first error and skip work that is already done, so a Job can be rerun at any time. Before
-signing, a script verifies that the update only adds or removes one member or consenter, or changes the batch settings,
-and that it touches no other policy or value.
+The scripts exit on the first error and skip work that is already done, so a Job can be rerun at any time. Every
+signer computes the update from the channel's current configuration, and signs a received update only if it is the same.
 """
 
 from __future__ import annotations
@@ -22,8 +21,10 @@ def make_script(*, makes: bool, submits: bool, joins: bool, subject: str = "memb
         change = "joins"
     else:
         change = "leaves"
-    update = (f"{subject}_{change}", "make_envelope") if makes else ("read_envelope",)
-    parts = ("begin", f"{subject}_done", *update, f"{subject}_verify", "submit" if submits else "sign")
+    update = [f"{subject}_{change}", "make_envelope"]
+    if not makes:
+        update = ["read_envelope", *update, "compare"]
+    parts = ("begin", f"{subject}_done", *update, "submit" if submits else "sign")
     return "".join(read_script(__file__, f"{part}.sh") for part in parts)
 
 

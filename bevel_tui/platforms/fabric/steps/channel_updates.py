@@ -1,7 +1,7 @@
 """Plan the channel updates that add or remove organizations and orderers, or change a channel's batch settings.
 
 A new organization installs Bevel's fabric-genesis chart in its own namespace, just to generate its part of the
-configuration (``<org>-new-data``). That part goes to the first signer, and each signer passes the update on to the
+configuration (``<org>-new-data``). That part goes to every signer, and each signer passes the update on to the
 next. The new peers join afterwards. `channel_members` chooses the signers.
 
 New orderers join as followers and are then made consenters, one update at a time. An organization that leaves the
@@ -95,13 +95,13 @@ class Signatures(FabricView):
                 steps.append(self._hand_over_update(update, signers[index - 1], signer, steps[-1].id))
                 needs.append(steps[-1].id)
                 values["handed"] = f"{update.release}-handed"
-            elif update.joins and definition is not None and newcomer is not None:
-                name = f"{newcomer.name}-new-data"
-                source = ("ConfigMap", name)
-                steps.append(self.copy_to_namespace("definition", newcomer, source, signer, name, definition.id, name))
-                needs.append(steps[-1].id)
-                anchor = self.of_role(newcomer, "peer")[0].name
-                values |= {"definition": name, "anchor": self.address(newcomer, anchor, 7051)}
+            if update.joins and definition is not None and newcomer is not None:
+                values["anchor"] = self.address(newcomer, self.of_role(newcomer, "peer")[0].name, 7051)
+                if index == 0 or update.shares_definition:
+                    handoff = self._hand_over_definition(definition, newcomer, signer)
+                    steps.append(handoff)
+                    needs.append(handoff.id)
+                    values["definition"] = handoff.source.name
             steps.append(self._plan_signing_step(update, signer, values, needs))
         return steps
 
@@ -170,6 +170,14 @@ class Signatures(FabricView):
         behaviour = channel_update_chart.behaviours[channel_update_chart.CHART]
         step = release_steps.finish_step(step, channel_update_chart.manifests(step), behaviour)
         return adapt_containers(self.network, step)
+
+    def _hand_over_definition(
+        self, definition: ReleaseStep, newcomer: Organization, signer: Organization
+    ) -> HandoffStep:
+        """Return the handoff that copies a new organization's definition to a signer."""
+        name = f"{newcomer.name}-new-data"
+        handoff = self.copy_to_namespace("definition", newcomer, ("ConfigMap", name), signer, name, definition.id, name)
+        return replace(handoff, accepts_any_bundle=True)
 
     def _hand_over_update(self, update: Update, source: Organization, target: Organization, need: str) -> HandoffStep:
         """Return the handoff that copies the partly signed update to the next signer."""

@@ -50,14 +50,15 @@ async def update(context: PodContext) -> None:
         context.log(f"Nothing to do: the configuration of {name} says so of {subject} already.")
         await _store_update(context, NOTHING)
         return
-    if received_update is not None:
-        document = _read_update(context, received_update)
-    else:
-        header = {"channel": name, "member": member, "joins": joins, "orderer": orderer, "sequence": channel.sequence}
-        change = _make_change(context, member, orderer, joins)
-        document = {"simulated": True, "batch": batch, "leaver": removed_orderer, **header, **change, "signatures": {}}
-    if tuple(document[key] for key in ("channel", "member", "joins", "orderer")) != (name, member, joins, orderer):
-        raise context.fail(f"The update of {name} changes something else than {subject}: not signed.")
+    received = None if received_update is None else _read_update(context, received_update)
+    header = {"channel": name, "member": member, "joins": joins, "orderer": orderer, "sequence": channel.sequence}
+    change = _make_change(context, member, orderer, received) if joins else {}
+    document = {"simulated": True, "batch": batch, "leaver": removed_orderer, **header, **change, "signatures": {}}
+    if received is not None:
+        document["signatures"] = received.get("signatures", {})
+        document["sequence"] = received.get("sequence")  # `_submit_update` rejects an outdated update
+        if received != document:
+            raise context.fail(f"The update of {name} changes something else than {subject}: not signed.")
     document["signatures"][context.env.get("CORE_PEER_LOCALMSPID", "")] = admin
     if "orderer update -f update.pb" in context.args:
         _submit_update(context, channel, document)
@@ -66,10 +67,13 @@ async def update(context: PodContext) -> None:
     await _store_update(context, base64.b64encode(json.dumps(document, sort_keys=True).encode()).decode())
 
 
-def _make_change(context: PodContext, member: str, orderer: str, joins: bool) -> dict[str, Any]:
-    """Return the configuration change to propose. Only the first Job of an update builds it; later Jobs receive it."""
-    if not joins:
-        return {}
+def _make_change(context: PodContext, member: str, orderer: str, received: dict[str, Any] | None) -> dict[str, Any]:
+    """Return what a new member or orderer adds to the configuration.
+
+    Like the real Job, a signer that has no copy of the certificates takes them from the `received` update.
+    """
+    if received is not None and not context.env.get("DEFINITION"):
+        return {key: received.get(key) for key in (("certificate",) if orderer else ("admin", "authority", "anchor"))}
     if orderer:
         certificate = context.files.get("/certificate/servercrt", b"")
         if b"BEGIN CERTIFICATE" not in certificate:

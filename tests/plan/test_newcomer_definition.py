@@ -1,0 +1,63 @@
+"""Every signer of an admission gets the new organization's definition from that organization."""
+
+import json
+
+import pytest
+
+from bevel_tui.clusters.state.bundle_file import Bundle, Item, creation_time
+from bevel_tui.clusters.state.received_bundles import ReceivedContent
+from bevel_tui.network.history import RecordedState, of_data, to_data
+from bevel_tui.network.ownership import seen_by
+from bevel_tui.operations.deploy.handoff.bundle_import import check_against_plan
+from bevel_tui.plan.build import build
+from bevel_tui.records.errors import BevelError
+from tests.network.documents import FABRIC, network
+
+BROKER = {"name": "broker", "cluster": "east", "fabric": {"peers": 1}}
+GROWN = network({**FABRIC, "organizations": [*FABRIC["organizations"], BROKER]})
+
+
+def record_admission():
+    return RecordedState.of(network(FABRIC)).after(GROWN)
+
+
+def list_definitions(plan):
+    return [step for step in plan.steps if step.id.startswith("handoff/definition/")]
+
+
+def list_receivers(data):
+    plan = build(GROWN, of_data(data, GROWN).after(GROWN))
+    return {step.target_object.namespace for step in list_definitions(plan)}
+
+
+def test_an_admission_in_an_older_record_gets_no_new_steps():
+    data = to_data(record_admission())
+    assert list_receivers(data) == {"supplychain-net", "carrier-net"}
+    facts = json.loads(data["facts.json"])
+    del facts["shared_definitions"]
+    assert list_receivers({**data, "facts.json": json.dumps(facts)}) == {"supplychain-net"}
+
+
+def import_first_signers_bundle(own_names, sender):
+    own = seen_by(GROWN, own_names)
+    plan = build(own, record_admission())
+    second, first = sorted(list_definitions(plan), key=lambda step: step.id)
+    item = Item.of(first.id, first.source, {first.source.name: b"{}"})
+    header = {"network": own.name, "platform": "fabric", "plan": plan.id, "created": creation_time()}
+    bundle = Bundle.model_validate({**header, "from": [sender], "for": ["supplychain"], "items": [item.model_dump()]})
+    received = ReceivedContent()
+    received.add(check_against_plan(own, plan, bundle.sealed()).content)
+    return received.source(second)
+
+
+@pytest.mark.parametrize("own_names", [["carrier"], ["supplychain", "carrier"]])
+def test_the_bundle_for_the_first_signer_also_serves_the_second(own_names):
+    assert import_first_signers_bundle(own_names, "broker")["data"] == {"broker-new-data": "{}"}
+
+
+def test_another_signer_cannot_supply_the_definition():
+    with pytest.raises(BevelError) as raised:
+        import_first_signers_bundle(["carrier"], "supplychain")
+    assert raised.value.details == (
+        "handoff/definition/broker->carrier/broker-new-data: this material cannot come from supplychain",
+    )
