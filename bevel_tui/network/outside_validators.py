@@ -14,8 +14,9 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.text.enumerations import join_names
 
-#: the value of `Effect.code`
+#: the values of `Effect.code`
 OUTSIDE_VALIDATORS = "outside-validators"
+UNKNOWN_VALIDATORS = "unknown-validators"
 
 
 def is_rule_change(effect: Effect) -> bool:
@@ -29,6 +30,13 @@ def check_rule_changes(effects: Sequence[Effect], recorded_state: PermanentFacts
 
 
 def _check_rule_change(effect: Effect, recorded_state: PermanentFacts) -> Effect:
+    if not recorded_state.listed.members and Fact.BEGUN not in effect.facts:
+        reason = (
+            "every validator must get the new rules, but no node returned the list of validators. If the network is "
+            "stopped, first deploy it without this change. You need a node's public RPC endpoint, or permission for "
+            "pods/portforward"
+        )
+        return replace(effect, kind="never", name="", code=UNKNOWN_VALIDATORS, reason=reason)
     outsiders = _list_outsiders(recorded_state)
     if not outsiders:
         return effect

@@ -43,6 +43,14 @@ def test_an_outside_validator_blocks_a_rule_change(edit):
     assert "--allow-destructive" not in proposal.error.remedy
 
 
+def test_unreadable_validators_block_only_a_new_rule_change():
+    world = start_chain()
+    interrupt_deployment(world, chain(block_period=2))
+    world.ledger_lists = None
+    assert world.propose(chain(block_period=2)).error is None
+    assert list_refused(world.propose(chain(block_period=3))) == ["unknown-validators"]
+
+
 def test_the_gas_limit_needs_no_agreement():
     assert start_chain("0xb7").propose(chain(gas_limit=50_000_000)).error is None
 
