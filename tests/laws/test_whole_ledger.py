@@ -31,6 +31,7 @@ from bevel_tui.plan.observed.observed_state import (
 from bevel_tui.plan.removal_order import removal_needs, removal_order
 from bevel_tui.plan.step_queries import put_needs_first
 from bevel_tui.platforms.besu.genesis import build_additions
+from bevel_tui.platforms.common.membership import list_nodes
 from bevel_tui.records.actions import Action
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import HOME, RESTORED
@@ -62,6 +63,7 @@ class Chain(World):
         self.height = 700
         for network in networks:
             self.deploy(network).enforce()
+            self.ledger_lists = {"validators": {name: "" for _, name in list_nodes(network, "validator")}}
 
     def evaluate(self, rule, network, clusters=None):
         return super().evaluate(lambda running: rule(replace(running, time=1_800_000_000)), network, clusters)
@@ -172,6 +174,7 @@ def test_lost_records_let_no_node_be_forgotten():
     assert list_refused(world.propose(chain((1, 1)))) == ["forget-nodes"]
     assert world.propose(chain((1, 1)), allowed=("quorum",)).error is None
     founder_alone = chain((1,)).model_copy(update={"clusters": chain().clusters[:1]})
+    world.ledger_lists = None
     assert world.propose(founder_alone).error is None  # no node answers
     world.ledger_lists = {"validators": dict.fromkeys(("0x1", "0x2", "0x3"), "")}
     assert list_refused(world.propose(founder_alone)) == ["forget-nodes"]

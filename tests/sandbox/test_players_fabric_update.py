@@ -42,6 +42,7 @@ async def test_signed_by_two_of_two(preset: str, rehearse: Any, fault: Any, reru
         run.network = with_broker(run.network)
         run.plan = build(run.network, recorded_state.after(run.network))
         first, last = f"east/{NS}/{JOB}", f"east/{CARRIER}/{JOB}"
+        await run.run(until="handoff/definition/broker->carrier/broker-new-data")
         await run.run(until=f"handoff/update/supplychain->carrier/{JOB}")
         channel = run.box.world.ledger(Ledgers).channels["allchannel"]
         before = len(channel.peers)
