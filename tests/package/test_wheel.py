@@ -15,10 +15,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.marks import repeat_except, repeated
+from tests.marks import repeated
 
 ROOT = Path(__file__).parents[2]
-PYTHONS = ["3.11", "3.12", "3.13"]
 
 pytestmark = pytest.mark.timeout(900)
 
@@ -39,6 +38,8 @@ def run(*command: str | Path, **environ: str) -> str:
 
 def found(version: str) -> str | None:
     """An interpreter of that version that starts; a shim of pyenv may not."""
+    if sys.version.startswith(f"{version}."):
+        return sys.executable
     root = Path(os.environ.get("PYENV_ROOT", Path.home() / ".pyenv"))
     candidates = [shutil.which(f"python{version}"), *map(str, root.glob(f"versions/{version}.*/bin/python"))]
     for candidate in filter(None, candidates):
@@ -77,23 +78,27 @@ def test_what_is_in_it(wheel: Path) -> None:
     ]
 
 
-@pytest.mark.parametrize("python", repeat_except(PYTHONS, PYTHONS[0], PYTHONS[-1]))
-def test_it_works_where_nothing_else_is_installed(wheel: Path, python: str, tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    ("python", "tool"), [("3.11", "uv"), repeated("3.11", "pip"), repeated("3.12", "uv"), ("3.13", "uv")]
+)
+def test_wheel_deploys_from_an_empty_environment(wheel: Path, python: str, tool: str, tmp_path: Path) -> None:
     interpreter = found(python)
     if interpreter is None:
         pytest.skip(f"there is no Python {python} here")
     if "CI" not in os.environ and not sys.version.startswith(f"{python}."):
         pytest.skip("other Pythons are tried where CI is set: each installs everything anew")
     programs = tmp_path / "venv" / "bin"
-    if uv := None if sys.version.startswith(f"{python}.") else installer("uv"):
-        run(uv, "venv", "--quiet", "--seed", "--python", interpreter, tmp_path / "venv")
+    uv = installer("uv") if tool == "uv" else None
+    if uv:
+        run(uv, "venv", "--quiet", "--python", interpreter, tmp_path / "venv")
         run(uv, "pip", "install", "--quiet", "--python", programs / "python", wheel, **caches())
-    else:  # as most people do; what is not started needs not be compiled
+        run(uv, "pip", "check", "--python", programs / "python")
+    else:
         run(interpreter, "-m", "venv", tmp_path / "venv")
         run(programs / "python", "-m", "pip", "install", "--quiet", "--no-compile", wheel, **caches())
+        run(programs / "python", "-m", "pip", "check")
     assert run(programs / "bevel-tui", "--version").startswith("bevel-tui ")
     assert "releases" in run(programs / "bevel-tui", "plan", "--preset", "besu-two-clusters")
-    run(programs / "python", "-m", "pip", "check")
     home = {"HOME": str(tmp_path), "XDG_STATE_HOME": str(tmp_path / "state")}
     made = run(programs / "bevel-tui", "--preset", "besu-one-cluster", "--sandbox", "--speed", "20", **home)
     assert "simulated" in made
