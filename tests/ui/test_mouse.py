@@ -8,18 +8,26 @@ from bevel_tui.network import load
 from bevel_tui.ui.wizard.session import Hooks
 from tests.marks import repeated
 from tests.ui.snapshot import picture, running, settle
-from tests.ui.wizard import Deployed, here, ready, ready_now, wizard
+from tests.ui.wizard import Deployed, here, ready, wizard
 
 
-async def click(pilot, text, *, shift=1):
-    """Click the last place that shows the text, `shift` cells from its beginning."""
+async def wait_for_final_screen(pilot):
+    """Return the screen once all workers have finished and their results are drawn."""
     await settle(pilot)
-    lines = picture(pilot.app).splitlines()
+    while not all(worker.is_finished for worker in pilot.app.workers):
+        await pilot.app.workers.wait_for_complete()
+        await settle(pilot)
+    return picture(pilot.app)
+
+
+async def click(pilot, text):
+    """Click the last place that shows the text, and check that the screen reacts."""
+    before = await wait_for_final_screen(pilot)  # the home screen rebuilds its list when its worker finishes
+    lines = before.splitlines()
     rows = [row for row, line in enumerate(lines) if text in line]
-    assert rows, f"no {text!r} in\n{picture(pilot.app)}"
-    await pilot.click(offset=(lines[rows[-1]].index(text) + shift, rows[-1]))
-    await settle(pilot)
-    await ready_now(pilot)
+    assert rows, f"no {text!r} in\n{before}"
+    await pilot.click(offset=(lines[rows[-1]].index(text) + 1, rows[-1]))
+    assert await wait_for_final_screen(pilot) != before, f"the click on {text!r} had no effect on\n{before}"
 
 
 @pytest.mark.parametrize(
