@@ -11,7 +11,7 @@ from bevel_tui.clusters.connect_clusters import cluster_error, connect_client
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube import contexts, logins
-from bevel_tui.clusters.kube.client import ApiError
+from bevel_tui.clusters.kube.client import ApiError, KubeClient
 from bevel_tui.clusters.kube.contexts import ContextChoice
 from bevel_tui.clusters.read_answers import Readers, read_answers
 from bevel_tui.clusters.state.find_networks import read_uid
@@ -24,6 +24,8 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.tasks import gather_all, gather_or_stop
 
 T = TypeVar("T")
+#: the responses of a proxy or load balancer that cannot reach the API server
+_PROXY_ERRORS = frozenset({502, 503, 504})
 
 
 def list_site_readers(kubeconfig: str | None) -> Readers:
@@ -53,12 +55,12 @@ async def _search_context(question: SiteSearch, place: ContextChoice) -> Searche
     except BevelError as error:  # a failed login says nothing about the cluster
         return None if _is_silence(error) else SearchedSite(make_site("", StoredHistory()), error)
     async with client:
-        uid, history, version = await gather_or_stop(
+        uid, history, is_responding = await gather_or_stop(
             _try_read(client, read_uid(client), question.timeout),
             _try_read(client, read_history(client, question.network), question.timeout),
-            _try_read(client, client.request("GET", "/version"), question.timeout),
+            _is_responding(client, question.timeout),
         )
-    if all(map(_is_silence, (uid, history, version))):
+    if not is_responding and _is_silence(uid) and _is_silence(history):
         return None
     site = make_site(
         uid if isinstance(uid, str) else "",
@@ -72,14 +74,25 @@ def _is_silence(result: object) -> bool:
     return isinstance(result, BevelError) and result.code is Code.CLUSTER_UNREACHABLE
 
 
+async def _is_responding(client: KubeClient, seconds: float) -> bool:
+    """Return whether the API server may be up. The request is not retried, because that would hide a 429 in a timeout."""
+    import aiohttp
+
+    try:
+        async with logins.time_limit(seconds), await client.open("GET", "/version") as response:
+            return response.status not in _PROXY_ERRORS
+    except (ApiError, aiohttp.ClientSSLError):  # a failed login, or a server with another certificate
+        return True
+    except (aiohttp.ClientError, OSError):
+        return False
+
+
 async def _try_read(client: ClusterClient, reading: Awaitable[T], seconds: float) -> T | BevelError:
     try:
         async with logins.time_limit(seconds):
             return await reading
     except ApiError as error:
-        described = cluster_error(client, error)
-        is_untrusted = error.state == "untrusted"  # a server has responded, so the cluster is not known to be lost
-        return BevelError(Code.KUBECONFIG, described.message) if is_untrusted else described
+        return cluster_error(client, error)
     except TimeoutError:
         return _describe_timeout(client.context, seconds)
 

@@ -59,7 +59,7 @@ def deploy_the_old_cluster_beside_the_new_one(world):
     backups = world.back_up()
     world.move()
     world.restore_backups(backups, "old")
-    return partial(world.deploy_to, "old", "new", allowed=("older-volume",))
+    return partial(world.deploy_to, "old", allowed=("older-volume",))
 
 
 def resume_a_move_after_the_old_nodes_restarted(world):

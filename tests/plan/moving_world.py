@@ -17,8 +17,9 @@ from bevel_tui.operations.backup.restore import mark_restored
 from bevel_tui.operations.backup.restore_volumes import build_completion_patch
 from bevel_tui.plan.decide.decide_cleanup import decide_cleanup
 from bevel_tui.plan.decide.proposal import Command
+from bevel_tui.plan.decide.replaced_clusters import find_moves
 from bevel_tui.plan.observed import data_origins
-from bevel_tui.plan.observed.cluster_identities import MOVED_TO, format_successor
+from bevel_tui.plan.observed.cluster_identities import MOVED_TO, Home, format_successor
 from bevel_tui.plan.observed.data_origins import DataOrigin
 from bevel_tui.plan.observed.site_search import SiteSearch
 from bevel_tui.plan.observed.stored_records import founding_ref
@@ -40,6 +41,11 @@ LAYOUTS = {
         {"type": "besu"},
         ("east", {"validators": 4, "members": 0}),
         ("west", {"validators": 1, "members": 0}),
+    ),
+    "half-of-the-validators": (
+        {"type": "besu"},
+        ("east", {"validators": 2, "members": 0}),
+        ("west", {"validators": 2, "members": 0}),
     ),
     "all-orderers": (_FABRIC, ("west", {"orderers": 1, "peers": 0}), ("east", {"peers": 1})),
     "peer": (_FABRIC, ("east", {"orderers": 1, "peers": 0}), ("west", {"peers": 1})),
@@ -143,22 +149,27 @@ class MovingWorld(World):
         self.restore_backups(backups, allowed=allowed)
         self.responding = responding
 
-    def deploy_to(self, context="new", source="old", preset=None, **options):
+    def deploy_to(self, context="new", preset=None, **options):
         proposal = self.deploy(preset or self.preset(context), **options)
         proposal.enforce()
+        moves = find_moves(proposal)
         for claim in self.select(context, CLAIM):
             removed = (RESTORED, data_origins.IDLE_SINCE)
             self.put(context, claim, annotations={k: text for k, text in claim.annotations.items() if k not in removed})
-        if source in self.responding:
-            successor = format_successor(proposal.running.placement.predict_homes()["west"])
-            self.put(source, self.reach(source)[founding_ref("pay")], annotations={MOVED_TO: successor})
+        for move in moves:
+            for old in move.unmarked:
+                successor = format_successor(
+                    proposal.running.placement.predict_homes().get(move.cluster, Home(move.identity))
+                )
+                record = self.reach(old.site.context)[founding_ref("pay")]
+                self.put(old.site.context, record, annotations={MOVED_TO: successor})
         return proposal
 
     def move(self, source="old", target="new"):
         """Follow the manual up to the cleanup."""
         self.scale(source, 0)
         self.restore_backups(self.back_up(source), target)
-        self.deploy_to(target, source)
+        self.deploy_to(target)
 
     def clean_up(self, context="old", allowed=()):
         """Return the decision without executing it."""

@@ -7,13 +7,15 @@ from dataclasses import replace
 
 import pytest
 
+from bevel_tui.network.context_option import use_contexts
 from bevel_tui.plan.decide.network_state import describe_as_checks
+from bevel_tui.plan.observed.cluster_identities import SYSTEM
 from bevel_tui.plan.observed.observed_state import Forbidden
 from bevel_tui.plan.observed.stored_records import founding_ref
 from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import RESTORED, STOPPED, UNFINISHED
 from bevel_tui.records.objects import KubeObject
-from tests.plan.moving_world import CLAIM, LAYOUTS, deployed, find_refusal
+from tests.plan.moving_world import CLAIM, LAYOUTS, MovingWorld, deployed, find_refusal
 
 DENIED = Forbidden(Code.ACCESS_DENIED, "Denied.")
 
@@ -61,7 +63,7 @@ def test_an_older_copy_of_unique_data_needs_consent_to_start_and_to_clean_up(lay
 def test_only_nodes_that_can_catch_up_move_without_their_volumes(layout):
     world = stopped(layout)
     world.restore_backups(world.back_up(volumes=False))
-    if layout in {"member", "one-of-five-validators"}:
+    if layout in {"member", "one-of-five-validators", "half-of-the-validators"}:
         world.deploy_to()
         assert not world.clean_up().proposal.notices
     else:
@@ -270,3 +272,71 @@ def test_new_channels_after_losing_the_orderers_also_replace_the_peers():
     proposal = world.propose(world.network, allowed=("genesis",))
     assert proposal.error is None
     assert {step.organization for step in proposal.removed} == {"mint", "bank"}
+
+
+def deploy_out_of_reach(layout, **backup_options):
+    """A copy is deployed in context new while the old cluster cannot be reached. That one is then back, and stopped."""
+    world = deployed(layout)
+    backups = world.back_up(**backup_options)
+    world.responding = ("east", "new")
+    world.restore_backups(backups)
+    world.deploy_to()
+    world.responding += ("old",)
+    world.scale("old", 0)
+    return world
+
+
+@pytest.mark.parametrize("has_origins", [True, False])
+def test_a_deployed_rehearsal_does_not_replace_the_old_cluster_without_consent(has_origins):
+    world = deploy_out_of_reach("whole-besu", origins=has_origins)
+    assert list_consents(world.restore_backups, world.back_up()) == {"older-volume"}
+    assert list_consents(world.deploy_to) == {"older-volume"}
+    world.deploy_to(allowed=("older-volume",))
+    assert find_refusal(world.deploy_to) is None
+    assert list_consents(world.deploy_to, "old") == set()
+
+
+def test_a_returning_cluster_is_retired_without_consent_if_another_cluster_confirms_the_recovery():
+    world = deploy_out_of_reach("peer")
+    world.deploy_to()
+    assert world.search("pay", "old").site.history.successor.uid == "new"
+
+
+def test_the_empty_volumes_of_another_moved_cluster_prove_nothing():
+    world = stopped("half-of-the-validators")
+    world.scale("east", 0)
+    world.restore_backups(world.back_up(volumes=False))
+    world.restore(world.network, "east", "third")
+    world.forget("third", lambda ref: ref.kind == CLAIM)
+    world.deploy_to(preset=use_contexts(world.network, ["west=new", "east=third"]), allowed=("older-volume",))
+    assert list_consents(world.clean_up) == {"bank"}
+
+
+def test_other_workloads_in_the_old_cluster_do_not_block_the_live_network():
+    world = deployed("whole-besu")
+    world.move()
+    world.put(
+        "old", {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db", "namespace": "bank-bes"}}
+    )
+    assert find_refusal(world.deploy_to) is None
+    world.forget_records("old")  # another network with the same node names has taken the cluster
+    world.scale("old", 1)
+    assert find_refusal(world.deploy_to) is None
+
+
+def test_the_suggested_backup_leaves_the_other_clusters_alone():
+    world = stopped("peer")
+    world.restore_backups(world.back_up(volumes=False))
+    command = "bevel-tui backup pay --context old --as bank --to PUBLIC-KEY --volumes copy"
+    assert find_refusal(world.deploy_to).remedy.splitlines()[0].endswith(f": {command}")
+
+
+def test_a_user_who_cannot_read_cluster_uids_moves_without_consent():
+    template = deployed("whole-besu")
+    world = MovingWorld()
+    world.network, world.responding = template.network, template.responding
+    world.find_failure = lambda context, question: DENIED if getattr(question, "ref", None) == SYSTEM else None
+    world.deploy_to("old")
+    world.move()
+    assert not world.clean_up().proposal.notices
+    assert list_consents(world.deploy_to, "old") == set()

@@ -89,7 +89,7 @@ async def find_cleanup_target(name: str, context: str, kubeconfig: str | None) -
         raise BevelError(
             Code.USAGE,
             f"Context {quoted(context)} has no record of belonging to network {name}.",
-            remedy=f"To list its networks: bevel-tui status --context {quoted(context)}",
+            remedy=f"If you have already cleaned it up, nothing is left to do. To list its networks: bevel-tui status --context {quoted(context)}",
         )
     network = with_all_managed(FoundNetwork(name, sites).parse())
     return CleanupTarget(sites[0], network)

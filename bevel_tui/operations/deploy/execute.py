@@ -20,6 +20,7 @@ from bevel_tui.operations.deploy.announce import announce_network_changes
 from bevel_tui.operations.deploy.confirm import confirm_proposal, confirm_steps, decide_steps_again
 from bevel_tui.operations.deploy.execute_plan import create_run_context, execute_plan
 from bevel_tui.operations.deploy.install.rolling_restart import wait_for_removals
+from bevel_tui.operations.deploy.moved_clusters import retire_predecessors
 from bevel_tui.operations.deploy.recording import founding_record, mark_volumes
 from bevel_tui.operations.deploy.run.network_leases import hold_leases
 from bevel_tui.operations.deploy.run.network_records import (
@@ -65,6 +66,7 @@ async def execute(run: Run, proposal: Proposal) -> None:
     if changing_clusters:
         await _change_clusters(run, ctx, changing_clusters, record, outdated_records)
     else:
+        await retire_predecessors(run)  # a lost cluster may have come back
         if ctx.checks.pending_clusters:
             ctx.emit(Notice(text=interrupted_checks.AGAIN))
         await execute_plan(run, ctx, proposal.plan.steps)
@@ -82,7 +84,6 @@ async def _change_clusters(
 
     The in-cluster checks are marked as pending until they finish. Raises BevelError.
     """
-    from bevel_tui.operations.deploy.moved_clusters import retire_predecessors
     from bevel_tui.operations.deploy.remove.rollback import roll_back
     from bevel_tui.operations.deploy.revoke_users import mark_revocations_pending
 

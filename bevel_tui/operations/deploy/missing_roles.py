@@ -92,7 +92,7 @@ async def _build_manifest(
 
 
 def _list_operating_permissions(steps: Iterable[Step]) -> Iterator[Permission]:
-    """Yield the extra permissions needed to diagnose, call contracts, resize or copy volumes, and destroy the network."""
+    """Yield the extra permissions needed to diagnose, call contracts, resize or copy volumes, and move or destroy."""
     yield Permission(HOME, "", "namespaces", "get")
     yield from (Permission(HOME, "", "configmaps", verb) for verb in ("watch", "patch", "delete"))
     yield from (Permission(HOME, "coordination.k8s.io", "leases", verb) for verb in ("list", "watch"))
@@ -104,6 +104,8 @@ def _list_operating_permissions(steps: Iterable[Step]) -> Iterator[Permission]:
         yield from (
             Permission(step.namespace, "", "persistentvolumeclaims", verb) for verb in ("create", "patch", "delete")
         )
+        yield Permission(step.namespace, "apps", "statefulsets/scale", "patch")
+        yield Permission(step.namespace, "apps", "statefulsets", "update")
         # These grant no more than creating pods does, since a pod can mount any volume or Secret in the namespace.
         for resource, verb in product(("pods/exec", "pods/portforward"), ("get", "create")):
             yield Permission(step.namespace, "", resource, verb)

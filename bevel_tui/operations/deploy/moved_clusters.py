@@ -34,11 +34,10 @@ async def retire_predecessors(run: Run) -> None:
     moves = await apply_rule(find_moves, run.proposal, run.clusters, list_site_readers(run.options.kubeconfig))
     homes = run.proposal.running.placement.predict_homes()
     for move in moves:
-        if not move.is_adoption or not run.proposal.running.identities.get(move.cluster):
-            continue
-        for old in move.old_clusters:
-            if old.site.is_deployed and old.site.history.successor != homes[move.cluster]:
-                await _retire(run, old, homes[move.cluster])
+        if move.identity:
+            successor = Home(move.identity, homes[move.cluster].moves if move.cluster in homes else 0)
+            for old in move.unmarked:
+                await _retire(run, old, successor)
 
 
 async def _retire(run: Run, old: OldCluster, successor: Home) -> None:

@@ -181,7 +181,14 @@ class CleanupData:
                 claims.append(claim)
         if is_moved:
             return bool(claims) and all(self._has_live_copy(view, claim) for claim in claims)
-        return bool(claims) and all(map(data_origins.is_usable, claims))
+        return bool(claims) and all(map(data_origins.is_usable, claims)) and not self._has_moved_too(step.cluster)
+
+    def _has_moved_too(self, cluster: str) -> bool:
+        """Return whether another cluster was replaced after this one last ran, so its volumes may have started empty."""
+        live = self.live_sites[cluster]
+        if cluster in self.site.homes and live.uid:
+            return not self.site.lists(live)
+        return self.site.stored_contexts.get(cluster) != live.stored_contexts.get(cluster)
 
     def _has_live_keys(self, secret: KubeObject) -> bool:
         live = KubeObject()
@@ -220,9 +227,7 @@ class CleanupData:
             is_rival = rival is not None and rival.uid == other.identity
             is_linked = is_rival or self.site.lists(other) or self.site.has_ledger_of(other)
             is_same_network = is_linked and not self.site.has_other_ledger_than(other)
-            # without UIDs, equal records may be this very cluster under another context
-            is_self = other.identity == self.site.identity or (not self.site.uid and other.history == self.site.history)
             is_member = other.is_deployed and find_standing(other, self.others).standing is Standing.MEMBER
-            if is_same_network and is_member and not is_self:
+            if is_same_network and is_member and other is not self.site:
                 live[other.cluster] = other
         return live

@@ -160,10 +160,10 @@ def _refuse_last_copies(data: CleanupData, last_copies: Sequence[LastCopy], comm
         remedies.append(f"If cluster {site.cluster} has moved, use a kubeconfig that can also read the new cluster.")
     if site.is_deployed:
         remedies.append(
-            f"To keep this data, back it up and restore it in the live cluster: {format_backup_command(site)}"
+            f"Back up this data, and restore any organization that has not moved yet: {format_backup_command(site)}"
         )
     flags = " ".join(dict.fromkeys(f"--allow-destructive {copy.owner}" for copy in refused))
-    remedies.append(f"To delete it, add: {flags}")
+    remedies.append(f"If you have a backup or no longer need the data, add: {flags}")
     raise BevelError(
         Code.DESTRUCTIVE,
         f"Context {quoted(site.context)} has data that the live network is not known to have. Nothing was changed.",

@@ -14,13 +14,18 @@ from itertools import product
 
 from bevel_tui.plan.decide import unique_data
 from bevel_tui.plan.decide.lost_volumes import OLDER_VOLUME
-from bevel_tui.plan.decide.old_nodes import OldCluster, check_old_cluster, describe_silent_cluster, list_unstopped_nodes
+from bevel_tui.plan.decide.old_nodes import (
+    OldCluster,
+    check_old_cluster,
+    describe_silent_cluster,
+    list_scaled_up,
+)
 from bevel_tui.plan.decide.placement_rules import describe_cluster_problem, format_backup_command
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.replaced_clusters import Move, find_moves
 from bevel_tui.plan.observed import data_origins
 from bevel_tui.plan.observed.observed_state import ObservedState, collect_each, find_named
-from bevel_tui.plan.step_queries import list_rendered
+from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.events import Notice
@@ -43,7 +48,7 @@ class _OlderVolume:
 def check_moves(proposal: Proposal) -> Proposal:
     """Add the refusals and warnings for the clusters that replace other clusters."""
     moves = find_moves(proposal)
-    proposal = proposal.evaluate(collect_each(partial(_check_old_nodes, proposal.running), moves))
+    proposal = proposal.evaluate(collect_each(partial(_check_old_nodes, proposal), moves))
     older = _select_unique(proposal, collect_each(partial(_list_older_volumes, proposal), moves))
     effects = list(dict.fromkeys(map(_describe_older_volume, older)))
     notices = []
@@ -58,15 +63,20 @@ def check_moves(proposal: Proposal) -> Proposal:
     return proposal.evaluate(effects).add_notices(notices)
 
 
-def _check_old_nodes(observed: ObservedState, move: Move) -> Iterator[Effect]:
+def _check_old_nodes(proposal: Proposal, move: Move) -> Iterator[Effect]:
     for old in move.old_clusters:
-        if old.site.history.is_cleaned_up:
-            continue
-        if move.is_in_progress:
-            yield from check_old_cluster(observed, old)
-            continue
-        with contextlib.suppress(BevelError):  # no restored node starts, so this is only a report
-            yield from list_unstopped_nodes(old.observe(observed), old.site, old.namespaces, counts_terminating=False)
+        if move.is_in_progress and not old.site.history.is_cleaned_up:
+            yield from check_old_cluster(proposal.running, old)
+        elif old.site.history.founding or old.site.history.inventory:
+            with contextlib.suppress(BevelError):  # no restored node starts, so only known duplicates count
+                yield from _list_known_duplicates(proposal, old)
+
+
+def _list_known_duplicates(proposal: Proposal, old: OldCluster) -> list[Effect]:
+    contents = old.observe(proposal.running)
+    nodes = {ref for step in select_releases(proposal.all_steps) for ref in list_rendered(step, "StatefulSet")}
+    workloads = collect_each(lambda name: contents.namespace(old.name, name).stateful_sets, old.namespaces)
+    return list_scaled_up(old.name, old.site, [workload for workload in workloads if workload.ref in nodes])
 
 
 def _list_older_volumes(proposal: Proposal, move: Move) -> Iterator[_OlderVolume]:
@@ -163,7 +173,7 @@ def _describe_older_volume(volume: _OlderVolume) -> Effect:
     )
     reason = f"{volume.step.organization}/{volume.step.release} may lose {volume.contents}, because {volume.reason}"
     remedy = (
-        f"While the old nodes are stopped, take a new backup and restore it: {format_backup_command(old.site)}\n"
-        f"To start without that data, add: --allow-destructive {OLDER_VOLUME}"
+        f"To continue with the old cluster's data, back up its stopped nodes and restore that backup: {format_backup_command(old.site)}\n"
+        f"To continue with only the data in the new cluster, add: --allow-destructive {OLDER_VOLUME}"
     )
     return describe_cluster_problem(old.name, problem, reason, remedy, OLDER_VOLUME)

@@ -10,13 +10,13 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
 from bevel_tui.plan.decide.placement_rules import describe_cluster_problem
-from bevel_tui.plan.observed.observed_state import ObservedNamespace, ObservedState, apply_to_each
+from bevel_tui.plan.observed.observed_state import ObservedNamespace, ObservedState, collect_each
 from bevel_tui.plan.observed.placement import NetworkSite
 from bevel_tui.plan.observed.site_search import TIMEOUT_SECONDS, SearchedSite, SiteContents
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import STOPPED
-from bevel_tui.records.objects import Pod
+from bevel_tui.records.objects import Pod, Workload
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import kubectl, quoted
 
@@ -63,17 +63,15 @@ def check_old_cluster(observed: ObservedState, old: OldCluster) -> list[Effect]:
         return [describe_cluster_problem(old.name, problem, error.message, remedy, OLD_NODES)]
 
 
-def list_unstopped_nodes(
-    observed: ObservedState, site: NetworkSite, namespaces: Iterable[str], *, counts_terminating: bool = True
-) -> list[Effect]:
-    """Return an effect if any node in the only cluster of `observed` is not stopped.
+def list_unstopped_nodes(observed: ObservedState, site: NetworkSite, namespaces: Iterable[str]) -> list[Effect]:
+    """Return an effect if any StatefulSet in these namespaces of the only cluster of `observed` is not stopped.
 
     Raise BevelError if the nodes cannot be read.
     """
     (cluster,) = observed.clusters
     views = [observed.namespace(cluster, name) for name in dict.fromkeys(namespaces)]
-    apply_to_each(lambda view: view.stateful_sets, views)  # one round of requests for all namespaces
-    return _list_scaled_up(site, views) or _list_remaining_pods(site, views, counts_terminating=counts_terminating)
+    workloads = collect_each(lambda view: view.stateful_sets, views)
+    return list_scaled_up(cluster, site, workloads) or _list_remaining_pods(site, views)
 
 
 def describe_silent_cluster(cluster: str) -> str:
@@ -84,35 +82,34 @@ def describe_silent_cluster(cluster: str) -> str:
     )
 
 
-def _list_scaled_up(site: NetworkSite, views: Sequence[ObservedNamespace]) -> list[Effect]:
+def list_scaled_up(cluster: str, site: NetworkSite, workloads: Sequence[Workload]) -> list[Effect]:
+    """Return an effect if any of an old cluster's `workloads` has or will get a pod."""
     nodes = []
     commands = []
-    for view in views:
-        prefix = kubectl(site.context, view.name, kubeconfig=site.kubeconfig)
-        scaled_up = [workload.name for workload in view.stateful_sets if workload.replicas]
+    for namespace in dict.fromkeys(workload.namespace for workload in workloads):
+        inside = [workload for workload in workloads if workload.namespace == namespace]
+        prefix = kubectl(site.context, namespace, kubeconfig=site.kubeconfig)
+        scaled_up = [workload.name for workload in inside if workload.replicas]
         if scaled_up:
             commands.append(f"{prefix} scale --replicas=0 statefulset {' '.join(scaled_up)}")
         # the next backup starts the nodes that an interrupted backup has stopped
-        paused = [workload.name for workload in view.stateful_sets if STOPPED in workload.labels]
+        paused = [workload.name for workload in inside if STOPPED in workload.labels]
         if paused:
             commands.append(f"{prefix} label statefulset {' '.join(paused)} {STOPPED}-")
-        nodes += [f"{view.name}/{name}" for name in dict.fromkeys((*scaled_up, *paused))]
+        nodes += [f"{namespace}/{name}" for name in dict.fromkeys((*scaled_up, *paused))]
     if not nodes:
         return []
     problem = f"Nodes of network {site.network} are still running in context {quoted(site.context)}."
     reason = f"these nodes have the network's keys, and are running or can start again: {join_names(nodes, most=6)}"
     remedy = f"Two nodes must never run with the same keys. Stop the old ones: {' && '.join(commands)}"
-    return [describe_cluster_problem(views[0].cluster, problem, reason, remedy)]
+    return [describe_cluster_problem(cluster, problem, reason, remedy)]
 
 
-def _list_remaining_pods(
-    site: NetworkSite, views: Sequence[ObservedNamespace], *, counts_terminating: bool
-) -> list[Effect]:
+def _list_remaining_pods(site: NetworkSite, views: Sequence[ObservedNamespace]) -> list[Effect]:
     remaining = []
     commands = []
     for view in views:
-        pods = [pod for pod in map(Pod, view.pods) if _POD_NAME in pod.labels]
-        names = [pod.name for pod in pods if counts_terminating or not pod.has_ended]
+        names = [pod.name for pod in map(Pod, view.pods) if _POD_NAME in pod.labels]
         if names:
             remaining += [f"{view.name}/{name}" for name in names]
             prefix = kubectl(site.context, view.name, kubeconfig=site.kubeconfig)

@@ -33,7 +33,8 @@ _EXPLANATIONS = {
     ),
     Standing.UNCONFIRMED: _Explanation(
         "Context {context} was deployed as cluster {cluster} of network {network}, but no other cluster confirms the move.",
-        f"{_ADOPT}\nOtherwise, select one of the live clusters with --context.\n{_CLEAN_UP}",
+        f"{_ADOPT}\nOtherwise, select one of the live clusters with --context.\n"
+        "Only if this was a drill, empty the cluster: {cleanup}",
     ),
     Standing.DISPUTED: _Explanation(
         "The clusters of network {network} disagree about which one is {cluster}.",
@@ -100,7 +101,10 @@ def describe_cluster_problem(cluster: str, problem: str, reason: str, remedy: st
 
 def format_backup_command(site: NetworkSite) -> str:
     """Return the command that backs up the keys and volumes in a cluster, even if it is retired."""
-    return f"bevel-tui backup {_format_target(site)} --to PUBLIC-KEY --volumes copy"
+    organizations = site.stored_preset.organizations if site.stored_preset else ()
+    # without --as, the backup would also restart the nodes in the other clusters
+    selection = "".join(f" --as {org.name}" for org in organizations if org.managed and org.cluster == site.cluster)
+    return f"bevel-tui backup {_format_target(site)}{selection} --to PUBLIC-KEY --volumes copy"
 
 
 def format_cleanup_command(site: NetworkSite) -> str:
@@ -126,7 +130,7 @@ def _describe_mismatch(outsider: SiteStanding, sites: Iterable[NetworkSite]) -> 
         contexts.append(witness.stored_contexts.get(site.cluster, ""))
     context = next(iter(contexts), "")
     facts = (
-        f"UID {rival.uid}" if rival else "",
+        f"{'server' if '://' in rival.uid else 'UID'} {rival.uid}" if rival else "",
         f"context {context}" if context not in ("", site.context) else "",
     )
     recorded = ", ".join(filter(None, facts))

@@ -15,7 +15,7 @@ from bevel_tui.plan.decide.old_nodes import OldCluster
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed import data_origins
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each, collect_each, select_each
-from bevel_tui.plan.observed.placement import NetworkSite, SiteStanding, Standing
+from bevel_tui.plan.observed.placement import NetworkSite, SiteStanding, Standing, find_standing
 from bevel_tui.plan.observed.site_search import TIMEOUT_SECONDS, SearchedSite, SiteSearch
 from bevel_tui.plan.step_queries import list_rendered, select_releases
 from bevel_tui.platforms.common.organizations import namespace_of
@@ -52,6 +52,10 @@ class Move:
     is_adoption: bool
     #: the nodes that this deployment starts in the cluster for the first time
     arriving: tuple[ReleaseStep, ...]
+    #: the cluster's UID or, if the user may not read that, its API server's URL
+    identity: str
+    #: the old clusters that a deployment marks as retired
+    unmarked: tuple[OldCluster, ...]
 
     @property
     def is_in_progress(self) -> bool:
@@ -68,15 +72,22 @@ def find_moves(proposal: Proposal) -> list[Move]:
 
 def select_other_sites(results: Sequence[SearchedSite], own: NetworkSite) -> list[SearchedSite]:
     """Return one search result for each cluster other than `own`, preferring contexts whose records can be read."""
-    place = (own.context, own.kubeconfig)
-    own_servers = {each.site.server for each in results if (each.site.context, each.site.kubeconfig) == place}
+    own_server = _find_server(results, own)
     others: dict[str, SearchedSite] = {}
     for result in sorted(results, key=lambda each: each.error is not None):
         site = result.site
-        is_own = site.uid == own.uid if site.uid and own.uid else site.server in own_servers
+        if site.uid and own.uid:
+            is_own = site.uid == own.uid
+        else:  # a cluster can have several URLs, but only a clone has the same records
+            is_own = site.server == own_server != "" or (bool(own.history.founding) and site.history == own.history)
         if not is_own:
             others.setdefault(site.uid or site.server or site.context, result)
     return list(others.values())
+
+
+def _find_server(results: Iterable[SearchedSite], own: NetworkSite) -> str:
+    place = (own.context, own.kubeconfig)
+    return next((each.site.server for each in results if (each.site.context, each.site.kubeconfig) == place), "")
 
 
 def _find_move(proposal: Proposal, name: str) -> Move | None:
@@ -99,7 +110,21 @@ def _find_move(proposal: Proposal, name: str) -> Move | None:
     members = [org for org in applied.organizations if org.cluster == name and org.name in managed]
     namespaces = tuple(namespace_of(applied, organization) for organization in members)
     old_clusters = tuple(OldCluster(name, each, namespaces, timeout) for each in replaced)
-    return Move(name, old_clusters, sources, is_adoption, tuple(arriving))
+    unmarked = tuple(old for old in old_clusters if _needs_mark(old.site, own, is_adoption=is_adoption))
+    # A deployment that could not reach the old cluster was a recovery or a rehearsal. Only the other clusters can tell.
+    sites = [result.site for result in results]
+    has_rival = any(find_standing(old.site, sites).standing is Standing.MEMBER for old in unmarked)
+    if has_rival and proposal.command.goal.runs_preset:
+        is_adoption = True
+        arriving = _list_arriving(proposal, name, is_adoption=True)
+    identity = own.uid or _find_server(results, own)
+    return Move(name, old_clusters, sources, is_adoption, tuple(arriving), identity, unmarked)
+
+
+def _needs_mark(old: NetworkSite, own: NetworkSite, *, is_adoption: bool) -> bool:
+    if not old.is_deployed or old.history.successor is not None:
+        return False
+    return is_adoption or not own.homes or _count_moves(old) < _count_moves(own)
 
 
 def _count_moves(site: NetworkSite) -> int:

@@ -17,6 +17,7 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from functools import cached_property
 
+from bevel_tui.network.model import Network
 from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.cluster_identities import Home, read_homes
 from bevel_tui.plan.observed.stored_records import NETWORK_KEY, StoredHistory, parse_inventory
@@ -96,12 +97,16 @@ class NetworkSite:
         return self.uid or (own.uid if own and self.is_deployed else self.server)
 
     @cached_property
+    def stored_preset(self) -> Network | None:
+        """The preset in these records, or None if it is missing or unreadable."""
+        with contextlib.suppress(KeyError, BevelError):
+            return parse_inventory(self.network, self.history.last_inventory[NETWORK_KEY])
+        return None
+
+    @cached_property
     def stored_contexts(self) -> Mapping[str, str]:
         """The context of each cluster in the stored preset. Empty if the preset is missing or unreadable."""
-        with contextlib.suppress(KeyError, BevelError):
-            stored = parse_inventory(self.network, self.history.last_inventory[NETWORK_KEY])
-            return {cluster.name: cluster.context for cluster in stored.clusters}
-        return {}
+        return {cluster.name: cluster.context for cluster in self.stored_preset.clusters} if self.stored_preset else {}
 
     def lists(self, other: NetworkSite) -> bool:
         """Return whether these records list the other cluster as part of the network."""
@@ -244,7 +249,8 @@ class NetworkPlacement:
         """The latest recorded `Home` of each cluster. Its UID is empty if equally recent records disagree."""
         claims: dict[str, dict[tuple[int, bool, str], set[str]]] = {}
         for site in (each.site for name, each in self.standings.items() if name not in self.ignored):
-            successor = {site.cluster: site.history.successor} if site.history.successor else {}
+            # a user who may not read UIDs marks a move with a URL, which must not be recorded as a UID
+            successor = {site.cluster: site.history.successor} if site.history.successor and site.uid else {}
             backup_time = "" if site.is_deployed else site.history.inventory_backup or site.history.founding_backup
             for name, home in {**site.homes, **successor}.items():
                 age = (home.moves, site.is_deployed, backup_time)

@@ -86,7 +86,7 @@ def _list_outdated_records(backup: Backup, running: ObservedState) -> list[Objec
     moves = saved.moves - own.moves if own and saved else 0
     if site.is_deployed or history.is_cleaned_up:
         is_outdated = is_left_behind(backup, site)
-        is_newer = history.is_cleaned_up or moves > 0
+        is_newer = history.is_cleaned_up or moves > 0 or not (own or find_source(backup).is_at(site))
     else:
         is_later = "" < max(history.inventory_backup, history.founding_backup) < backup.taken
         is_outdated = is_newer = is_later and moves >= 0 and site.cluster == backup.cluster
@@ -213,6 +213,9 @@ def _compare_history(backup: Backup, history: StoredHistory) -> Iterator[str]:
         # Older versions did not record fingerprints. If the backup shares no cluster with this network, it belongs to a
         # different one.
         saved = {home.uid for home in read_saved_homes(backup).values()}
+        successor = read_saved_records(backup).successor
+        if successor is not None:  # the backup is from a retired cluster
+            saved.add(successor.uid)
         present = {home.uid for home in cluster_identities.read_homes(history.inventory).values()}
         if saved and present and saved.isdisjoint(present):
             yield "the backup is from a network in different clusters"

@@ -16,6 +16,7 @@ from dataclasses import dataclass, replace
 from bevel_tui.diagnosis.preflight.storage import DEFAULT_CLASS
 from bevel_tui.network.model import Network
 from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
+from bevel_tui.operations.backup.decide.backup_source import list_volume_origins
 from bevel_tui.operations.backup.decide.decide_volumes import SNAPSHOTS
 from bevel_tui.operations.backup.decide.pull_secrets import list_missing_pull_secrets
 from bevel_tui.operations.backup.decide.stale_copies import can_fill, is_restored_from, list_stale_volumes
@@ -62,12 +63,13 @@ def decide_restored_volumes(
     cluster = backup.cluster
     missing = []
     notes = []
+    is_retired = running.records_in(cluster).successor is not None
     claims = apply_to_each(lambda volume: running.get(cluster, KubeObject(volume.claim).ref), backup.volumes)
     for volume, claim in zip(backup.volumes, map(KubeObject, claims), strict=True):
         if not claim or can_fill(volume, claim):
             missing.append(volume)
         else:
-            notes.append(_describe_existing_volume(backup, volume, claim))
+            notes.append(_describe_existing_volume(backup, volume, claim, is_retired=is_retired))
     storage = next((each.storage for each in network.clusters if each.name == cluster), None)
     missing = _assign_cluster_classes(running, cluster, missing, storage, storage_class)
     classes = _list_temporary_classes(running, cluster, missing, storage, storage_class)
@@ -77,9 +79,12 @@ def decide_restored_volumes(
     return RestoredVolumes(tuple(missing), tuple(classes), tuple(pull_secrets), tuple(notes))
 
 
-def _describe_existing_volume(backup: Backup, volume: SavedVolume, claim: KubeObject) -> str:
+def _describe_existing_volume(backup: Backup, volume: SavedVolume, claim: KubeObject, *, is_retired: bool) -> str:
     if is_restored_from(backup, volume, claim):
         return f"{volume.name} was already restored and is left unchanged"
+    origin = list_volume_origins(backup, volume)[0]
+    if origin.claim == claim.uid and is_retired:
+        return f"{volume.name} is the volume that was backed up, and is left unchanged"
     return (
         f"{volume.name} already exists and is left unchanged, so its data differs from the backup. To use the backup's data, "
         f"back up this volume, stop {volume.release}, delete the PersistentVolumeClaim, and restore again"

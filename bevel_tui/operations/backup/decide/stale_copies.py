@@ -10,7 +10,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 
 from bevel_tui.operations.backup.backup_file import Backup, SavedVolume
-from bevel_tui.operations.backup.decide.backup_source import find_source, is_left_behind, list_volume_origins
+from bevel_tui.operations.backup.decide.backup_source import (
+    find_source,
+    is_left_behind,
+    list_volume_origins,
+    read_saved_records,
+)
 from bevel_tui.plan.decide.lost_volumes import OLDER_VOLUME
 from bevel_tui.plan.decide.placement_rules import describe_cluster_problem, format_cleanup_command
 from bevel_tui.plan.observed import data_origins, fingerprints
@@ -78,9 +83,9 @@ def _is_stale(backup: Backup, volume: SavedVolume, claim: KubeObject, site: Netw
     if not _is_live(backup, site):
         return True
     # Organizations can move one at a time, and a rehearsal can include a deployment.
-    is_same_source = any(origin.claim == saved.claim != "" for origin in data_origins.read_origins(claim)[:1])
-    is_older = data_origins.find_backup_time(claim) < backup.taken
-    return is_older and (is_same_source or RESTORED in claim.annotations)
+    is_older = (data_origins.find_backup_time(claim) or claim.meta.text("creationTimestamp")) < backup.taken
+    is_source_retired = read_saved_records(backup).successor is not None
+    return is_older and (RESTORED in claim.annotations or not is_source_retired)
 
 
 def _describe_stale_objects(backup: Backup, site: NetworkSite, objects: Sequence[KubeObject]) -> Iterable[Effect]:
