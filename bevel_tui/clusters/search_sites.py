@@ -48,12 +48,9 @@ async def search_sites(kubeconfig: str | None, question: SiteSearch) -> tuple[Se
 async def _search_context(question: SiteSearch, place: ContextChoice) -> SearchedSite | None:
     make_site = partial(NetworkSite, question.network, place.context, kubeconfig=place.kubeconfig)
     try:
-        async with logins.time_limit(question.timeout):
-            client = await connect_client(*place)
-    except TimeoutError:
-        return None
-    except BevelError as error:  # a failed login says nothing about the cluster
-        return None if _is_silence(error) else SearchedSite(make_site("", StoredHistory()), error)
+        client = await KubeClient.connect(*place, verify=False)
+    except BevelError as error:  # unusable credentials say nothing about the cluster
+        return SearchedSite(make_site("", StoredHistory()), error)
     async with client:
         uid, history, is_responding = await gather_or_stop(
             _try_read(client, read_uid(client), question.timeout),
