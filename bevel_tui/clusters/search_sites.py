@@ -48,8 +48,11 @@ async def search_sites(kubeconfig: str | None, question: SiteSearch) -> tuple[Se
 async def _search_context(question: SiteSearch, place: ContextChoice) -> SearchedSite | None:
     make_site = partial(NetworkSite, question.network, place.context, kubeconfig=place.kubeconfig)
     try:
-        client = await KubeClient.connect(*place, verify=False)
-    except BevelError as error:  # unusable credentials say nothing about the cluster
+        async with logins.time_limit(question.timeout):
+            client = await KubeClient.connect(*place, verify=False)
+    except TimeoutError:  # a login that hangs or fails says nothing about the cluster
+        return SearchedSite(make_site("", StoredHistory()), _describe_timeout(place.context, question.timeout))
+    except BevelError as error:
         return SearchedSite(make_site("", StoredHistory()), error)
     async with client:
         uid, history, is_responding = await gather_or_stop(
