@@ -78,7 +78,9 @@ def _describe_action(action: NodeAction, nodes: Sequence[NodeChange], lanes: Seq
         return _describe_restarts(nodes, lanes)
     singular, plural = _VERBS[action]
     verb = singular if len(nodes) == 1 else plural
-    return verb.partition(" with ")[0] if action == "remove" and not _has_data(nodes) else verb
+    # mention a loss if any node has data, but promise data only if all nodes have it
+    has_data = _has_data(nodes) if action == "remove" else all(_has_data([node]) for node in nodes)
+    return verb if has_data else verb.partition(" with ")[0]
 
 
 def _has_data(nodes: Iterable[NodeChange]) -> bool:
@@ -113,7 +115,7 @@ def _list_image_changes(node: NodeChange) -> Iterator[tuple[ImageChange, bool]]:
             yield max(newer, key=lambda pair: (bool(pair[0].conversion), pair[1]))
         elif changes and (container, image) not in node.opened:
             # the most recent earlier image has already made the other conversions
-            yield min(changes, key=lambda pair: (not pair[1], bool(pair[0].conversion)))
+            yield min(changes, key=lambda pair: (not pair[1], pair[0].is_converting))
 
 
 def _describe_image_change(change: ImageChange, nodes: Sequence[NodeChange], *, is_certain: bool) -> Effect:
@@ -130,18 +132,19 @@ def _describe_image_change(change: ImageChange, nodes: Sequence[NodeChange], *, 
         )
         return make_effect("data-too-new", program, sentence, "risk", VERSION)
     versions = f"{program} on {node_names} from {change.old} to {change.new}"
+    code = "data-converted" if change.is_converting else "upgrade"
     if change.conversion and change.is_unknown:
         sentence = (
             f"changing {versions} may be irreversible, and the nodes may not start if it is a downgrade: "
             f"{change.conversion}. First take a backup with volumes (bevel-tui backup --volumes copy)"
         )
-        return make_effect("data-converted", program, sentence, "warning")
+        return make_effect(code, program, sentence, "warning")
     if change.conversion:
         sentence = (
             f"upgrading {versions} cannot be undone: {change.conversion}. "
             "Rolling back requires a backup with volumes (bevel-tui backup --volumes copy)"
         )
-        return make_effect("data-converted", program, sentence, "warning")
+        return make_effect(code, program, sentence, "warning")
     if change.is_downgrade and not change.is_unknown:
         return make_effect("downgrade", program, f"the deployment downgrades {versions}", "warning")
     return make_effect("upgrade", program, f"the deployment changes {versions}")

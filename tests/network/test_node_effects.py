@@ -22,6 +22,7 @@ def evaluate(planned, opened=(), possible=()):
 
 
 REFUSED, CONVERTED = ("data-too-new", "risk"), ("data-converted", "warning")
+ONE_WAY = ("upgrade", "warning")
 
 
 @pytest.mark.parametrize(
@@ -34,12 +35,12 @@ REFUSED, CONVERTED = ("data-too-new", "risk"), ("data-converted", "warning")
         (f"{BESU}:24.9.1", f"{BESU}:24.5.1", REFUSED),
         (f"{BESU}:26.11.2", f"{BESU}:26.11.0", REFUSED),
         (f"{BESU}:26.11.2", f"{BESU}:26.11.0-arm64@sha256:abc", REFUSED),
-        (f"{BESU}:26.11.2", f"{BESU}@sha256:abc", CONVERTED),
-        (f"{BESU}@sha256:abc", f"{BESU}@sha256:def", CONVERTED),
+        (f"{BESU}:26.11.2", f"{BESU}@sha256:abc", ONE_WAY),
+        (f"{BESU}@sha256:abc", f"{BESU}@sha256:def", ONE_WAY),
         (f"{BESU}:24.1.0", f"{BESU}:23.10.2", ("downgrade", "warning")),
         (f"{BESU}:23.10.2", f"{BESU}:26.8.0", CONVERTED),
         (f"{BESU}:23.10.2", f"{BESU}:our-own-build", CONVERTED),
-        (f"{BESU}:24.5.1", f"{BESU}:26.8.0", CONVERTED),
+        (f"{BESU}:24.5.1", f"{BESU}:26.8.0", ONE_WAY),
         (f"{BESU}:23.10.2", f"{BESU}:24.1.0", ("upgrade", "note")),
         (f"{BESU}:26.8.0", "mirror.example.test/hyperledger/besu:26.8.0", None),
         ("docker.io/library/couchdb:3.4.3", f"{BEVEL}-fabric-couchdb:2.5.4", REFUSED),
@@ -107,3 +108,15 @@ def test_a_damaged_mark_counts_as_unknown(text):
 
 def test_the_gravest_of_several_downgrades_counts():
     assert evaluate(f"{BESU}:23.10.2", [f"{BESU}:24.1.0", f"{BESU}:26.10.2"]) == [REFUSED]
+
+
+def test_a_conversion_that_an_earlier_image_made_is_not_announced_again():
+    assert evaluate(f"{BESU}:26.11.2", [f"{BESU}:25.1.0", f"{BESU}:26.11.0"]) == [ONE_WAY]
+
+
+@pytest.mark.parametrize(
+    ("opened", "verb"), [(images("old"), "starts again with its data"), (images(), "starts again")]
+)
+def test_a_node_is_only_said_to_start_with_its_data_if_it_has_a_volume(opened, verb):
+    (effect,) = list_node_effects([NodeChange("id", "alpha", "node-1", "member", "resume", opened=opened)])
+    assert (effect.code, effect.reason) == ("nodes-resume", f"alpha/node-1 {verb}")

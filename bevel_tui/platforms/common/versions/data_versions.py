@@ -7,7 +7,7 @@ The check compares images rather than settings, because many settings affect the
 from __future__ import annotations
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bevel_tui.platforms.common.versions.image_tags import read_name_and_tag
 from bevel_tui.platforms.common.versions.supported_node_versions import Version
@@ -33,6 +33,13 @@ class ImageChange:
     #: whether one of the tags is not a version, in which case the new image may be the older one
     is_unknown: bool = False
     conversion: str = ""
+    #: whether the data keeps its format, so that `conversion` only describes the program's own version check
+    is_only_checked: bool = False
+
+    @property
+    def is_converting(self) -> bool:
+        """Whether the newer version changes the format of the data."""
+        return bool(self.conversion) and not self.is_only_checked
 
 
 def compare_images(old_image: str, new_image: str, container: str = "") -> ImageChange | None:
@@ -49,16 +56,22 @@ def compare_images(old_image: str, new_image: str, container: str = "") -> Image
     old_text, new_text = (
         "Bevel's build" if version == _BEVEL_BUILD else tag for version, tag in ((old, old_tag), (new, new_tag))
     )
-    if old is None and new is None and "checks_since" in facts:
-        reason = _VERSION_CHECK.format(title=facts["title"])
-        return ImageChange(facts["title"], old_text, new_text, is_unknown=True, conversion=reason)
     if old is None or new is None:
         # assume that an image with an unknown version may be the newest
-        known = new if old is None else old
-        conversion = "" if known is None else _find_conversion(facts, known, None)
-        return ImageChange(facts["title"], old_text, new_text, old is None, True, conversion)
-    conversion = _find_conversion(facts, min(old, new), max(old, new))
-    return ImageChange(facts["title"], old_text, new_text, new < old, False, conversion)
+        older, newer = old or new, None
+        is_downgrade = old is None and new is not None
+    else:
+        older, newer = sorted((old, new))
+        is_downgrade = new < old
+    change = ImageChange(facts["title"], old_text, new_text, is_downgrade, is_unknown=newer is None)
+    conversion = _find_conversion(facts, older, newer) if older else ""
+    if not conversion and _has_version_check(facts, older):
+        return replace(change, conversion=_VERSION_CHECK.format(title=change.program), is_only_checked=True)
+    return replace(change, conversion=conversion)
+
+
+def _has_version_check(facts: JsonView, version: Version | None) -> bool:
+    return "checks_since" in facts and (version is None or version >= split_version(facts["checks_since"]))
 
 
 def _find_program(name: str) -> JsonView | None:
@@ -91,6 +104,4 @@ def _find_conversion(facts: JsonView, older: Version, newer: Version | None) -> 
         first = split_version(step["version"])
         if older < first and (newer is None or first <= newer):
             return f"{title} {step['version']} and later {step['reason']}"
-    if "checks_since" in facts and older >= split_version(facts["checks_since"]):
-        return _VERSION_CHECK.format(title=title)
     return ""
