@@ -474,7 +474,7 @@ class _ClusterChecks:
             return CheckOutcome("failed", error.words, error.evidence, remedy, error.phases, code=code, command=command)
         status: CheckStatus = "warning" if result.warning else "ok"
         return CheckOutcome(
-            status, result.words, result.evidence, None, result.phases, code=result.code, facts=result.facts
+            status, result.words, result.evidence, result.remedy, result.phases, code=result.code, facts=result.facts
         )
 
 

@@ -13,6 +13,7 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import (
     HTTP_PORT,
     TOKEN_PORT,
     WS_PORT,
+    format_api_variables,
     read_apis,
 )
 from bevel_tui.platforms.ethereum.settings import read_settings
@@ -39,6 +40,12 @@ _READ_ONLY_METHODS = (
 #: Tessera's Service ports that require no authentication [(besu|quorum)-tessera-node/templates/service.yaml]
 _TESSERA_PORTS = {9101: "Tessera's Q2T API", 9080: "Tessera's third-party API", 3306: "Tessera's database"}
 _SAMPLE_PASSWORD = "password"  # noqa: S105 - what Bevel's charts use by default
+#: `bevel-tui close` changes config.toml, which these variables override
+_REMOVE_APIS = (
+    "Remove the administration APIs from BESU_RPC_HTTP_API and BESU_RPC_WS_API in the preset's `env`, and deploy. "
+    "If the preset does not set these variables, remove them from the node's StatefulSet."
+)
+_RESTORE_APIS = "Remove the `env` setting or undo the manual change that enables these methods, and deploy."
 
 
 async def probe_administration(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
@@ -61,14 +68,17 @@ async def probe_administration(endpoint: Endpoint, target: Target, trust: Trust 
         return ProbeResult("the route rejects admin and voting methods", target.route, phases)
     summary = "the route accepts admin methods"
     evidence = (*target.route, f"accepted: {', '.join(accepted)}")
-    return ProbeResult(summary, evidence, phases, warning=True, code="exposure-admin-route")
+    # only the nodes of a closed organization have an admin port, and closing it again would change nothing
+    remedy = _RESTORE_APIS if endpoint.administration else None
+    return ProbeResult(summary, evidence, phases, warning=True, code="exposure-admin-route", remedy=remedy)
 
 
 def find_exposures(network: Network, organization: Organization, objects: NamespaceObjects) -> Iterator[Problem]:
     """Yield problems for exposed admin APIs, insecure Tessera passwords and pods that can read Secrets."""
     routes = tuple(line for route in objects.routes for line in _describe_route(route, objects))
     if routes:
-        yield Problem("its routes expose admin APIs", code="exposure-admin-port", evidence=routes)
+        remedy = _REMOVE_APIS if any(map(_has_admin_variables, map(Workload, objects.workloads))) else ""
+        yield Problem("its routes expose admin APIs", code="exposure-admin-port", evidence=routes, remedy=remedy)
     has_sample_password = read_settings(network).account_password is None
     databases = _list_databases(objects) if has_sample_password else ()
     if databases:
@@ -115,10 +125,18 @@ def _list_operations(port: int, settings: str) -> Iterator[str]:
 
 
 def _read_settings(workload: Workload, objects: NamespaceObjects) -> str:
-    """Return the arguments of a node's containers and Besu's config.toml as one string."""
+    """Return a node's arguments, Besu's API variables and its config.toml as one string, in order of precedence."""
     texts = [argument for container in workload.pod_spec.containers for argument in container.texts("args")]
     config_map = KubeObject(objects.find("ConfigMap", f"{workload.name}-besu-config"))
-    return "\n".join([*texts, config_map.text("data", "config.toml")])
+    return "\n".join([*texts, _read_api_variables(workload), config_map.text("data", "config.toml")])
+
+
+def _read_api_variables(workload: Workload) -> str:
+    return "".join(format_api_variables(container.env) for container in workload.pod_spec.containers)
+
+
+def _has_admin_variables(workload: Workload) -> bool:
+    return any(_list_operations(TOKEN_PORT, _read_api_variables(workload)))  # this port leads to HTTP and WebSocket
 
 
 def _list_databases(objects: NamespaceObjects) -> tuple[str, ...]:

@@ -162,3 +162,4 @@ class ProbeResult:
     warning: bool = False
     facts: dict[str, str] = field(default_factory=dict)
     code: str | None = None
+    remedy: str | None = None

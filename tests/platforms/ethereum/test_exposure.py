@@ -69,6 +69,20 @@ def test_closed_organizations_pass(make: Callable[..., Network], rpc: str) -> No
     assert ports == {"443", *{"public": ("8545", "8546"), "token": ("8549",), "none": ()}[rpc]}
 
 
+@pytest.mark.parametrize(
+    ("name", "apis", "rpc", "is_exposed"),
+    [
+        ("BESU_RPC_HTTP_API", "ETH,NET,DEBUG", "public", True),
+        ("BESU_RPC_WS_APIS", "ETH,ADMIN", "token", True),
+        ("BESU_RPC_HTTP_API", "ETH,NET,DEBUG", "none", False),
+        ("BESU_RPC_HTTP_API", "ETH,NET,TRACE", "public", False),
+    ],
+)
+def test_a_variable_takes_precedence_over_the_config_file(name, apis, rpc, is_exposed):
+    network = besu(exposure={"rpc": rpc}, pods={"roles": {"member": {"env": {name: apis}}}})
+    assert ("exposure-admin-port" in evaluate(network, list_objects(network))) == is_exposed
+
+
 @pytest.mark.parametrize("backend", ["besu-node-validator-1.x:8548", "tessera-member-supplychain-1:9101"])
 def test_added_routes_to_inner_ports_are_reported(backend: str) -> None:
     network = besu(platform=TESSERA, vault=NO_CA)

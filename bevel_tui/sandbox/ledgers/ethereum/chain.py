@@ -591,6 +591,7 @@ def build_error(request_id: object, code: int, message: str, **fields: str) -> d
 
 #: Methods that ignore their parameters.
 _PARAMETERLESS_METHODS: Mapping[str, Callable[[Ledger, SimulatedNode], object]] = {
+    "debug_metrics": lambda *_: {},
     "eth_blockNumber": lambda ledger, node: hex(ledger.block_number(node)),
     "eth_chainId": lambda ledger, node: hex(ledger.chain_id(node)),
     "eth_coinbase": lambda _, node: f"0x{node.key.address}",
