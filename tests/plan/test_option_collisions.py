@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 import tomllib
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -13,7 +14,7 @@ from bevel_tui import api
 from bevel_tui.network.defaults import resolve_defaults
 from bevel_tui.plan.build import build
 from bevel_tui.plan.chart_manifests import manifests
-from bevel_tui.plan.decide.option_effects import describe_collision
+from bevel_tui.plan.decide.option_effects import add_option_effects, describe_collision
 from bevel_tui.plan.option_collisions import find_collisions
 from bevel_tui.platforms.common.node_options import find_option_rules
 from bevel_tui.platforms.common.pod_policy import LONG_RUNNING, find_purpose
@@ -21,6 +22,7 @@ from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.records.objects import Workload
 from tests.charts.rendering import from_bevels_charts
+from tests.laws.world import World
 from tests.plan.planned_pods import list_releases, make_network
 from tests.tools import binaries
 
@@ -69,6 +71,43 @@ def test_the_setting_of_a_cluster_wins_and_is_named():
     (effect,) = list_effects("besu", "member", {"env": {"BESU_RPC_WS_API": "ETH"}}, cluster=cluster)
     assert (effect.code, effect.subject) == ("access-widens", "clusters[0].pods.roles.member.env.BESU_RPC_WS_API")
     assert "confidential" not in effect.reason
+
+
+def make_with_variable(kind, role, name, value):
+    return make_network(kind, pods={"roles": {role: {"env": {name: value}}}})
+
+
+def list_breaking_kinds(proposal):
+    return [effect.kind for effect in proposal.effects if effect.code == "option-breaks-node"]
+
+
+@pytest.mark.parametrize(
+    ("kind", "role", "name", "value", "at_creation"),
+    [
+        ("fabric", "peer", "CORE_LEDGER_STATE_STATEDATABASE", "goleveldb", "warning"),
+        ("besu", "member", "BESU_DATA_PATH", "/data/besu/chain", "warning"),
+        ("besu", "member", "BESU_DATA_PATH", "/elsewhere", "risk"),
+    ],
+)
+def test_a_new_network_may_choose_what_a_running_one_cannot_switch_to(kind, role, name, value, at_creation):
+    world = World()
+    network = make_with_variable(kind, role, name, value)
+    assert list_breaking_kinds(world.propose(network)) == [at_creation]
+    world.deploy(make_network(kind))
+    assert list_breaking_kinds(world.propose(network)) == ["risk"]
+
+
+def test_a_running_setting_needs_no_consent_after_an_unfinished_run_or_without_records():
+    world = World()
+    plain = world.deploy(make_network("besu")).network
+    network = make_with_variable("besu", "member", "BESU_DATA_PATH", "/elsewhere")
+    world.deploy(network, allowed=frozenset({"BESU_DATA_PATH"}))
+    proposal = world.propose(network)
+    unfinished = replace(proposal.former_record, is_complete=False, completed=plain)
+    assert list_breaking_kinds(add_option_effects(replace(proposal, former_record=unfinished))) == ["warning"]
+    for cluster in network.clusters:
+        world.forget_records(cluster.context)
+    assert world.propose(network).error is None
 
 
 def list_variables(objects, *, with_scripts):

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from bevel_tui.plan.decide.lost_keys import is_deployed
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.option_collisions import OptionCollision, find_collisions
 from bevel_tui.records.effects import Effect, make_effect
@@ -30,17 +31,28 @@ def add_option_effects(proposal: Proposal) -> Proposal:
         return proposal
     recorded_state = proposal.former_state
     deployed = find_collisions(recorded_state.deployed, proposal.former_steps) if recorded_state else []
-    effects = dict.fromkeys(describe_collision(each) for each in collisions if each not in deployed)
+    new = [each for each in collisions if each not in deployed]
+    tolerated = _list_tolerated(proposal, new) if new else []
+    effects = dict.fromkeys(describe_collision(each, is_tolerated=each in tolerated) for each in new)
     warnings = dict.fromkeys(str(each) for each in collisions if each in deployed)
     proposal = proposal.add_notices(Notice(level="warning", text=text, code=OPTION_KEPT) for text in warnings)
     return replace(proposal, effects=(*proposal.effects, *effects))
 
 
-def describe_collision(collision: OptionCollision) -> Effect:
+def _list_tolerated(proposal: Proposal, collisions: list[OptionCollision]) -> list[OptionCollision]:
+    """Return the collisions that need no consent, because nodes may already run with them or have no data yet."""
+    if proposal.former_state is not None:  # the last deployment may have stopped after it changed the nodes
+        return find_collisions(proposal.former_state.applied, proposal.former_steps)
+    if is_deployed(proposal.running, proposal.plan.steps):  # the records are lost
+        return collisions
+    return [each for each in collisions if each.rule.is_valid_at_creation(each.option.value)]
+
+
+def describe_collision(collision: OptionCollision, *, is_tolerated: bool = False) -> Effect:
     """Return the effect of a new collision. The name of the variable or value is its ``--allow-destructive`` value."""
     outcome = collision.rule.outcome
     effect = make_effect(_CODES[outcome], format_path(collision.option.path), str(collision), "warning")
-    if outcome == "breaks" and collision.is_certain:
+    if outcome == "breaks" and collision.is_certain and not is_tolerated:
         return replace(effect, kind="risk", name=collision.option.name)
     if outcome == "widens":
         return replace(effect, reason=f"access widens through {collision}")

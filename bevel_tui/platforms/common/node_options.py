@@ -27,6 +27,7 @@ class OptionRule:
     values: str = ""
     value: str = ""
     unless: str = ""
+    at_creation: str = ""
     patch: str = ""
     since: str = ""
 
@@ -38,6 +39,10 @@ class OptionRule:
             return True
         is_exempt = bool(self.unless and re.fullmatch(self.unless, value, re.IGNORECASE | re.DOTALL))
         return not is_exempt and re.search(self.value, value, re.IGNORECASE) is not None
+
+    def is_valid_at_creation(self, value: str | None) -> bool:
+        """Return whether a new network can work with the value, although a running one cannot switch to it."""
+        return bool(value and re.fullmatch(self.at_creation, value, re.IGNORECASE))
 
     def is_for(self, network: Network, step: ReleaseStep) -> bool:
         """Return whether the release has the rule's patch and version. An unknown version counts as the newest."""
