@@ -5,6 +5,8 @@ import pytest
 from bevel_tui import api
 from bevel_tui.records.masking.url_credentials import strip_credentials
 from bevel_tui.ui.wizard.session import Setup
+from tests.ui import snapshot
+from tests.ui.wizard import ready, wizard
 
 PRESET = """\
 apiVersion: bevel-tui/v1
@@ -41,7 +43,13 @@ def test_a_password_is_removed_whatever_it_contains(scheme, password):
 
 @pytest.mark.parametrize(
     "text",
-    ["http://hunter2@a.test", "https://a/hunter2@a.test", "https://a.test?access_token=hunter2", "https://ann:hunter2"],
+    [
+        "http://hunter2@a.test",
+        "https://a/hunter2@a.test",
+        "https://a.test?access_token=hunter2",
+        "https://ann:hunter2",
+        "https://ann:1hunter2",
+    ],
 )
 def test_tokens_and_unfinished_urls_are_removed(text):
     assert "hunter2" not in strip_credentials(text)
@@ -113,3 +121,18 @@ async def test_a_value_that_has_changed_in_the_preset_is_reported(path):
     path.write_text(PRESET.replace("hunter3@db", "hunter3@other"))
     _, missing = await quit_and_continue(setup)
     assert missing == [(*ENV, "WRITE")]
+
+
+async def test_the_home_screen_names_the_values_to_enter_again(path, monkeypatch, tmp_path):
+    app, _ = wizard(monkeypatch, tmp_path, [ready("east")])
+    setup = edit(path)
+    setup.draft.set(ENV, {"READ": "pg://ann:hunter4@db/a", "WRITE": "pg://bob:hunter3@db/a"})
+    setup.store_draft("clusters")
+    async with snapshot.running(app, (80, 24)) as pilot:
+        await pilot.press("enter")
+        await snapshot.settle(pilot)
+        await app.workers.wait_for_complete()
+        await snapshot.settle(pilot)
+        assert [notification.message for notification in app._notifications] == [
+            "Drafts don't store URLs with passwords. Enter these values again: platform.chaincodes[0].env.READ"
+        ]

@@ -19,7 +19,7 @@ _CREDENTIALS = (
     # https://token@, or https://to/ken@ unless it starts with a domain name
     re.compile(rf"(?:(?<=http://)|(?<=https://)|(?<=oci://))(?:[^/\s]*|[^/.\[\s]*/\S*){_AT}", re.IGNORECASE),
     # a password that is still being typed
-    re.compile(r"(?<=://)[^/:\[\s]*:(?![\d${])\S+$"),
+    re.compile(r"(?<=://)[^/:\[\s]*:(?!\d+\b|[${])\S+$"),
     re.compile(r"(?<=[?&;])[\w-]*(?:password|pwd|token|secret|key|sig|signature)=[^&\s]+&?", re.IGNORECASE),
 )
 
