@@ -110,6 +110,21 @@ def test_a_running_setting_needs_no_consent_after_an_unfinished_run_or_without_r
     assert world.propose(network).error is None
 
 
+@pytest.mark.parametrize(
+    ("kind", "role", "name", "expected"),
+    [
+        ("besu", "validator", "BESU_DATA_PATH", ["data-path-removed"]),
+        ("fabric", "orderer", "ORDERER_FILELEDGER_LOCATION", ["data-path-removed"]),
+        ("besu", "validator", "BESU_GENESIS_FILE", []),
+    ],
+)
+def test_removing_a_variable_needs_consent_only_if_it_locates_the_data(kind, role, name, expected):
+    world = World()
+    world.deploy(make_with_variable(kind, role, name, "/own"), allowed=frozenset({name}))
+    assert [refusal.effect.code for refusal in world.propose(make_network(kind)).refusals] == expected
+    assert world.propose(make_network(kind), allowed=frozenset({name})).error is None
+
+
 def list_variables(objects, *, with_scripts):
     """The variables that would collide with the configuration of a release's main containers."""
     objects = list(map(Workload, objects))

@@ -5,11 +5,15 @@ A setting that the network was already deployed with only gets a warning, becaus
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
 
+from bevel_tui.plan.decide.destructive_changes import starts_new_ledger
 from bevel_tui.plan.decide.lost_keys import is_deployed
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.option_collisions import OptionCollision, find_collisions
+from bevel_tui.plan.step_queries import select_releases
+from bevel_tui.platforms.common.pod_roles import find_roles
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.events import Notice
 from bevel_tui.records.preset_problem import format_path
@@ -27,8 +31,6 @@ _CODES = {
 def add_option_effects(proposal: Proposal) -> Proposal:
     """Add an effect for each new collision, and a notice for each deployed one. The caller applies the loss gate."""
     collisions = find_collisions(proposal.network, proposal.plan.steps)
-    if not collisions:
-        return proposal
     recorded_state = proposal.former_state
     deployed = find_collisions(recorded_state.deployed, proposal.former_steps) if recorded_state else []
     new = [each for each in collisions if each not in deployed]
@@ -36,7 +38,25 @@ def add_option_effects(proposal: Proposal) -> Proposal:
     effects = dict.fromkeys(describe_collision(each, is_tolerated=each in tolerated) for each in new)
     warnings = dict.fromkeys(str(each) for each in collisions if each in deployed)
     proposal = proposal.add_notices(Notice(level="warning", text=text, code=OPTION_KEPT) for text in warnings)
-    return replace(proposal, effects=(*proposal.effects, *effects))
+    removals = dict.fromkeys(_list_removed_locations(proposal, deployed, collisions))
+    return replace(proposal, effects=(*proposal.effects, *effects, *removals))
+
+
+def _list_removed_locations(
+    proposal: Proposal, deployed: list[OptionCollision], collisions: list[OptionCollision]
+) -> Iterator[Effect]:
+    """Yield a refusal for each data path that returns to its default while the nodes that use it remain."""
+    locations = [each.option for each in deployed if each.rule.is_location]
+    if not locations or starts_new_ledger(proposal.effects):
+        return
+    roles = find_roles(proposal.network)
+    remaining = {(step.cluster, roles.get(step.id)) for step in select_releases(proposal.former_steps)}
+    stated = {(each.option.cluster, each.option.role, each.option.name) for each in collisions}
+    for option in locations:
+        if (option.cluster, option.role) in remaining and (option.cluster, option.role, option.name) not in stated:
+            path = format_path(option.path)
+            sentence = f"{path}: without its previous value, the nodes would not find their current data"
+            yield make_effect("data-path-removed", path, sentence, "risk", option.name)
 
 
 def _list_tolerated(proposal: Proposal, collisions: list[OptionCollision]) -> list[OptionCollision]:

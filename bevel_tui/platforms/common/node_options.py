@@ -28,6 +28,7 @@ class OptionRule:
     value: str = ""
     unless: str = ""
     at_creation: str = ""
+    is_location: bool = False
     patch: str = ""
     since: str = ""
 
