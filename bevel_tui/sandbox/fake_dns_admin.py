@@ -62,6 +62,13 @@ def networks_in(site: Site) -> list[tuple[Network, Cluster]]:
     return network_entries
 
 
+def _list_organization_domains(network: Network, cluster: Cluster) -> list[str]:
+    """Return the domains of a cluster's organizations that no cluster's wildcard record covers."""
+    covered = tuple(f".{each.domain}" for each in network.clusters if each.domain)
+    domains = [each.domain for each in network.organizations if each.cluster == cluster.name]
+    return [domain for domain in domains if domain and not f".{domain}".endswith(covered)]
+
+
 class DnsAdministrator:
     """A simulated DNS administrator who manages the records for all clusters."""
 
@@ -99,15 +106,16 @@ class DnsAdministrator:
         for network, cluster in entries:
             if not cluster.domain or network.gateway.type == "none" or network.dns_mode(cluster) != "manual":
                 continue
-            key = (site.name, cluster.domain)
-            if self._owners.get(key) not in names:
-                self._owners[key] = network.name
-            if self._owners[key] != network.name:
-                continue
-            gateway_addresses = self._find_gateway_addresses(site, cluster, network.gateway.type)
-            if gateway_addresses and self._published_addresses.get(key) != gateway_addresses:
-                self._published_addresses[key] = gateway_addresses
-                site.background_tasks.start(self._create_records(cluster.domain, gateway_addresses, network.dns.ttl))
+            for domain in (cluster.domain, *_list_organization_domains(network, cluster)):
+                key = (site.name, domain)
+                if self._owners.get(key) not in names:
+                    self._owners[key] = network.name
+                if self._owners[key] != network.name:
+                    continue
+                gateway_addresses = self._find_gateway_addresses(site, cluster, network.gateway.type)
+                if gateway_addresses and self._published_addresses.get(key) != gateway_addresses:
+                    self._published_addresses[key] = gateway_addresses
+                    site.background_tasks.start(self._create_records(domain, gateway_addresses, network.dns.ttl))
 
     def _find_gateway_addresses(self, site: Site, cluster: Cluster, kind: str) -> tuple[str, ...]:
         if cluster.existing_gateway:

@@ -17,7 +17,10 @@ from tests.virtual import play
 def test_both_checks_report_the_variable_without_suggesting_close(tmp_path):
     network = make_network(
         "besu",
-        organizations=[{"name": "one", "cluster": "east", "besu": {"validators": 1, "members": 0}}],
+        # the route can only be probed if the sandbox also publishes an organization's own domain
+        organizations=[
+            {"name": "one", "cluster": "east", "domain": "own.example.test", "besu": {"validators": 1, "members": 0}}
+        ],
         pods={"size": "small", "roles": {"validator": {"env": {"BESU_RPC_HTTP_API": "ETH,NET,WEB3,DEBUG"}}}},
         probe={"pods": False},
     )
