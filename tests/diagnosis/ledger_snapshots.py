@@ -20,14 +20,14 @@ CHAINCODE = {"name": "assets", "external": {"image": "example.test/assets:1"}}
 
 
 @cache
-def describe(ledger, *members):
+def describe(ledger, *members, chaincodes=True):
     """`members` are (name, cluster, voters, other nodes)."""
     roles = ("orderers", "peers") if ledger == "fabric" else ("validators", "members")
     organizations = [
         {"name": name, "cluster": cluster, ledger: dict(zip(roles, counts, strict=True))}
         for name, cluster, *counts in members
     ]
-    settings = {"type": ledger, **({"chaincodes": [CHAINCODE]} if ledger == "fabric" else {})}
+    settings = {"type": ledger, **({"chaincodes": [CHAINCODE]} if ledger == "fabric" and chaincodes else {})}
     tree = document(settings, "haproxy" if ledger == "fabric" else "ambassador", organizations)
     names = dict.fromkeys(member[1] for member in members)
     tree["clusters"] = [{"name": name, "context": name, "domain": f"{name}.example.test"} for name in names]

@@ -13,6 +13,7 @@ from bevel_tui.diagnosis.health.partitions import (
     count_seen,
     describe_split,
     find_unreached,
+    has_recent_block,
     list_peer_reports,
 )
 from bevel_tui.diagnosis.health.paths import LOCAL_LINKS, PathEvaluator, list_other_ledgers
@@ -49,20 +50,24 @@ def evaluate_health(snapshot: Snapshot, network: NetworkFacts) -> Health:
 def evaluate_cluster_links(snapshot: Snapshot) -> dict[tuple[str, str], str]:
     """Return the known state of each (from, to) connection between clusters.
 
-    A connection is "failed" if it is cut, and "ok" if the nodes in both clusters see all of their peers. A connection
-    that would be "ok" is omitted if none of the requests sent across it got a response.
+    A connection is "failed" if it is cut, and "ok" if the nodes in both clusters have a full peer count. That count
+    may include outside peers, so "ok" is omitted if blocks are overdue, or if no request sent across got a response.
     """
     working: set[tuple[str, str]] = set()
     broken: set[tuple[str, str]] = set()
     unconfirmed: set[tuple[str, str]] = set()
     for network in snapshot.networks:
         health = evaluate_health(snapshot, network)
+        shape = read_shape(network.document)
+        if shape is None:
+            continue
         broken |= health.cuts
         # an outside voter can take the place of a missing node in the peer counts
         for channel in health.channels.keys() - {voters.channel for voters in network.voters if voters.strangers}:
             reports = list_peer_reports(health.nodes, channel)
             if count_seen(reports) == len(reports):  # a higher count would include nodes in unknown clusters
-                clusters = {report.source.cluster for report in reports if count_seen([report]) == len(reports)}
+                current = (report for report in reports if has_recent_block(shape, report))
+                clusters = {report.source.cluster for report in current if count_seen([report]) == len(reports)}
                 working.update(permutations(clusters, 2))
         unconfirmed.update(_list_unconfirmed_links(health))
     return dict.fromkeys(working - unconfirmed, "ok") | dict.fromkeys(broken, "failed")

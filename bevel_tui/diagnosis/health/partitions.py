@@ -2,7 +2,8 @@
 
 Metrics show how many peers a node has, but not which ones. A cluster therefore counts as cut off only if two conditions
 hold: there are running nodes in other clusters, and the peer counts in this cluster are low enough to be explained by
-local nodes alone.
+local nodes alone. A high count proves no connection, because it includes peers outside the preset. A forwarded request
+does, because it is addressed to one organization.
 
 Gossip uses a connection in both directions regardless of which side opened it, so peer counts do not reveal a cut in
 only one direction. Such a cut shows up in the requests that peers forward to other organizations, or as peers that fall
@@ -55,6 +56,18 @@ def list_peer_reports(states: Sequence[NodeState], channel: str) -> list[NodeRep
 def count_seen(reports: Sequence[NodeReport]) -> int:
     """Return the largest number of nodes that any of the reporting nodes sees, including itself."""
     return max(((report.figures.peers or 0) + 1 for report in reports), default=0)
+
+
+def list_unconfirmed_partners(reports: Sequence[NodeReport]) -> set[str]:
+    """Return the organizations that were to be queried through the reporting nodes, and that responded to none."""
+    requests = [answer for report in reports for answer in report.source.relayed]
+    return {one.partner for one in requests} - {one.partner for one in requests if one.state == "answers"}
+
+
+def has_recent_block(shape: LedgerShape, report: NodeReport) -> bool:
+    """Return False if a node's next block is overdue, on a chain that produces blocks continuously."""
+    period = shape.metrics.block_period if shape.metrics else 0.0
+    return not period or (report.figures.block_age or 0.0) <= 2 * period + LATENESS / 2
 
 
 def group_by_cluster(reports: Iterable[NodeReport]) -> dict[str, list[NodeReport]]:
@@ -206,7 +219,7 @@ def _find_cuts_between_peers(shape: LedgerShape, states: Sequence[NodeState], ch
     period = shape.metrics.block_period if shape.metrics else 0.0
     for cluster, local in group_by_cluster(reports).items():
         # a node does not have to be connected to all others, so recent blocks outweigh a low peer count
-        if period and any((report.figures.block_age or 0.0) <= 2 * period + LATENESS / 2 for report in local):
+        if period and any(has_recent_block(shape, report) for report in local):
             continue
         for missed in list_missed(local, [other for other in others if other.cluster != cluster]):
             yield cluster, missed.cluster

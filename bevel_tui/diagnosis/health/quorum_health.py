@@ -29,6 +29,7 @@ from bevel_tui.diagnosis.health.partitions import (
     list_peer_reports,
     list_reports,
     list_suspect_pools,
+    list_unconfirmed_partners,
 )
 from bevel_tui.diagnosis.health.paths import list_other_ledgers
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
@@ -194,7 +195,14 @@ class ServiceEvaluator:
                 return Availability("no", f"the peers cannot see each other, so {_describe_endorser_shortage(service)}")
         confirmed = self._list_confirmed_endorsers(own, reports, self._list_reachable(cluster).intersection(peers))
         if own and service.quorum.is_met(reachable & confirmed):
-            uncertainty = self._describe_uncertainty(service, cluster, sees_all_peers=count_seen(own) >= len(peers))
+            unconfirmed = list_unconfirmed_partners(own)
+            if not service.quorum.is_met(
+                {node for node in reachable & confirmed if node.organization not in unconfirmed}
+            ):
+                return Availability("unknown", _describe_unconfirmed_partners(organization, own))
+            seen = reports if count_seen(own) >= len(peers) else []
+            connected = {report.source.cluster for report in seen if report.figures.organization not in unconfirmed}
+            uncertainty = self._describe_uncertainty(service, cluster, connected)
             return Availability("unknown", uncertainty) if uncertainty else YES
         known = {report.source.node for report in reports} | (self._ready - set(peers))
         return self._report_unknown(service, known, f"some peers on channel {service.channel} cannot see each other")
@@ -342,9 +350,9 @@ class ServiceEvaluator:
         partners = {answer.partner for report in own for answer in report.source.relayed if answer.state == "answers"}
         return state.state == "ready" or bool(state.figures) or peer.organization in partners
 
-    def _describe_uncertainty(self, service: Service, cluster: str, *, sees_all_peers: bool) -> str:
+    def _describe_uncertainty(self, service: Service, cluster: str, connected: set[str]) -> str:
         """Return a clause about what could still stop a transaction that a cluster's peers have endorsed, or "" if
-        nothing.
+        nothing. `connected` names the clusters whose peers they are known to reach.
         """
         if self._shape.metrics is not None and service.contract in self._shape.metrics.foreign_contracts:
             return f"the server for {service.name} is not part of the network"
@@ -354,9 +362,7 @@ class ServiceEvaluator:
         failed = sorted(self._list_tested_clusters(cluster, "failed") & (leading - {cluster}))
         if failed:
             return f"a pod in {cluster} could not reach {join_names(failed, most=3)}"
-        reached = {cluster} | self._list_tested_clusters(cluster, "ok")
-        if sees_all_peers:
-            reached |= {report.source.cluster for report in list_peer_reports(self._states, service.channel)}
+        reached = {cluster} | connected | self._list_tested_clusters(cluster, "ok")
         if not leading or leading & reached:
             return ""
         return f"run `bevel-tui check` to test whether the peers in {cluster} can reach the orderers in {join_names(sorted(leading), most=3)}"
@@ -364,6 +370,12 @@ class ServiceEvaluator:
     def _list_tested_clusters(self, vantage: str, status: str) -> set[str]:
         wanted = ("cluster-path", vantage, status)
         return {check.cluster for check in self._snapshot.checks if (check.id, check.vantage, check.status) == wanted}
+
+
+def _describe_unconfirmed_partners(organization: str, own: Sequence[NodeReport]) -> str:
+    partners = list_unconfirmed_partners(own)
+    detail = next(answer.detail for report in own for answer in report.source.relayed if answer.partner in partners)
+    return f"cannot confirm that {organization}'s peers reach {join_names(sorted(partners), most=3)} ({detail})"
 
 
 def _describe_endorser_shortage(service: Service) -> str:
