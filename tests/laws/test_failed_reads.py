@@ -6,6 +6,7 @@ seeded random sets of failing reads.
 
 from __future__ import annotations
 
+from base64 import b64encode
 from functools import partial
 from random import Random
 
@@ -14,8 +15,10 @@ import pytest
 from bevel_tui.network.ownership import seen_by
 from bevel_tui.plan.observed import fingerprints
 from bevel_tui.plan.observed.observed_state import Forbidden, NoAnswer
+from bevel_tui.platforms.ethereum.members import derive_address
 from bevel_tui.records.errors import Code
 from bevel_tui.records.labels import UNFINISHED
+from bevel_tui.records.objects import KubeObject
 from tests.plan.moving_world import CLAIM, deployed, find_refusal
 
 ERRORS = (Forbidden(Code.ACCESS_DENIED, "Denied."), NoAnswer(Code.CLUSTER_UNREACHABLE, "Timed out."))
@@ -159,12 +162,63 @@ def clean_up_beside_external_dns(world):
 )
 def test_a_failed_read_never_lifts_a_refusal(prepare, layout):
     world = deployed(layout)
-    command = prepare(world)
+    assert_refused_despite_failures(world, prepare(world), prepare.__name__)
+
+
+def remove_bank(world, allowed=()):
+    remaining = world.network.model_copy(update={"organizations": world.network.organizations[:1]})
+    return world.propose(remaining, allowed=("bank", *allowed))
+
+
+def purge_bank(world, allowed=()):
+    return world.propose(seen_by(world.network, ["bank"]), "destroy", purge=True, allowed=allowed)
+
+
+def vote_in_bank():
+    """A running chain that needs bank's member node, which only the ledger knows to be a validator."""
+    world = deployed("member")
+    addresses = []
+    for context, public in (("east", b"a" * 64), ("old", b"b" * 64)):
+        world.leave_pod(context)
+        (node,) = world.select(context, "StatefulSet")
+        secret = {
+            "apiVersion": "v1",
+            "kind": "Secret",
+            "metadata": {"namespace": node.namespace, "name": f"{node.name}-keys"},
+        }
+        secret = world.reach(context).get(KubeObject(secret).ref, secret)
+        data = {**secret.get("data", {}), "nodekey.pub": b64encode(public.hex().encode()).decode()}
+        world.put(context, {**secret, "data": data})
+        addresses.append(derive_address(public))
+    world.ledger_lists = {"validators": dict.fromkeys(addresses, "")}
+    return world
+
+
+@pytest.mark.parametrize("propose", [remove_bank, purge_bank])
+@pytest.mark.parametrize("code", ["quorum-lost", "unknown-voters"])
+def test_a_failed_read_never_permits_deleting_a_voters_keys(propose, code):
+    world = vote_in_bank()
+    if code == "unknown-voters":
+        world.ledger_lists = None
+    assert code in [refusal.effect.code for refusal in propose(world).refusals]
+    assert propose(world, ("quorum", "validators")).error is None
+    assert_refused_despite_failures(world, lambda: propose(world).enforce(), code)
+
+
+def test_an_unreadable_member_list_blocks_neither_a_stop_nor_a_whole_purge():
+    world = vote_in_bank()
+    world.ledger_lists = None
+    assert world.propose(world.network).error is None
+    assert world.propose(seen_by(world.network, ["bank"]), "destroy").error is None
+    assert world.propose(world.network, "destroy", purge=True).error is None
+
+
+def assert_refused_despite_failures(world, command, seed):
     seen = {}
     world.find_failure = lambda *read: seen.setdefault(read)
     assert find_refusal(command).code in {Code.DESTRUCTIVE, Code.STEP_FAILED}
     reads = sorted(seen, key=repr)
-    chance = Random(prepare.__name__)
+    chance = Random(seed)
     trials = [{read: error} for read in reads for error in ERRORS]
     for _ in range(RANDOM_SETS):
         failing = chance.sample(reads, min(chance.randint(2, 4), len(reads)))

@@ -31,6 +31,7 @@ from bevel_tui.plan.decide.proposal import Command, Proposal
 from bevel_tui.plan.decide.removals import describe_staying_releases
 from bevel_tui.plan.decide.root_owned_volumes import warn_about_root_owned_volumes
 from bevel_tui.plan.decide.single_node_clusters import relax_budgets
+from bevel_tui.plan.decide.unknown_voters import list_unverified_removals
 from bevel_tui.plan.decide.unrecorded_nodes import list_forgotten_nodes
 from bevel_tui.plan.observed import stored_records
 from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState
@@ -121,6 +122,7 @@ def _decide_deployment(proposal: Proposal) -> Proposal:
         proposal, effects=(*proposal.effects, *remaining_organizations.warn_about_stopped_services(proposal))
     )
     present = removals.select_present(proposal, proposal.removals.steps, purge=True)
+    proposal = replace(proposal, effects=(*proposal.effects, *list_unverified_removals(proposal, present)))
     effects = [
         *network_state.list_state_effects(proposal),
         Effect(action="use-data", steps=tuple(step.id for step in proposal.plan.steps)),

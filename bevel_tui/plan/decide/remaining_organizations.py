@@ -18,11 +18,12 @@ from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.destructive_changes import is_harmless
 from bevel_tui.plan.decide.lost_keys import has_keys
 from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.unknown_voters import list_possible_voters, list_unread_lists
 from bevel_tui.plan.observed.ledger_members import find_ledger_lists
 from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, pair_each
 from bevel_tui.plan.observed.other_clusters import observe_other_cluster
 from bevel_tui.plan.step_queries import select_releases
-from bevel_tui.platforms.common.membership import QUORUM, QUORUM_LOST, Membership
+from bevel_tui.platforms.common.membership import QUORUM, QUORUM_LOST, Member, Membership
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import LedgerNode
@@ -184,18 +185,29 @@ def _list_lost_quorums(
     A purge deletes the members' keys, but does not remove the members from the ledger's configuration.
     """
     if proposal.former_steps and needs_ledger_lists(recorded_state, recorded_state.applied, purged):
-        with contextlib.suppress(NoAnswer):  # fall back to the records
+        with contextlib.suppress(NoAnswer):  # `list_unread_lists` decides whether the records are enough
             former_plan = replace(proposal.plan, steps=proposal.former_steps)
             recorded_state = replace(
                 recorded_state, listed=find_ledger_lists(proposal.running, recorded_state, former_plan)
             )
     lasting = [membership for membership in list_memberships(recorded_state) if not membership.is_interim]
     effects = (_evaluate_purge(membership, gone, purged) for membership in lasting)
-    return [effect for effect in effects if effect]
+    risks = [effect for effect in effects if effect]
+    if proposal.former_steps and not risks:
+        voters = list_possible_voters(
+            recorded_state, (step for step in proposal.all_steps if step.organization in purged)
+        )
+        working = (one for one in lasting if len(_list_present(one, gone)) >= one.needed)
+        risks = list_unread_lists(proposal, recorded_state, voters, working)
+    return [replace(risk, action="delete-keys", name=QUORUM, consents=frozenset({QUORUM})) for risk in risks]
+
+
+def _list_present(membership: Membership, gone: Collection[str]) -> list[Member]:
+    return [member for member in membership.members if member.has_key and member.organization not in gone]
 
 
 def _evaluate_purge(membership: Membership, gone: Collection[str], purged: Collection[str]) -> Effect | None:
-    present = [member for member in membership.members if member.has_key and member.organization not in gone]
+    present = _list_present(membership, gone)
     leaving = [member for member in present if member.organization in purged]
     staying = [member for member in present if member.organization and member not in leaving]
     if not leaving or not len(staying) < membership.needed <= len(present):
@@ -204,5 +216,4 @@ def _evaluate_purge(membership: Membership, gone: Collection[str], purged: Colle
         f"without {join_names(leaving)}, {membership.service} would stop permanently: it needs {membership.needed} of the "
         f"{len(membership.members)} {membership.role}s listed on the ledger, and {len(staying)} would remain"
     )
-    effect = make_effect(QUORUM_LOST, membership.service, sentence, "risk", QUORUM)
-    return replace(effect, action="delete-keys", consents=frozenset({QUORUM}))
+    return make_effect(QUORUM_LOST, membership.service, sentence, "risk", QUORUM)

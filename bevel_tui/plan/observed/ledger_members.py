@@ -2,7 +2,7 @@
 
 The records only reflect what deployments have done. Later actions by administrators, such as voting in a validator, are
 only visible on the ledger. If its nodes are unreachable, the query raises `NoAnswer` and the rules fall back to the
-records.
+records, unless `plan.decide.unknown_voters` objects.
 """
 
 from __future__ import annotations
@@ -38,12 +38,26 @@ def find_ledger_lists(running: ObservedState, recorded_state: PermanentFacts, fo
         for network in (recorded_state.deployed, recorded_state.applied)
         for each in network.organizations
     ]
-    keys = apply_to_each(lambda owner: find_node_keys(running, *owner), owners)
-    return LedgerLists(members, {node: key for each in keys for node, key in each.items()})
+    keys = apply_to_each(lambda owner: _read_node_keys(running, *owner), owners)
+    node_keys: dict[tuple[str, str], str] = {}
+    forbidden_owners = set()
+    for (_, organization), own_keys in zip(owners, keys, strict=True):
+        if own_keys is None:
+            forbidden_owners.add(organization.name)
+        else:
+            node_keys |= own_keys
+    return LedgerLists(members, node_keys, frozenset(forbidden_owners))
 
 
 def find_node_keys(running: ObservedState, network: Network, organization: Organization) -> dict[tuple[str, str], str]:
     """Return each node's key by (organization, release), using the Secrets that a deployment reads anyway."""
+    return _read_node_keys(running, network, organization) or {}
+
+
+def _read_node_keys(
+    running: ObservedState, network: Network, organization: Organization
+) -> dict[tuple[str, str], str] | None:
+    """Return the keys of an organization's nodes, or None if reading them is forbidden."""
     module = platform(network.platform.type).members()
     namespace = namespace_of(network, organization)
     if module is None or "member_reader" not in platform(network.platform.type).modules:
@@ -53,7 +67,7 @@ def find_node_keys(running: ObservedState, network: Network, organization: Organ
     try:
         secrets = read_secret_data(running.namespace(organization.cluster, namespace).secrets)
     except Forbidden:
-        return {}
+        return None
     keys = {}
     for release in names_and_ports.releases(network, organization):
         if release.role not in module.ROLES:

@@ -61,6 +61,8 @@ class Membership:
     #: the list's key in `LedgerLists.members`, and a function that computes `needed` from the number of members there
     list_name: str = ""
     count_needed: Callable[[int], int] = lambda total: 0
+    #: the organizations through whose clusters this operator can read the list, or None if any node can return it
+    readers: tuple[str, ...] | None = None
     #: the members that the deployment removes from the list; they are not included in `members`
     removed: tuple[Member, ...] = ()
     #: whether the list only has to keep its quorum until the deployment changes it

@@ -38,6 +38,8 @@ class LedgerLists:
     members: Mapping[str, Mapping[str, str]] = field(default_factory=dict)
     #: (organization, release) -> key; omits nodes whose key cannot be read, such as another operator's
     node_keys: Mapping[tuple[str, str], str] = field(default_factory=dict)
+    #: this operator's organizations whose keys the user is not allowed to read
+    forbidden_owners: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)

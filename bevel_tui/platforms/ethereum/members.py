@@ -54,10 +54,18 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
         needed=count_needed(len(nodes)),
         list_name=VALIDATORS,
         count_needed=count_needed,
+        readers=_list_readers(recorded_state),
         removed=tuple(voter for voter in voters if voter.node not in nodes),
         advice=_ADVICE,
         keeps_departed_members=False,
     )
+
+
+def _list_readers(recorded_state: PermanentFacts) -> tuple[str, ...] | None:
+    """Return `Membership.readers`. Clique lists its signers through an API that closed organizations do not expose."""
+    if read_settings(recorded_state.founding).consensus != "clique":
+        return None
+    return tuple(one.name for one in recorded_state.applied.organizations if not recorded_state.is_closed(one))
 
 
 def list_voters(recorded_state: PermanentFacts, staying: set[str]) -> Iterator[Member]:

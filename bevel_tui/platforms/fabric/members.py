@@ -13,7 +13,7 @@ from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.renewal.renewal_records import read_public_key
 from bevel_tui.platforms.fabric.channel_members import UpdatePlanner, name_list
 from bevel_tui.platforms.fabric.history import ChannelHistory, plan_changes, read_facts
-from bevel_tui.platforms.fabric.names import channels
+from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
 from bevel_tui.records.effects import CHANNEL
 from bevel_tui.records.network import Network, Organization
 
@@ -37,6 +37,7 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
             needed=count_majority(len(after)),
             list_name=name_list(channel, "consenters"),
             count_needed=count_majority,
+            readers=_list_readers(recorded_state.applied, channel),
             has_updates=channel in updated_channels,
             advice=_ADVICE,
             keeps_departed_members=False,
@@ -47,6 +48,15 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
         yield replace(membership, members=before, needed=count_majority(len(before)), is_interim=True)
         remaining = {member.node for member in after}
         yield replace(membership, removed=tuple(member for member in before if member.node not in remaining))
+
+
+def _list_readers(network: Network, channel: str) -> tuple[str, ...]:
+    """Return this operator's organizations whose peers can return a channel's configuration."""
+    if has_system_channel(network):
+        return ()
+    participants = {name for one in channels(network) if one.name == channel for name in one.participants}
+    own = (one for one in network.organizations if one.managed and fabric_roles(one).peers)
+    return tuple(one.name for one in own if one.name in participants)
 
 
 def _list_updated_channels(planned: ChannelHistory, planner: UpdatePlanner) -> set[str]:
