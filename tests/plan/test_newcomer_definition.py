@@ -8,6 +8,7 @@ from bevel_tui.clusters.state.bundle_file import Bundle, Item, creation_time
 from bevel_tui.clusters.state.received_bundles import ReceivedContent
 from bevel_tui.network.history import RecordedState, of_data, to_data
 from bevel_tui.network.ownership import seen_by
+from bevel_tui.operations.deploy.handoff.bundle_export import make_bundle
 from bevel_tui.operations.deploy.handoff.bundle_import import check_against_plan
 from bevel_tui.plan.build import build
 from bevel_tui.records.errors import BevelError
@@ -36,6 +37,19 @@ def test_an_admission_in_an_older_record_gets_no_new_steps():
     facts = json.loads(data["facts.json"])
     del facts["shared_definitions"]
     assert list_receivers({**data, "facts.json": json.dumps(facts)}) == {"supplychain-net"}
+
+
+async def test_a_newcomer_with_an_older_record_is_told_which_bundle_to_send():
+    data = to_data(record_admission())
+    facts = {**json.loads(data["facts.json"]), "shared_definitions": []}
+    own = seen_by(GROWN, ["broker"])
+    plan = build(own, of_data({**data, "facts.json": json.dumps(facts)}, GROWN).after(GROWN))
+    with pytest.raises(BevelError) as raised:
+        await make_bundle(own, plan, ["carrier"])
+    assert raised.value.remedy == (
+        "`bevel-tui plan --as ORG` shows what material each organization is waiting for. "
+        "If it is waiting for broker-new-data, export with --for supplychain and send it that file."
+    )
 
 
 def import_first_signers_bundle(own_names, sender):

@@ -132,9 +132,21 @@ def _find_needed_material(network: Network, plan: Plan, receiver_names: set[str]
         raise BevelError(
             Code.USAGE,
             f"{', '.join(sorted(receiver_names))} needs no material from you.",
-            remedy="`bevel-tui plan --as ORG` shows what material each organization is waiting for.",
+            remedy=_suggest_other_bundle(plan),
         )
     return _NeededMaterial(exports, due, facts)
+
+
+def _suggest_other_bundle(plan: Plan) -> str:
+    """Return the remedy for a receiver that needs nothing according to `plan`.
+
+    If an older version recorded an admission, a signer with a newer one waits for a handoff that this plan lacks.
+    """
+    remedy = "`bevel-tui plan --as ORG` shows what material each organization is waiting for."
+    for step in plan.steps:
+        if isinstance(step, HandoffStep) and step.crossing == "export" and step.accepts_any_bundle:
+            return f"{remedy} If it is waiting for {step.source.name}, export with --for {step.receivers[0]} and send it that file."
+    return remedy
 
 
 def _list_exports(steps: Mapping[str, Step], receivers: set[str]) -> Iterator[tuple[HandoffStep, tuple[Step, ...]]]:
