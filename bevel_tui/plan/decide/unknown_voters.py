@@ -76,7 +76,7 @@ def list_unread_lists(
         read_names = () if has_hidden_key else listed.members
     effects = []
     for membership in memberships:
-        if membership.is_interim or membership.list_name in read_names:
+        if membership.is_interim or not membership.list_name or membership.list_name in read_names:
             continue
         readers = _list_readers(proposal, recorded_state, membership)
         if any(_may_have_nodes(proposal, recorded_state, organization) for organization in readers):

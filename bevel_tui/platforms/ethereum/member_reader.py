@@ -43,8 +43,10 @@ async def read_members(network: Network, access: ContractAccess) -> dict[str, di
     public = [node for node in nodes if node.target is not None]
     forwarded = [replace(node, target=None) for node in nodes if node.endpoint.cluster in access.clusters]
     for group in (public, forwarded):
-        height, addresses = max(await _query_nodes(network, access, group), default=(0, []))
-        if height:  # a node that only has the genesis block has not seen any votes
+        responses = [response for response in await _query_nodes(network, access, group) if response[1]]
+        height, addresses = max(responses, default=(0, []))
+        # a node that only has the genesis block may have missed votes, unless no node has a later block
+        if height or (addresses and len(responses) == len(nodes)):
             return {VALIDATORS: dict.fromkeys(addresses, "")}
     raise LedgerUnreadable("none of the nodes returned the list of validators")
 
