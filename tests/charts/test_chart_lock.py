@@ -12,19 +12,16 @@ from tests.charts.chart_variants import find_distinct_releases, list_releases, l
 from tests.platforms.networks import besu
 
 
-@pytest.mark.quick
 def test_patch_code_is_that_of_the_lock() -> None:
     assert chart_lock.list_changed_sources() == [], chart_lock.HOW
 
 
-@pytest.mark.long
 def test_every_patched_chart_is_in_the_lock() -> None:
     locked = chart_lock.read_lock()["charts"]
     missing = [name for name, step in find_distinct_releases().items() if chart_lock.name_chart(step) not in locked]
     assert missing == [], chart_lock.HOW
 
 
-@pytest.mark.long
 def test_every_patch_is_used_by_a_network() -> None:
     assert list_unused_patches() == [], "delete them, or add a network to tests/charts/chart_variants.py"
 

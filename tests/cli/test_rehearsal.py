@@ -8,7 +8,7 @@ import pytest
 
 from tests.cli.conftest import Run
 
-pytestmark = [pytest.mark.quick, pytest.mark.sandbox]
+pytestmark = pytest.mark.sandbox
 
 
 @pytest.mark.parametrize("preset", ["besu-one-cluster", "fabric-one-cluster"])

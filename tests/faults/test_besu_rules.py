@@ -15,7 +15,6 @@ from tests.faults.scene import Scene, ended
 
 pytestmark = [
     pytest.mark.sandbox,
-    pytest.mark.long,
     pytest.mark.timeout(900),
     pytest.mark.parametrize("scene", [str(Path(__file__).with_name("consortium.yaml"))], indirect=True),
 ]

@@ -11,8 +11,6 @@ from bevel_tui.network.load import load
 from bevel_tui.plan.build import build
 from bevel_tui.plan.render import mermaid, text, to_json
 
-pytestmark = pytest.mark.quick
-
 CASES = sorted((Path(__file__).parent / "cases").glob("*.yaml"))
 
 

@@ -232,7 +232,6 @@ async def test_each_fault_of_besu_has_one_root_cause(deployed):
             await assert_status_matches_dashboard(watching, options)
 
 
-@pytest.mark.long
 @with_deployed_copy("besu-two-clusters")
 async def test_deploy_restarts_validators_only_if_their_round_timeouts_have_grown(deployed):
     network, sandbox, options = deployed.network, deployed.sandbox, deployed.options

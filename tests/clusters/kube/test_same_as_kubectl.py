@@ -16,7 +16,7 @@ from aiohttp.test_utils import TestServer as LoopbackServer
 from tests.offline.attempts import guard_environment
 from tests.tools import binaries
 
-pytestmark = [pytest.mark.outside, pytest.mark.long]
+pytestmark = pytest.mark.outside
 
 AUTHORITY = trustme.CA()
 CLIENT = AUTHORITY.issue_cert("jane.test")
