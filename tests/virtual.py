@@ -7,7 +7,8 @@ no difference to it.
 
 Child processes (Helm, kubectl) have the machine's clock. While one runs, the virtual clock goes on only when all of
 them sleep, and at most `_CHILD_SPEED` times as quickly as the machine's. ZeroMQ sends in a thread of its own: while a
-client waits for its answer, the clock goes at most `_ZMQ_SPEED` times as quickly.
+client waits for its answer, the clock goes at most `_ZMQ_SPEED` times as quickly. Both count polls instead of
+measuring the machine's time, which would include the time that this process spends waiting for a core.
 """
 
 from __future__ import annotations
@@ -61,19 +62,19 @@ class _Selector(selectors.DefaultSelector):
         if timeout is None or self.loop.threads:
             return super().select(0.01 if timeout is None else min(timeout, 0.01))
         if self.loop.children:
-            before = _monotonic()
             ready = super().select(_CHILD_POLL_SECONDS)
             if ready:
                 return ready
             if any(map(_is_busy, self.loop.children)):
                 return super().select(_BUSY_CHILD_SECONDS)
-            self.loop.passed += min(timeout, (_monotonic() - before) * _CHILD_SPEED)
-            return []
+            ready = super().select(0)  # a child may have sent a request just before it fell asleep
+            if not ready:
+                self.loop.passed += min(timeout, _CHILD_POLL_SECONDS * _CHILD_SPEED)
+            return ready
         if self.loop.zmq_clients:
-            before = _monotonic()
             ready = super().select(_CHILD_POLL_SECONDS)
             if not ready:
-                self.loop.passed += min(timeout, (_monotonic() - before) * _ZMQ_SPEED)
+                self.loop.passed += min(timeout, _CHILD_POLL_SECONDS * _ZMQ_SPEED)
             return ready
         ready = super().select(_GRACE if self.step < 0.5 else _LONGER)
         if not ready:
@@ -123,11 +124,16 @@ class VirtualLoop(asyncio.SelectorEventLoop):
 
 
 def _is_busy(process: int) -> bool:
-    """Whether a thread of a process computes, or would if a core were free. False where /proc does not tell."""
-    with contextlib.suppress(OSError):
+    """Whether a process is doing anything but sleeping. Always False on systems without /proc.
+
+    A process that has exited counts as busy, because the thread that tells the loop about it may be waiting for a core.
+    """
+    try:
         for thread in Path(f"/proc/{process}/task").iterdir():
-            if (thread / "stat").read_text().rpartition(")")[2].split()[0] in {"R", "D"}:
+            if (thread / "stat").read_text().rpartition(")")[2].split()[0] != "S":
                 return True
+    except OSError:
+        return Path("/proc/self/task").exists()
     return False
 
 
