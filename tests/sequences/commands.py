@@ -11,6 +11,7 @@ import shutil
 from pathlib import Path
 from random import Random
 from types import SimpleNamespace
+from typing import Any
 
 import yaml
 
@@ -53,10 +54,15 @@ REPAIRS = {
 }
 
 
+def format_line(operator: Operator, words: str) -> str:
+    """Fill in the placeholders of one of the `COMMAND_LINES`."""
+    names = [organization["name"] for organization in operator.preset["organizations"]]
+    return words.format(first=names[0], last=names[-1], key=operator.public_key, export=_prepare_export())
+
+
 def _type_line(words: str) -> Operation:
     async def type_line(operator: Operator, _: Random) -> bool:
-        names = [organization["name"] for organization in operator.preset["organizations"]]
-        line = words.format(first=names[0], last=names[-1], key=operator.public_key, export=_prepare_export())
+        line = format_line(operator, words)
         operator.renewed |= line.startswith("renew")
         await operator.confirm(f"bevel-tui {line}")
         return True
@@ -73,20 +79,21 @@ def _prepare_export() -> str:
     return f"--format network-yaml --to {EXPORTED}/network.yaml"
 
 
+def list_offered_repairs(operator: Operator, snapshot: Any, kind: str) -> list[Action]:
+    """The repairs of one kind that the dashboard offers in the first cluster."""
+    cluster = operator.preset["clusters"][0]
+    spaces = {space for context, space in operator.namespaces().values() if context == cluster["context"]}
+    targets = [obj["metadata"] for obj in operator.objects(cluster["context"], REPAIRS[kind])]
+    offered = []
+    for namespace, name in sorted((meta["namespace"], meta["name"]) for meta in targets if meta["namespace"] in spaces):
+        subject = SimpleNamespace(cluster=cluster["name"], kind=REPAIRS[kind], namespace=namespace, name=name)
+        offered += [action for action in api.actions(snapshot, subject) if action.kind == kind]
+    return offered
+
+
 def _choose_repair(kind: str) -> Operation:
     async def repair(operator: Operator, chance: Random) -> bool:
-        cluster = operator.preset["clusters"][0]
-        spaces = {space for context, space in operator.namespaces().values() if context == cluster["context"]}
-        targets = [obj["metadata"] for obj in operator.objects(cluster["context"], REPAIRS[kind])]
-        targets = sorted((meta["namespace"], meta["name"]) for meta in targets if meta["namespace"] in spaces)
-        if not targets:
-            return False
-        snapshot = await api.snapshot([operator.network])
-        subjects = [
-            SimpleNamespace(cluster=cluster["name"], kind=REPAIRS[kind], namespace=namespace, name=name)
-            for namespace, name in targets
-        ]
-        offered = [action for subject in subjects for action in api.actions(snapshot, subject) if action.kind == kind]
+        offered = list_offered_repairs(operator, await api.snapshot([operator.network]), kind)
         if offered:
             await _perform(operator, chance.choice(offered))
         return bool(offered)
@@ -110,7 +117,15 @@ for _name in REPAIRS:
 @operation(2)
 async def force_rollback(operator: Operator, chance: Random) -> bool:
     """A program asks `api.act` for a node's former revision, whether the dashboard offers that or not."""
-    candidates = []
+    rollbacks = list_forced_rollbacks(operator)
+    if rollbacks:
+        await operator.act(chance.choice(rollbacks))
+    return bool(rollbacks)
+
+
+def list_forced_rollbacks(operator: Operator) -> list[Action]:
+    """A rollback for each node that has an earlier revision."""
+    rollbacks = []
     for context, namespace, name in list_node_sets(operator):
         (nodes,) = (
             one for one in operator.objects(context, "StatefulSet", namespace) if one["metadata"]["name"] == name
@@ -119,20 +134,22 @@ async def force_rollback(operator: Operator, chance: Random) -> bool:
         secrets = operator.servers[context].store.collection("secrets").all(namespace)
         records = [one["metadata"].get("labels") or {} for one in secrets]
         revisions = sorted(int(one["version"]) for one in records if one.get("name") == release and "version" in one)
-        candidates += [(context, namespace, release, revision) for revision in revisions[-2:-1]]
-    if not candidates:
-        return False
-    context, namespace, release, revision = chance.choice(candidates)
-    place = {"cluster": context, "context": context, "namespace": namespace, "name": release, "network": "trade"}
-    effect = f"{release} restarts, and the ledger pauses."
-    await operator.act(Action(kind="rollback", title="", effect=effect, command="", revision=revision, **place))
-    return True
+        place = {"cluster": context, "context": context, "namespace": namespace, "name": release, "network": "trade"}
+        effect = f"{release} restarts, and the ledger pauses."
+        for revision in revisions[-2:-1]:
+            rollbacks.append(Action(kind="rollback", title="", effect=effect, command="", revision=revision, **place))
+    return rollbacks
+
+
+def find_earlier_preset(operator: Operator) -> dict[str, Any] | None:
+    """The preset before the last edit."""
+    return next((preset for preset in reversed(operator.presets) if preset != operator.preset), None)
 
 
 @operation(2)
 async def revert_preset(operator: Operator, _: Random) -> bool:
     """Take the last edit of the preset back, as `git revert` does, and deploy."""
-    earlier = next((preset for preset in reversed(operator.presets) if preset != operator.preset), None)
+    earlier = find_earlier_preset(operator)
     if earlier is not None:
         await deploy_edit(operator, earlier, "the edit is reverted")
     return earlier is not None
@@ -155,10 +172,15 @@ async def deploy_edit(operator: Operator, document: dict, change: str) -> bool:
 @operation(1)
 async def purge_namesake(operator: Operator, _: Random) -> bool:
     """Purge with the file of another network of the same name, whose context leads here by mistake."""
+    await operator.confirm(f"bevel-tui destroy --preset {write_namesake(operator)} --purge-data")
+    return True
+
+
+def write_namesake(operator: Operator) -> str:
+    """Write a preset with the same network name but other organizations, and return its file name."""
     text = yaml.safe_dump(operator.preset).replace("alpha", "tester").replace("beta", "trainee")
     Path("namesake.yaml").write_text(text.replace("gamma", "guest"))
-    await operator.confirm("bevel-tui destroy --preset namesake.yaml --purge-data")
-    return True
+    return "namesake.yaml"
 
 
 @operation(1)

@@ -26,9 +26,14 @@ from tests.virtual import VirtualLoop
 
 def run_in_copy(loop: VirtualLoop, work: Callable[[], None]) -> None:
     """Call `work` in a copy of this process, and undo what it did to the current folder. The loop must not be running."""
+
+    def work_separately() -> None:
+        _separate(loop)
+        work()
+
     with tempfile.TemporaryDirectory() as saved:
         shutil.copytree(".", saved, symlinks=True, dirs_exist_ok=True)
-        status = _wait_for(_start_copy(loop, work))
+        status = _wait_for(start_copy(work_separately))
         for entry in Path().iterdir():
             shutil.rmtree(entry) if entry.is_dir() else entry.unlink()
         shutil.copytree(saved, ".", symlinks=True, dirs_exist_ok=True)
@@ -36,19 +41,18 @@ def run_in_copy(loop: VirtualLoop, work: Callable[[], None]) -> None:
         raise ChildProcessError(f"the copy of the explorer ended with status {status}")
 
 
-def _start_copy(loop: VirtualLoop, work: Callable[[], None]) -> int:
+def start_copy(work: Callable[[], None]) -> int:
+    """Call `work` in a copy of this process, and return the copy's process ID."""
     sys.stdout.flush()
-    gc.freeze()  # a collection in the copy would touch, and so duplicate, all memory
     with warnings.catch_warnings(action="ignore", category=DeprecationWarning):  # the other threads are idle
         process = os.fork()
     if process:
-        gc.unfreeze()
         return process
+    gc.freeze()  # a collection would touch, and so duplicate, all memory
     status = 1
     try:
         if die_with_parent is not None:
             die_with_parent()
-        _separate(loop)
         work()
         status = 0
     except BaseException:

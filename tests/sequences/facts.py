@@ -108,6 +108,15 @@ def list_node_keys(world: World, outsiders: Collection[str]) -> set[str]:
     return keys
 
 
+def list_data(world: World) -> set[str]:
+    """The UIDs of all volume claims, and the names of the Secrets that hold a node's key."""
+    data = {claim["metadata"]["uid"] for _, claim in list_objects(world, "PersistentVolumeClaim")}
+    for name, secret in list_objects(world, "Secret"):
+        if {"nodekey", "serverkey", "keystore"}.intersection(secret.get("data") or ()):
+            data.add(name)
+    return data
+
+
 def read_guards(world: World) -> dict[str, frozenset[str]]:
     """By node and by load balancer, what keeps strangers away from it."""
     guards = {}

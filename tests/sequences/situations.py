@@ -38,10 +38,6 @@ class Situation:
     cases: Steps = ()
     more: Steps = ()
 
-    def list_sequences(self, cases: Steps) -> list[Steps]:
-        """The way to the situation, and each case in it."""
-        return [self.steps, *((*self.steps, *case.split(",")) for case in cases)]
-
 
 _ON_OUTSIDER = ("purge-outsider", "purge-outsider-preset", "deploy-outsider-preset", "clean-up-outsider")
 _ON_LIVE = ("clean-up-live", "purge", "stop", "deploy-file", "copy-volumes")

@@ -3,25 +3,60 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
 from typing import Any
 
 from tests.sequences.judge import is_of_helm, is_record
 from tests.sequences.operator import PRESET, Operator
 from tests.sequences.player import play_story
+from tests.sequences.saved_states import SavedStates
+from tests.sequences.workplace import Setup, Workplace
 
 DIFF = f"bevel-tui plan --preset {PRESET} --diff"
 
+Story = Callable[[Operator], Awaitable[None]]
+_STORIES: list[Story] = []
 
-def told(platform: str, clusters: int) -> Callable[[Callable[[Operator], Awaitable[None]]], Callable[[], None]]:
+
+def told(platform: str, clusters: int) -> Callable[[Story], Callable[[], None]]:
     """Make a test of a coroutine that gets an operator with empty clusters."""
 
-    def decorate(story: Callable[[Operator], Awaitable[None]]) -> Callable[[], None]:
+    def decorate(story: Story) -> Callable[[], None]:
         def test() -> None:  # pytest cannot put a mark on a lambda
             play_story(platform, clusters, story)
 
         return test
 
     return decorate
+
+
+def starting_from(beginning: Story, platform: str, clusters: int) -> Callable[[Story], Callable[[SavedStates], None]]:
+    """Like `told`, but the story continues a copy of `beginning`, which consecutive tests run only once."""
+
+    def decorate(story: Story) -> Callable[[SavedStates], None]:
+        _STORIES.extend((beginning, story))
+        stages = [_RunStory(_STORIES.index(part)) for part in (beginning, story)]
+
+        def test(states: SavedStates) -> None:
+            list(states.run(Setup(platform, clusters), stages))
+
+        return test
+
+    return decorate
+
+
+@dataclass(frozen=True)
+class _RunStory:
+    """A stage that refers to a story by its index, because a decorated function cannot be pickled."""
+
+    index: int
+
+    def __call__(self, workplace: Workplace) -> None:
+        workplace.runner.run(_STORIES[self.index](workplace.operator))
+
+
+async def deploy_first_preset(operator: Operator) -> None:
+    await succeed(operator)
 
 
 def read_data(operator: Operator, context: str, namespace: str) -> dict[str, Any]:

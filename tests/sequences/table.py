@@ -17,6 +17,7 @@ import yaml
 from tests.sequences.changes import CHANGES, edit_preset
 from tests.sequences.cluster_changes import MIRROR
 from tests.sequences.commands import COMMAND_LINES, REPAIRS, TIMEOUT_OPTION, deploy_edit
+from tests.sequences.facts import list_objects
 from tests.sequences.judge import ViolationError
 from tests.sequences.operations import list_node_sets, operation
 from tests.sequences.operator import PRESET, Operator
@@ -26,17 +27,11 @@ Steps = tuple[str, ...]
 #: the edit that changes the rules of each ledger
 _RULES = {"besu": "platform.evm_version", "fabric": "channel.batch.timeout"}
 
-COMMANDS: Steps = (
-    *COMMAND_LINES,
-    *REPAIRS,
-    "force-rollback",
-    "revert-preset",
-    "drop-organization",
-    "purge-namesake",
-    "restore-oldest",
-    "deploy-contract",
-    "exchange-bundle",
-)
+#: the commands whose rules `decisions` evaluates
+DECIDED: Steps = (*COMMAND_LINES, *REPAIRS, "force-rollback", "revert-preset", "drop-organization", "purge-namesake")
+#: commands that don't run Helm or restart nodes, so executing them costs hardly more than deciding
+ALWAYS_EXECUTED: Steps = ("restore-oldest", "deploy-contract", "exchange-bundle")
+COMMANDS: Steps = (*DECIDED, *ALWAYS_EXECUTED)
 
 
 def list_states(platform: str) -> dict[str, Steps]:
@@ -59,13 +54,6 @@ def list_states(platform: str) -> dict[str, Steps]:
         states["allowlist"] = (*running, "set:platform.node_allowlist")
         states["token"] = (*exposed, "set:exposure.rpc")
     return states
-
-
-def list_cases(platform: str, states: Steps = (), commands: Steps = COMMANDS) -> list[Steps]:
-    """These states, or all, with each of the commands. The steps to a state are cases, too."""
-    chosen = [steps for name, steps in list_states(platform).items() if name in states or not states]
-    ways = [steps[:count] for steps in chosen for count in range(1, len(steps) + 1)]
-    return [*ways, *((*steps, command) for steps in chosen for command in commands)]
 
 
 def list_edits(platform: str) -> list[Steps]:
@@ -151,8 +139,9 @@ async def kill_change_of_rules(operator: Operator, _: Random) -> bool:
     if document in (None, operator.preset):
         return False
     operator.write_preset(document or {}, f"another {path}")
-    known = {one["metadata"]["uid"] for context in operator.world.sites for one in operator.objects(context, "Pod")}
-    await _kill_deployment(operator, lambda kind, obj: kind == "pods" and obj["uid"] not in known)
+    # Helm is still waiting for the response when its Job appears, so the result does not depend on Helm's speed.
+    known = {obj["metadata"]["uid"] for kind in ("Pod", "Job") for _, obj in list_objects(operator.world, kind)}
+    await _kill_deployment(operator, lambda kind, obj: kind in {"pods", "jobs.batch"} and obj["uid"] not in known)
     return True
 
 
@@ -166,14 +155,21 @@ async def lose_last_organization(operator: Operator, _: Random) -> bool:
 @operation(2)
 async def drop_organization(operator: Operator, _: Random) -> bool:
     """Deploy the preset without its last organization."""
-    document = copy.deepcopy(operator.preset)
+    document = remove_last_organization(operator.preset)
+    if document is not None:
+        await deploy_edit(operator, document, f"without {operator.preset['organizations'][-1]['name']}")
+    return document is not None
+
+
+def remove_last_organization(preset: dict[str, Any]) -> dict[str, Any] | None:
+    """Return a copy of the preset without its last organization, or None if it has only one."""
+    document = copy.deepcopy(preset)
     if len(document["organizations"]) < 2:
-        return False
+        return None
     name = document["organizations"].pop()["name"]
     for channel in document["platform"].get("channels") or ():
         channel["participants"] = [other for other in channel.get("participants", ()) if other != name]
-    await deploy_edit(operator, document, f"without {name}")
-    return True
+    return document
 
 
 @operation(2)

@@ -3,13 +3,18 @@
 import pytest
 
 from tests.sequences import table
-from tests.sequences.assertions import assert_unbroken
 from tests.sequences.changes import CHANGES
-from tests.sequences.player import play_sequences
+from tests.sequences.player import check_sequence
 
-pytestmark = [pytest.mark.repeated, pytest.mark.sandbox, pytest.mark.timeout(3600)]
+pytestmark = [pytest.mark.repeated, pytest.mark.sandbox]
+
+EDITS = [
+    pytest.param(platform, steps, id=f"{platform}:{steps[-1]}")
+    for platform in CHANGES
+    for steps in sorted(table.list_edits(platform))
+]
 
 
-@pytest.mark.parametrize("platform", CHANGES)
-def test_an_edit_of_each_field_keeps_the_rules(platform):
-    assert_unbroken(play_sequences(platform, 1, table.list_edits(platform)))
+@pytest.mark.parametrize(("platform", "steps"), EDITS)
+def test_edit_is_applied_as_shown_or_refused(states, platform, steps):
+    check_sequence(states, platform, 1, steps)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copy
 import json
+import re
 from pathlib import Path
 from typing import Any
 
@@ -12,8 +13,18 @@ import pytest
 from bevel_tui import api
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.stop_pause_retry import RunControl
+from bevel_tui.records.errors import BevelError, Code
 from tests.sequences.operator import PRESET, Operator
-from tests.sequences.story_steps import DIFF, list_names, read_data, refuse, succeed, told
+from tests.sequences.story_steps import (
+    DIFF,
+    deploy_first_preset,
+    list_names,
+    read_data,
+    refuse,
+    starting_from,
+    succeed,
+    told,
+)
 
 pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(600)]
 
@@ -28,10 +39,9 @@ async def agree(operator: Operator, words: str) -> None:
         assert result.code == code and (command == "status" or words in " ".join(result.output.split())), result
 
 
-@told("besu", 1)
+@starting_from(deploy_first_preset, "besu", 1)
 async def test_what_destroy_keeps_is_protected_like_a_running_network(operator: Operator) -> None:
     whole = copy.deepcopy(operator.preset)
-    await succeed(operator)
     await succeed(operator, DESTROY)
     kept = [read_data(operator, "east", namespace) for namespace in ("alpha-bes", "beta-bes")]
 
@@ -50,9 +60,8 @@ async def test_what_destroy_keeps_is_protected_like_a_running_network(operator: 
     assert read_data(operator, "east", "alpha-bes") == kept[0]
 
 
-@told("besu", 1)
+@starting_from(deploy_first_preset, "besu", 1)
 async def test_records_stay_until_the_last_organization_leaves(operator: Operator) -> None:
-    await succeed(operator)
     records = list_names(operator, "east", "ConfigMap", "bevel-tui")
     output = await succeed(operator, f"{DESTROY} --as beta --purge-data")
     assert "organization alpha" in output and "Your part of network trade is removed" in output
@@ -62,9 +71,8 @@ async def test_records_stay_until_the_last_organization_leaves(operator: Operato
 
 
 @pytest.mark.repeated
-@told("besu", 1)
+@starting_from(deploy_first_preset, "besu", 1)
 async def test_a_backup_of_another_ledger_is_refused(operator: Operator) -> None:
-    await succeed(operator)
     await operator.back_up()
     await succeed(operator, f"{DESTROY} --purge-data")
     await succeed(operator)
@@ -94,10 +102,23 @@ async def test_a_backup_of_another_ledger_is_refused(operator: Operator) -> None
     await agree(operator, "bevel-tui restore")
 
 
-@told("besu", 2)
+@starting_from(deploy_first_preset, "besu", 1)
+async def test_the_option_as_holds_for_one_command(operator: Operator) -> None:
+    name = operator.preset["name"]
+    stopped = await succeed(operator, f"bevel-tui destroy {name} --as beta --yes")
+    await succeed(operator, re.search(r"bevel-tui deploy .*", stopped)[0] + " --yes")
+    assert list_names(operator, "east", "StatefulSet", "beta-bes")
+    assert "managed: false" not in await succeed(operator, "bevel-tui presets show")
+
+    key = f"--to {operator.public_key}"
+    await succeed(operator, f"bevel-tui backup {name} {key} --folder both")
+    assert len(list(Path("both").iterdir())) == 2
+    assert "does not include alpha" in await succeed(operator, f"bevel-tui backup {name} {key} --folder one --as beta")
+
+
+@starting_from(deploy_first_preset, "besu", 2)
 async def test_clusters_are_known_by_identity_and_records_follow_them(operator: Operator) -> None:
     whole = copy.deepcopy(operator.preset)
-    await succeed(operator)
     renamed = json.loads(
         json.dumps(whole).replace('"name": "west"', '"name": "eu"').replace('"cluster": "west"', '"cluster": "eu"')
     )
@@ -107,7 +128,7 @@ async def test_clusters_are_known_by_identity_and_records_follow_them(operator: 
     operator.write_preset(
         {**whole, "clusters": whole["clusters"][:1], "organizations": whole["organizations"][:1]}, "without west"
     )
-    assert (await operator.deploy("--forget-cluster west")).code == 0
+    await succeed(operator, f"bevel-tui deploy --preset {PRESET} --yes --forget-cluster west")
     operator.write_preset(whole, "with west again")
     await succeed(operator)
     records = [list(operator.objects(context, "ConfigMap", "bevel-tui")) for context in ("east", "west")]
@@ -124,9 +145,8 @@ async def test_clusters_are_known_by_identity_and_records_follow_them(operator: 
 
 
 @pytest.mark.repeated
-@told("besu", 2)
+@starting_from(deploy_first_preset, "besu", 2)
 async def test_a_gateway_stays_for_the_routes_of_others(operator: Operator) -> None:
-    await succeed(operator)
     spec = {"hostname": "shop.example.test", "prefix": "/", "service": "shop"}
     route = {"apiVersion": "getambassador.io/v3alpha1", "kind": "Mapping", "metadata": {"name": "shop"}, "spec": spec}
     Path("route.json").write_text(json.dumps(route))
@@ -139,6 +159,19 @@ async def test_a_gateway_stays_for_the_routes_of_others(operator: Operator) -> N
     await succeed(operator, "kubectl --context east -n default delete -f route.json")
     await succeed(operator, f"{DESTROY} --purge-data")
     assert "emissary-ingress" not in list_names(operator, "east", "Deployment")
+
+
+@starting_from(deploy_first_preset, "besu", 2)
+async def test_no_command_works_in_swapped_clusters(operator: Operator) -> None:
+    Path("One.json").write_text('{"abi": [], "bytecode": "0x600160005360016000f3"}')
+    swapped = f"--preset {PRESET} --context east=west --context west=east"
+    for command in (f"backup --to {operator.public_key} --folder saved", "renew --yes", "contract deploy One.json"):
+        result = await operator.run(f"bevel-tui {command} {swapped}")
+        assert (result.code, "points to cluster" in result.output) == (
+            BevelError(Code.DESTRUCTIVE, "").exit_code,
+            True,
+        ), result
+    assert not list(Path().glob("saved/*"))
 
 
 def keep_founder(document: dict[str, Any], network: str, founder: str) -> dict[str, Any]:

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from tests.marks import repeat_except
-from tests.sequences.assertions import assert_unbroken
-from tests.sequences.player import RECOVER, play_sequences, steps_of
+from tests.sequences.player import RECOVER, add_founding, check_sequence, steps_of
 
-pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(1800)]
+pytestmark = pytest.mark.sandbox
 
 #: sequences that found faults, or that must work in any case: platform, clusters, steps
 SEQUENCES = [
@@ -47,15 +45,20 @@ SEQUENCES = [
 SEEDS = {"besu": range(4), "fabric": range(1)}
 
 
-@pytest.mark.parametrize(
-    ("platform", "clusters"),
-    repeat_except(sorted({sequence[:2] for sequence in SEQUENCES}), ("besu", 1), ("fabric", 1)),
-)
-def test_the_chosen_sequences_end_well(platform: str, clusters: int) -> None:
-    chosen = [(*steps.split(","), RECOVER) for *network, steps in SEQUENCES if network == [platform, clusters]]
-    assert_unbroken(play_sequences(platform, clusters, chosen))
+def list_cases() -> list:
+    """The sequences, sorted so that those with the same first steps share them."""
+    sequences = [(platform, clusters, (*steps.split(","), RECOVER), steps) for platform, clusters, steps in SEQUENCES]
+    for platform, seeds in SEEDS.items():
+        sequences += [(platform, 1, steps_of(platform, seed, 3), f"seed-{seed}") for seed in seeds]
+    cases = []
+    for platform, clusters, steps, name in sequences:
+        marks = () if platform in SEEDS and clusters == 1 else pytest.mark.repeated
+        cases.append(
+            pytest.param(platform, clusters, add_founding(steps), id=f"{platform}-{clusters}:{name}", marks=marks)
+        )
+    return sorted(cases, key=lambda case: case.values)
 
 
-@pytest.mark.parametrize("platform", SEEDS)
-def test_the_sequences_of_fixed_seeds_end_well(platform: str) -> None:
-    assert_unbroken(play_sequences(platform, 1, [steps_of(platform, seed, 3) for seed in SEEDS[platform]]))
+@pytest.mark.parametrize(("platform", "clusters", "steps"), list_cases())
+def test_network_recovers_after_sequence(states, platform, clusters, steps) -> None:
+    check_sequence(states, platform, clusters, steps)

@@ -2,24 +2,21 @@
 
 import pytest
 
-from tests.sequences.assertions import assert_unbroken
-from tests.sequences.player import play_sequences
+from tests.sequences.player import check_sequence
 from tests.sequences.situations import SITUATIONS
 
-pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(1800)]
-
-PARTS = [
-    *(pytest.param(each, each.cases, id=name) for name, each in SITUATIONS.items() if each.cases),
-    *(
-        pytest.param(each, each.more, id=f"{name}-more", marks=pytest.mark.repeated)
-        for name, each in SITUATIONS.items()
-    ),
-]
+pytestmark = pytest.mark.sandbox
 
 
-@pytest.mark.parametrize(("situation", "cases"), PARTS)
-def test_each_command_keeps_the_rules(situation, cases):
-    sequences = situation.list_sequences(cases)
-    results = play_sequences(situation.platform, situation.clusters, sequences)
-    assert_unbroken(results)
-    assert {played.steps for played in results} == set(sequences)
+def list_cases():
+    cases = []
+    for name, situation in SITUATIONS.items():
+        for case in sorted((*situation.cases, *situation.more)):
+            marks = pytest.mark.repeated if case in situation.more else ()
+            cases.append(pytest.param(situation, case, id=f"{name}:{case}", marks=marks))
+    return cases
+
+
+@pytest.mark.parametrize(("situation", "case"), list_cases())
+def test_command_is_safe_in_situation(states, situation, case):
+    check_sequence(states, situation.platform, situation.clusters, (*situation.steps, *case.split(",")))

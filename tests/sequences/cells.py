@@ -1,0 +1,111 @@
+"""The checks for each cell of the table, and the choice of cells that every CI run executes.
+
+`expected/PLATFORM.yaml` holds each cell's decision, or its exit codes if the command is always executed. After you
+change a rule, run the table with ``BEVEL_TUI_RECORD=1`` and review the diff.
+"""
+
+from __future__ import annotations
+
+import functools
+import os
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import pytest
+import yaml
+
+from tests.sequences import table
+from tests.sequences.decisions import DELETES_DATA, NOT_APPLICABLE, REFUSED, decide_commands
+from tests.sequences.player import check_sequence, list_stages
+from tests.sequences.saved_states import SavedStates
+from tests.sequences.workplace import Setup
+
+#: by state, the commands that CI executes in addition to those that delete data
+_SAMPLE = {
+    "changed-rules": ("revert-preset", "export-name", "renew-as-last", "stop-as-first"),
+    "lost-records": ("deploy-file", "purge-namesake", "copy-volumes-as-last"),
+    "stopped": ("deploy-file", "copy-volumes", "export-as-last"),
+    "restored": ("deploy-as-last", "purge-as-first"),
+    "upgraded": ("rollback", "force-rollback", "restart-pod", "rerun-job", "renew-all", "purge-as-last"),
+    "killed-run": ("deploy-file", "retry-release"),
+    "manual-change": ("put-back", "deploy-as-first", "copy-volumes"),
+    "half-founded": ("deploy-file", "drop-organization"),
+    "shared-gateway": ("stop", "close"),
+    "allowlist": ("revert-preset", "force-rollback", "stop-as-last"),
+    "token": ("revert-preset", "close-as-last"),
+}
+
+
+class Cell(NamedTuple):
+    """A command in a state."""
+
+    platform: str
+    state: str
+    command: str
+
+    @property
+    def steps_to_state(self) -> table.Steps:
+        return table.list_states(self.platform)[self.state]
+
+    @property
+    def expected(self) -> str:
+        return _read_expected(self.platform).get(self.state, {}).get(self.command, "")
+
+    @property
+    def is_executed_in_ci(self) -> bool:
+        return self.command in (*table.ALWAYS_EXECUTED, *_SAMPLE.get(self.state, ())) or DELETES_DATA in self.expected
+
+
+def list_checks(platform: str) -> list[Any]:
+    """The pytest parameters (check, cell), grouped by state so that each state is reached only once."""
+    checks = []
+    for state in table.list_states(platform):
+        for command in table.DECIDED:
+            checks.append(pytest.param(check_decision, Cell(platform, state, command), id=f"{state}:{command}:decide"))
+        for command in table.COMMANDS:
+            cell = Cell(platform, state, command)
+            marks = () if cell.is_executed_in_ci else pytest.mark.repeated
+            checks.append(pytest.param(check_execution, cell, id=f"{state}:{command}:execute", marks=marks))
+    return checks
+
+
+def check_decision(states: SavedStates, cell: Cell) -> None:
+    """The state is reached without breaking a rule, and the pure rules decide as expected."""
+    for played in check_sequence(states, cell.platform, 1, cell.steps_to_state):
+        assert played.is_applied, str(played)
+    stages = [*list_stages(cell.platform, cell.steps_to_state), decide_commands]
+    *_, decisions = states.run(Setup(cell.platform, 1), stages)
+    _compare_with_expected(cell, decisions[cell.command])
+
+
+def check_execution(states: SavedStates, cell: Cell) -> None:
+    """The command breaks none of the judge's rules, and its result agrees with the expected decision."""
+    *_, played = check_sequence(states, cell.platform, 1, (*cell.steps_to_state, cell.command))
+    if cell.command in table.ALWAYS_EXECUTED:
+        codes = " ".join(map(str, played.exit_codes))
+        _compare_with_expected(cell, f"exit {codes}" if played.is_applied else NOT_APPLICABLE)
+    mismatch = f"The expected decision is: {cell.expected}\n{played}"
+    assert played.is_applied == (cell.expected != NOT_APPLICABLE), mismatch
+    if played.has_deleted_data:
+        assert DELETES_DATA in cell.expected, mismatch
+    if cell.expected.startswith(REFUSED):
+        assert played.exit_codes[-1] != 0, mismatch
+    elif DELETES_DATA in cell.expected:
+        assert played.exit_codes[-1] == 0, mismatch
+
+
+def _locate_expected(platform: str) -> Path:
+    return Path(__file__).with_name("expected") / f"{platform}.yaml"
+
+
+@functools.cache
+def _read_expected(platform: str) -> dict[str, dict[str, str]]:
+    return yaml.safe_load(_locate_expected(platform).read_text())
+
+
+def _compare_with_expected(cell: Cell, outcome: str) -> None:
+    if os.environ.get("BEVEL_TUI_RECORD") and outcome != cell.expected:
+        expected = _read_expected(cell.platform)
+        expected.setdefault(cell.state, {})[cell.command] = outcome
+        _locate_expected(cell.platform).write_text(yaml.safe_dump(expected, sort_keys=False, width=1000))
+    assert outcome == cell.expected, f"\nexpected: {cell.expected}\nactual:   {outcome}"

@@ -1,0 +1,13 @@
+"""The tests in a file share the states that they reach."""
+
+import contextlib
+
+import pytest
+
+
+@pytest.fixture(scope="module")
+def states():
+    from tests.sequences.saved_states import SavedStates  # it imports the whole sandbox
+
+    with contextlib.closing(SavedStates()) as saved_states:
+        yield saved_states

@@ -1,0 +1,121 @@
+"""Reach a state of the simulated clusters once, and give each test its own copy.
+
+A state is reached in stages, and each stage runs in a copy of the process that ran the previous one (see `copies`). The
+processes form a stack, of which only the top one runs and reads requests. A test reuses the stages that it has in common
+with the previous test. The order of the tests therefore affects their cost, but never their results.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import importlib
+import os
+import pkgutil
+import re
+import signal
+import traceback
+from collections.abc import Callable, Iterator, Sequence
+from multiprocessing.connection import Connection, Pipe
+from typing import Any, NamedTuple
+
+import bevel_tui
+from tests.guard import guarded
+from tests.sequences.copies import run_in_copy, start_copy
+from tests.sequences.workplace import Setup, Workplace, make_scratch_folder, open_workplace
+
+#: A stage and its result must be picklable. Equal stages must do the same.
+Stage = Callable[[Workplace], Any]
+
+
+class _Outcome(NamedTuple):
+    result: Any = None
+    failure: str = ""
+
+
+class SavedStates:
+    """The stack of processes. Call `close` to end them."""
+
+    def __init__(self) -> None:
+        self._setup: Setup | None = None
+        self._stack: list[tuple[Stage, _Outcome]] = []
+        self._resources = contextlib.ExitStack()
+
+    def run(self, setup: Setup, stages: Sequence[Stage]) -> Iterator[Any]:
+        """Yield the result of each stage, starting from empty clusters. Raises AssertionError if a stage raises."""
+        if setup != self._setup:
+            self.close()
+            self._start(setup)
+        for depth, stage in enumerate(stages):
+            if depth == len(self._stack) or self._stack[depth][0] != stage:
+                self._return_to(depth)
+                self._stack.append((stage, self._request(stage)))
+            _, outcome = self._stack[depth]
+            if outcome.failure:
+                raise AssertionError(outcome.failure)
+            yield outcome.result
+
+    def close(self) -> None:
+        """End the processes from the top down, so that their CPU time is added to this one's."""
+        self._return_to(0)
+        self._discard()
+
+    def _discard(self) -> None:
+        self._setup = None
+        self._stack.clear()
+        self._resources.close()
+
+    def _start(self, setup: Setup) -> None:
+        _import_product()
+        folder = self._resources.enter_context(make_scratch_folder())
+        self._connection, other_end = Pipe()
+        self._resources.enter_context(self._connection)
+
+        def serve_empty_clusters() -> None:
+            self._connection.close()
+            with open_workplace(setup, folder) as workplace:
+                _serve(other_end, workplace)
+
+        with other_end:
+            process = start_copy(serve_empty_clusters)
+        self._resources.callback(os.waitpid, process, 0)
+        self._resources.callback(os.kill, process, signal.SIGKILL)
+        self._setup = setup
+
+    def _return_to(self, depth: int) -> None:
+        while len(self._stack) > depth:
+            self._stack.pop()
+            self._request(None)
+
+    def _request(self, stage: Stage | None) -> _Outcome:
+        """Run a stage in a new process. None ends the top process."""
+        try:
+            self._connection.send(stage)
+            return self._connection.recv()
+        except BaseException:  # after a timeout, the next test would receive this response
+            self._discard()
+            raise
+
+
+def _serve(connection: Connection, workplace: Workplace) -> None:
+    for stage in iter(connection.recv, None):
+        run_in_copy(workplace.loop, functools.partial(_run_and_serve, connection, workplace, stage))
+        connection.send(_Outcome())
+
+
+def _run_and_serve(connection: Connection, workplace: Workplace, stage: Stage) -> None:
+    try:
+        with guarded():
+            outcome = _Outcome(stage(workplace))
+    except Exception:
+        outcome = _Outcome(failure=traceback.format_exc())
+    connection.send(outcome)
+    _serve(connection, workplace)
+
+
+@functools.cache
+def _import_product() -> None:
+    """Import what commands import lazily, or each copy of the process would do it again."""
+    for module in pkgutil.walk_packages(bevel_tui.__path__, "bevel_tui."):
+        if not re.search(r"\.(ui|_\w+|assistant)\b", module.name):
+            importlib.import_module(module.name)
