@@ -89,6 +89,8 @@ class Operator:
             self._begin(Consent.of(command))
             result = await self._end(await self.shell.run(command, on_question))
         else:
+            if self.witness is not None:
+                self.witness.markers.write(self.outsiders)
             consent, self.audit.consent = self.audit.consent, None
             result = await self.shell.run(command)
             self.audit.consent = consent  # hooks and controllers may still act for it

@@ -23,7 +23,7 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator
 from dataclasses import dataclass
 from typing import cast
 
-from tests.sequences import facts, known, loss_operations, table  # noqa: F401 - it registers its operations
+from tests.sequences import facts, loss_operations, table  # noqa: F401 - it registers its operations
 from tests.sequences.judge import Judge, ViolationError
 from tests.sequences.operations import OPERATIONS, start_shop
 from tests.sequences.operator import Operator
@@ -63,11 +63,6 @@ class Played:
     #: processor seconds of the last step
     seconds: float
 
-    @property
-    def new_findings(self) -> list[Finding]:
-        """The findings that `known` does not list."""
-        return [one for one in self.findings if not known.is_open(self.platform, self.steps, *one)]
-
     def __str__(self) -> str:
         options = f"--platform {self.platform} --clusters {self.clusters} --play {','.join(self.steps)}"
         broken = [f"BROKEN: {rule}: {fact}" for rule, fact in self.findings]
@@ -95,7 +90,7 @@ def play_story(platform: str, clusters: int, story: Callable[[Operator], Awaitab
 
 def play_sequence(states: SavedStates, platform: str, clusters: int, steps: Steps) -> list[Played]:
     """Play a sequence from empty clusters, and return the result of each step that was reached."""
-    has_spare = any(step in WITH_SPARE for step in steps)
+    has_spare = any(step.startswith(WITH_SPARE) for step in steps)
     results: list[Played] = []
     for played in states.run(Setup(platform, clusters, has_spare), list_stages(platform, steps)):
         results += played
@@ -107,7 +102,7 @@ def play_sequence(states: SavedStates, platform: str, clusters: int, steps: Step
 def check_sequence(states: SavedStates, platform: str, clusters: int, steps: Steps) -> list[Played]:
     """Like `play_sequence`, but raises AssertionError if a step breaks a rule."""
     results = play_sequence(states, platform, clusters, steps)
-    broken = [str(played) for played in results if played.new_findings]
+    broken = [str(played) for played in results if played.findings]
     assert not broken, "\n\n".join(broken)
     return results
 
@@ -261,14 +256,14 @@ def _list_rounds(options: argparse.Namespace) -> Iterator[tuple[str, int, list[S
 
 
 def main() -> int:
-    """Play and print. The exit code is 1 if a rule was broken, unless the fault is known."""
+    """Play and print. The exit code is 1 if a rule was broken."""
     options = _parse_options()
 
     def report(played: Played) -> None:
         codes = " ".join(map(str, played.exit_codes)) or "-"
         result = "; ".join(dict.fromkeys(rule for rule, _ in played.findings)) or "ok"
         print(f"--- {played.platform} {','.join(played.steps)}: {result} (exit {codes}; {played.seconds:.1f} s)")
-        if played.new_findings or options.outputs:
+        if played.findings or options.outputs:
             print(played, flush=True)
         elif codes.endswith(("1", "4", "5")):  # no rule forbids a failure, but a reader should judge it
             print(*re.findall(r"(?m)^ *(?:✗|cause:|error ).*", played.outputs[-1])[:3], sep="\n", flush=True)
@@ -277,7 +272,7 @@ def main() -> int:
     for arguments in _list_rounds(options):
         for played in play_sequences(*arguments):
             report(played)
-            if played.new_findings:
+            if played.findings:
                 broken.append(played)
     for played in broken if options.shorten else ():
         print(f"--- shortened\n{shorten(played)}")

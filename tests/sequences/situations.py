@@ -22,8 +22,9 @@ from tests.sequences.judge import ViolationError
 from tests.sequences.operations import list_node_sets, operation
 from tests.sequences.operator import PRESET, SPARE, Operator
 from tests.sequences.table import Steps, found
+from tests.sequences.witness import REFUSED
 
-#: the operations that need the spare cluster
+#: the prefixes of the operations that need the spare cluster
 WITH_SPARE = ("drill", "move")
 _OUTSIDER_PRESET = "outsider.yaml"
 
@@ -47,11 +48,39 @@ SITUATIONS = {
         2,
         ("found",),
         (*(f"drill,{case}" for case in _ON_OUTSIDER), "move,deploy-outsider-preset,clean-up-outsider"),
-        (*(f"move,{case}" for case in (*_ON_OUTSIDER, *_ON_LIVE)), "drill,clean-up-live", "drill,purge", "move,move"),
+        (
+            *(f"move,{case}" for case in (*_ON_OUTSIDER, *_ON_LIVE)),
+            "drill,clean-up-live",
+            "drill,purge",
+            "move,move-back",
+            "move-without-volumes",
+        ),
+    ),
+    # each mistake is refused, and the operator then moves as the manual says
+    "besu-only-cluster": Situation(
+        "besu",
+        1,
+        ("found",),
+        (
+            "move-after-rehearsal,clean-up-outsider,move",
+            "move-without-volumes,move",
+            "move,move-back-without-cleanup,move-back",
+        ),
+        ("move-with-early-backup,clean-up-outsider,move",),
+    ),
+    "fabric-only-cluster": Situation(
+        "fabric",
+        1,
+        ("found",),
+        ("move-with-early-backup",),
+        ("move-after-rehearsal", "move-without-volumes", "move,move-back-without-cleanup,move-back"),
     ),
     # the sandbox has one chain for each genesis, so the copy can only run while the original is stopped
     "besu-running-drill": Situation(
-        "besu", 1, ("found", "stop", "drill", "deploy-drill"), more=("purge-outsider", "clean-up-outsider", "purge")
+        "besu",
+        1,
+        ("found", "stop", "drill", "deploy-drill"),
+        more=("purge-outsider", "clean-up-running-drill", "purge"),
     ),
     "besu-node-down": Situation(
         "besu", 1, ("found-with-quorum", "stop-voter"), ("copy-volumes",), ("set:pods.labels", "restart-pod", "stop")
@@ -149,16 +178,57 @@ async def _require_success(operator: Operator, rule: str, command: str) -> None:
         raise ViolationError(rule, str(result))
 
 
-async def _copy_last_cluster(operator: Operator, options: str = "") -> None:
-    """Back up the last cluster's organizations with their volumes, and restore them into the other cluster."""
-    cluster, rule = operator.preset["clusters"][-1]["name"], "a backup can be restored into an empty cluster"
+async def _stop_last_cluster(operator: Operator) -> None:
+    old = operator.preset["clusters"][-1]["context"]
+    for namespace in sorted({namespace for context, namespace, _ in list_node_sets(operator) if context == old}):
+        await operator.run(f"kubectl --context {old} -n {namespace} scale statefulsets --all --replicas=0")
+
+
+async def _back_up_last_cluster(operator: Operator, options: str = "--volumes copy") -> list[Path]:
+    """Back up the last cluster's organizations into a new folder, and return each one's file."""
+    cluster = operator.preset["clusters"][-1]["name"]
     folder = Path(f"copy-{len(operator.history)}")
     for name in (each["name"] for each in operator.preset["organizations"] if each["cluster"] == cluster):
-        backup = f"--preset {PRESET} --as {name} --to {operator.public_key} --folder {folder} --volumes copy"
-        await _require_success(operator, rule, f"bevel-tui backup {backup}")
-    for file in sorted(folder.glob("*Z.age")):
-        restore = f"{file} --key key.txt --context {_get_outsider(operator)} {options}"
-        await _require_success(operator, rule, f"bevel-tui restore {restore}".strip())
+        backup = (
+            f"bevel-tui backup --preset {PRESET} --as {name} --to {operator.public_key} --folder {folder} {options}"
+        )
+        await _require_success(operator, "a cluster can be backed up", backup.strip())
+    return sorted(folder.glob("*Z.age"))
+
+
+async def _try_command(operator: Operator, command: str) -> bool:
+    """Return False if a command is refused. Raises ViolationError if it fails in any other way."""
+    result = await operator.confirm(command)
+    if result.code not in (0, REFUSED):
+        raise ViolationError("each step of a move succeeds or is refused", str(result))
+    return result.code == 0
+
+
+async def _restore_elsewhere(operator: Operator, files: list[Path], options: str = "") -> bool:
+    """Restore backups into the other cluster. Return False if that is refused."""
+    for file in files:
+        restore = f"bevel-tui restore {file} --key key.txt --context {_get_outsider(operator)} {options}"
+        if not await _try_command(operator, restore.strip()):
+            return False
+    return True
+
+
+async def _deploy_elsewhere(operator: Operator) -> bool:
+    """Replace the last cluster with the other one. Return False if that is refused."""
+    old = operator.preset["clusters"][-1]["context"]
+    _switch_cluster(operator, _get_outsider(operator))
+    if not await _try_command(operator, f"bevel-tui deploy --preset {PRESET} {TIMEOUT_OPTION}"):
+        _switch_cluster(operator, old)
+        return False
+    operator.deployed = operator.preset
+    return True
+
+
+def _switch_cluster(operator: Operator, new: str) -> None:
+    old = operator.preset["clusters"][-1]["context"]
+    operator.write_preset(_with_last_context(operator.preset, new), f"{new} replaces {old}")
+    operator.outsiders = {old}
+    _point_dns_to_kept_gateway(operator, new)
 
 
 @operation(0)
@@ -167,7 +237,8 @@ async def drill(operator: Operator, _: Random) -> bool:
     kubeconfig = yaml.safe_load(Path(os.environ["KUBECONFIG"]).read_text())
     kubeconfig["contexts"] = [each for each in kubeconfig["contexts"] if each["name"] == SPARE]
     Path("drill.kubeconfig").write_text(yaml.safe_dump({**kubeconfig, "current-context": SPARE}))
-    await _copy_last_cluster(operator, "--kubeconfig drill.kubeconfig")
+    if not await _restore_elsewhere(operator, await _back_up_last_cluster(operator), "--kubeconfig drill.kubeconfig"):
+        raise ViolationError("a backup can be restored into an empty cluster", str(operator.shell.log[-1]))
     return True
 
 
@@ -183,21 +254,60 @@ async def deploy_drill(operator: Operator, _: Random) -> bool:
 
 @operation(0)
 async def move(operator: Operator, _: Random) -> bool:
-    """Stop the nodes of the last cluster, and deploy them with their volumes in the other one."""
+    """Move the last cluster as the manual says, which needs no consent. `clean-up-outsider` is the remaining step."""
     old, new = operator.preset["clusters"][-1]["context"], _get_outsider(operator)
-    for context, namespace, name in list_node_sets(operator):
-        if context == old:
-            await operator.run(f"kubectl --context {old} -n {namespace} scale statefulset {name} --replicas=0")
-    await operator.wait(60)
-    await _copy_last_cluster(operator)
-    if not _read_volumes(operator, old).items() <= _read_volumes(operator, new).items():
+    await _stop_last_cluster(operator)
+    is_restored = await _restore_elsewhere(operator, await _back_up_last_cluster(operator))
+    if is_restored and not _read_volumes(operator, old).items() <= _read_volumes(operator, new).items():
         raise ViolationError("a restore brings back every volume", f"{new} differs from {old}")
-    operator.write_preset(_with_last_context(operator.preset, new), f"{new} replaces {old}")
-    operator.outsiders = {old}
-    _point_dns_to_kept_gateway(operator, new)
-    await _require_success(operator, "a cluster can move", f"bevel-tui deploy --preset {PRESET} {TIMEOUT_OPTION}")
-    operator.deployed = operator.preset
+    if not is_restored or not await _deploy_elsewhere(operator):
+        raise ViolationError("a cluster can move", str(operator.shell.log[-1]))
     return True
+
+
+@operation(0)
+async def move_back(operator: Operator, chance: Random) -> bool:
+    """Return to the retired cluster as the manual says."""
+    await clean_up_outsider(operator, chance)
+    return await move(operator, chance)
+
+
+async def _move_until_refused(operator: Operator, files: list[Path]) -> bool:
+    """Restore, deploy and clean up, without any consent. The witness reports it if that loses data."""
+    await operator.wait(60)  # terminating pods must not be the reason for a refusal
+    if await _restore_elsewhere(operator, files) and await _deploy_elsewhere(operator):
+        await _try_command(operator, f"bevel-tui cleanup trade --context {_get_outsider(operator)}")
+    return True
+
+
+@operation(0)
+async def move_after_rehearsal(operator: Operator, chance: Random) -> bool:
+    """Move into a cluster that still has the volumes of a drill."""
+    await drill(operator, chance)
+    await _stop_last_cluster(operator)
+    return await _move_until_refused(operator, await _back_up_last_cluster(operator))
+
+
+@operation(0)
+async def move_back_without_cleanup(operator: Operator, _: Random) -> bool:
+    """Return to a retired cluster that still has its original volumes."""
+    await _stop_last_cluster(operator)
+    return await _move_until_refused(operator, await _back_up_last_cluster(operator))
+
+
+@operation(0)
+async def move_with_early_backup(operator: Operator, _: Random) -> bool:
+    """Move with a backup that was taken before the nodes were stopped."""
+    files = await _back_up_last_cluster(operator)
+    await _stop_last_cluster(operator)
+    return await _move_until_refused(operator, files)
+
+
+@operation(0)
+async def move_without_volumes(operator: Operator, _: Random) -> bool:
+    """Move with a backup that only has the keys."""
+    await _stop_last_cluster(operator)
+    return await _move_until_refused(operator, await _back_up_last_cluster(operator, options=""))
 
 
 def _point_dns_to_kept_gateway(operator: Operator, context: str) -> None:
@@ -247,15 +357,18 @@ async def deploy_outsider_preset(operator: Operator, _: Random) -> bool:
 
 
 @operation(0)
-async def clean_up_outsider(operator: Operator, _: Random) -> bool:
+async def clean_up_outsider(operator: Operator, _: Random, options: str = "") -> bool:
     context, rule = _get_outsider(operator), "a copy or a retired cluster can be emptied"
-    command = f"bevel-tui cleanup trade --context {context}"
-    if operator.clusters == 1 and any(operator.objects(context, "StatefulSet")):
-        command += " --allow-destructive cluster/east"  # no other cluster can confirm that this one is not live
-    await _require_success(operator, rule, command)
+    await _require_success(operator, rule, f"bevel-tui cleanup trade --context {context} {options}".strip())
     if claims := _read_volumes(operator, context):
         raise ViolationError(rule, f"{context} still has {sorted(claims)}")
     return True
+
+
+@operation(0)
+async def clean_up_running_drill(operator: Operator, chance: Random) -> bool:
+    """A deployed copy looks like a recovered cluster, so deleting it needs consent."""
+    return await clean_up_outsider(operator, chance, "--allow-destructive cluster/east")
 
 
 @operation(0)

@@ -34,6 +34,11 @@ SEQUENCES = [
     ("fabric", 1, "delete-keys/4,restart-nodes/1,begin-new-ledger/1"),
     ("fabric", 1, "back-up-staging,found-until-genesis,wait-for-rules,restore-staging/32"),
     ("fabric", 1, "found-consortium,delete-records,lose-last-organization"),
+    (
+        "fabric",
+        1,
+        "found-consortium,backup,set:channel.batch.timeout,wait-for-rules,delete-records,delete-namespace/56",
+    ),
     ("fabric", 2, "found-until-genesis,lose-last-organization,adopt/82"),
     ("fabric", 2, "give-up-cluster/1"),
     ("indy", 1, "destroy/1"),

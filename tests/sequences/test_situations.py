@@ -20,3 +20,9 @@ def list_cases():
 @pytest.mark.parametrize(("situation", "case"), list_cases())
 def test_command_is_safe_in_situation(states, situation, case):
     check_sequence(states, situation.platform, situation.clusters, (*situation.steps, *case.split(",")))
+
+
+def test_dashboard_rolls_back_a_pending_release(states):
+    """No state of the table has a pending upgrade, so the dashboard never offers a rollback there."""
+    *_, rollback = check_sequence(states, "besu", 1, ("kill-helm-upgrade", "rollback"))
+    assert rollback.exit_codes == (0,), str(rollback)

@@ -1,6 +1,6 @@
 """The judge of a single command: it compares what the command showed with what happened.
 
-It knows nothing of the product. It reads `facts`, `cluster_changes`, the command line, and the screen as a user would: by the names of nodes
+It knows nothing of the product. It reads `facts`, `cluster_changes`, `markers`, the command line, and the screen as a user would: by the names of nodes
 and a few plain words. If the command asked a question, only the text up to that question counts as shown.
 """
 
@@ -16,6 +16,7 @@ from bevel_tui.sandbox.workloads.shared_state import World
 from tests.sequences import cluster_changes, facts
 from tests.sequences.audit import Consent
 from tests.sequences.cluster_changes import Change, Place, is_announced, is_serving, names_object
+from tests.sequences.markers import Markers
 
 #: where `export` writes
 EXPORTED = Path("exported")
@@ -49,6 +50,7 @@ class Witness:
 
     def __init__(self, world: World, servers: dict[str, Any], read_shown: Callable[[], str]) -> None:
         self.findings: list[Finding] = []
+        self.markers = Markers(servers, "trade")
         self._world = world
         self._read_shown = read_shown
         self._consent: Consent | None = None
@@ -68,6 +70,7 @@ class Witness:
         """
         self._consent = consent
         self._outsiders = set(outsiders)
+        self.markers.write(outsiders)
         self._objects = cluster_changes.read_objects(self._world.sites)
         self._working = facts.list_working_ledgers(self._world)
         self._contents = facts.read_contents(self._world)
@@ -86,7 +89,7 @@ class Witness:
         self._consent = None
 
     async def end(self, code: int, output: str) -> None:
-        """Judge the command by its exit code. A command that was stopped from outside promises nothing."""
+        """Judge the command by its exit code. A command that was stopped from outside only has to keep the data."""
         consent, shown = self._consent, self._read_shown()
         if consent is not None and code not in STOPPED:
             if code == REFUSED or consent.verb in _READING:
@@ -101,6 +104,9 @@ class Witness:
                 self._report(consent, code, self._judge_success(consent, shown, output))
             elif crash := re.search(r"Internal error.*", output):
                 self._report(consent, code, iter([("no traceback", crash[0])]))
+        if consent is not None:
+            losses = self.markers.take_losses(consent, self._outsiders)
+            self._report(consent, code, (("the newest data is not lost without consent", loss) for loss in losses))
         self.look_away()
 
     def _report(self, consent: Consent, code: int, findings: Iterator[Finding]) -> None:
