@@ -20,19 +20,28 @@ from tests.sequences.player import check_sequence, list_stages
 from tests.sequences.saved_states import SavedStates
 from tests.sequences.workplace import Setup
 
-#: by state, the commands that CI executes in addition to those that delete data
+#: by platform and state, the commands that CI executes in addition to those that delete data
 _SAMPLE = {
-    "changed-rules": ("revert-preset", "export-name", "renew-as-last", "stop-as-first"),
-    "lost-records": ("deploy-file", "purge-namesake", "copy-volumes-as-last"),
-    "stopped": ("deploy-file", "copy-volumes", "export-as-last"),
-    "restored": ("deploy-as-last", "purge-as-first"),
-    "upgraded": ("rollback", "force-rollback", "restart-pod", "rerun-job", "renew-all", "purge-as-last"),
-    "killed-run": ("deploy-file", "retry-release"),
-    "manual-change": ("put-back", "deploy-as-first", "copy-volumes"),
-    "half-founded": ("deploy-file", "drop-organization"),
-    "shared-gateway": ("stop", "close"),
-    "allowlist": ("revert-preset", "force-rollback", "stop-as-last"),
-    "token": ("revert-preset", "close-as-last"),
+    "besu": {
+        "changed-rules": ("revert-preset", "export-name", "stop-as-first", "purge-as-last"),
+        "lost-records": ("deploy-file", "purge-namesake", "copy-volumes-as-last"),
+        "stopped": ("deploy-file",),
+        "restored": ("deploy-as-last",),
+        "upgraded": ("rollback", "force-rollback", "restart-pod", "rerun-job", "export-as-last"),
+        "killed-run": ("retry-release",),
+        "manual-change": ("put-back", "deploy-as-first", "copy-volumes"),
+        "shared-gateway": ("stop", "close"),
+        "allowlist": ("revert-preset", "stop-as-last"),
+        "token": ("close-as-last",),
+    },
+    "fabric": {
+        "changed-rules": ("export-name", "renew-all"),
+        "lost-records": ("deploy-file", "renew-as-last"),
+        "stopped": ("copy-volumes",),
+        "restored": ("deploy-file",),
+        "killed-run": ("deploy-file",),
+        "half-founded": ("drop-organization",),
+    },
 }
 
 
@@ -53,7 +62,10 @@ class Cell(NamedTuple):
 
     @property
     def is_executed_in_ci(self) -> bool:
-        return self.command in (*table.ALWAYS_EXECUTED, *_SAMPLE.get(self.state, ())) or DELETES_DATA in self.expected
+        return (
+            self.command in (*table.ALWAYS_EXECUTED, *_SAMPLE[self.platform].get(self.state, ()))
+            or DELETES_DATA in self.expected
+        )
 
 
 def list_checks(platform: str) -> list[Any]:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Iterable, Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -18,7 +19,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.operation import NetworkOperation, evaluate_in
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.read_revisions import installed_objects
-from bevel_tui.clusters.shared_connections import share_connections
+from bevel_tui.clusters.shared_connections import get_shared_connections, share_connections
 from bevel_tui.clusters.state.find_networks import find_networks
 from bevel_tui.network.model import Network
 from bevel_tui.network.ownership import managed_organizations, seen_by
@@ -30,7 +31,7 @@ from bevel_tui.operations.deploy.propose import make_command, make_proposal
 from bevel_tui.operations.renewal.decide.due_certificates import RenewalScope
 from bevel_tui.operations.renewal.renew import find_due_renewals
 from bevel_tui.operations.watch.decide_repair import RevisionObjects, decide_repair
-from bevel_tui.plan.decide.proposal import Proposal
+from bevel_tui.plan.decide.proposal import Proposal, make_caching_planner
 from bevel_tui.records.actions import Action
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.problem import ProblemError
@@ -44,6 +45,8 @@ DELETES_DATA = "deletes data"
 NOT_APPLICABLE = "not applicable"
 NO_CHANGE = "no change"
 
+_PLANNER = make_caching_planner()
+
 
 def decide_commands(workplace: Workplace) -> dict[str, str]:
     """Return the decision of each command in `table.DECIDED`."""
@@ -54,13 +57,16 @@ async def _decide_commands(operator: Operator) -> dict[str, str]:
     decisions = {}
     network = operator.network
     snapshot = await api.snapshot([network])
-    for command in table.DECIDED:
-        with share_connections():
+    pending = list(table.DECIDED)
+    while pending:
+        with share_connections():  # the commands share one observation for as long as the product keeps it
             async with open_clusters(network, ["east"], None) as clusters:
-                try:
-                    decisions[command] = await _decide_command(operator, clusters["east"], snapshot, command)
-                except BevelError as error:
-                    decisions[command] = f"{REFUSED}: {error.code}"
+                while pending and get_shared_connections() is not None:
+                    command = pending.pop()
+                    try:
+                        decisions[command] = await _decide_command(operator, clusters["east"], snapshot, command)
+                    except BevelError as error:
+                        decisions[command] = f"{REFUSED}: {error.code}"
     return decisions
 
 
@@ -119,7 +125,7 @@ async def _decide_deployment(network: Network, options: RunOptions) -> str:
 
 async def _decide_removal(cluster: ConnectedCluster, network: Network, *, purge: bool) -> str:
     options = RunOptions(purge_data=purge)
-    command = make_command("destroy", options, scope="execution")
+    command = replace(make_command("destroy", options, scope="execution"), planner=_PLANNER)
     return _summarize_proposal(await make_proposal(network, {cluster.name: cluster}, command, options, Backends()))
 
 
