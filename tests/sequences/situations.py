@@ -56,7 +56,6 @@ SITUATIONS = {
             "move-without-volumes",
         ),
     ),
-    # each mistake is refused, and the operator then moves as the manual says
     "besu-only-cluster": Situation(
         "besu",
         1,
@@ -182,6 +181,7 @@ async def _stop_last_cluster(operator: Operator) -> None:
     old = operator.preset["clusters"][-1]["context"]
     for namespace in sorted({namespace for context, namespace, _ in list_node_sets(operator) if context == old}):
         await operator.run(f"kubectl --context {old} -n {namespace} scale statefulsets --all --replicas=0")
+    await operator.wait(60)  # otherwise the witness would blame the next command for the stop
 
 
 async def _back_up_last_cluster(operator: Operator, options: str = "--volumes copy") -> list[Path]:
@@ -274,7 +274,6 @@ async def move_back(operator: Operator, chance: Random) -> bool:
 
 async def _move_until_refused(operator: Operator, files: list[Path]) -> bool:
     """Restore, deploy and clean up, without any consent. The witness reports it if that loses data."""
-    await operator.wait(60)  # terminating pods must not be the reason for a refusal
     if await _restore_elsewhere(operator, files) and await _deploy_elsewhere(operator):
         await _try_command(operator, f"bevel-tui cleanup trade --context {_get_outsider(operator)}")
     return True
