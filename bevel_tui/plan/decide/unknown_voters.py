@@ -111,7 +111,6 @@ def _may_have_nodes(proposal: Proposal, recorded_state: PermanentFacts, organiza
 def _describe_risk(membership: Membership, voters: Collection[Member]) -> Effect:
     sentence = (
         f"without {join_names(voters)}, {membership.service} might stop permanently: its list of {membership.role}s "
-        "cannot be checked, and may have been changed manually. Try again when `bevel-tui status` shows that the nodes "
-        "respond; you need permission for pods/portforward and Secrets"
+        "cannot be checked, and may have been changed manually"
     )
     return make_effect(UNKNOWN_VOTERS, membership.service, sentence, "risk", membership.consent)
