@@ -53,10 +53,10 @@ async def read_version(binary: Path, environ: Mapping[str, str]) -> Version:
                 child_environment(environ, Path(folder)),
                 limit=30,
             )
-        except OSError as error:
-            raise BevelError(Code.HELM_MISSING, f"{binary} cannot be run: {error.strerror or error}.") from None
         except TimeoutError:
             raise BevelError(Code.HELM_MISSING, f"{binary} did not report its version within 30 s.") from None
+        except OSError as error:
+            raise BevelError(Code.HELM_MISSING, f"{binary} cannot be run: {error.strerror or error}.") from None
     match = _VERSION.search(out)
     if code != 0 or match is None:
         raise BevelError(Code.HELM_MISSING, f"{binary} is not Helm: it printed {one_line(out or err)[:200]!r}.")
