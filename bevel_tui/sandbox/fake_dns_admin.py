@@ -15,6 +15,7 @@ import yaml
 from pydantic import ValidationError
 
 from bevel_tui.network.model import Cluster, Network
+from bevel_tui.records.labels import RESTORED
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.text import address_names
 from bevel_tui.sandbox.gateway.forwarder import list_public_addresses, resolve_public_name
@@ -96,7 +97,11 @@ class DnsAdministrator:
                 if name and not address_names.is_ipv4(name):
                     self.world.names.add_zone(name)
                     self.world.names.set(name, "A", (resolve_public_name(site),))
-            if change != "DELETED":
+            if RESTORED in meta.get("annotations", {}):  # the network may be moving back to its former address
+                self._published_addresses = {
+                    key: each for key, each in self._published_addresses.items() if key[0] != site.name
+                }
+            elif change != "DELETED":
                 self.update_records(site)
 
     def update_records(self, site: Site) -> None:

@@ -49,8 +49,6 @@ class Operator:
         self.clusters = clusters
         #: the contexts that are no part of the live network: the spare cluster, or a retired one
         self.outsiders = {SPARE} & servers.keys()
-        #: by context, the gateway address of each cluster that the network has left
-        self.former_addresses: dict[str, str] = {}
         #: all presets so far
         self.presets: list[dict[str, Any]] = []
         self.preset: dict[str, Any] = {}

@@ -228,7 +228,6 @@ def _switch_cluster(operator: Operator, new: str) -> None:
     old = operator.preset["clusters"][-1]["context"]
     operator.write_preset(_with_last_context(operator.preset, new), f"{new} replaces {old}")
     operator.outsiders = {old}
-    _point_dns_to_former_gateway(operator, old, new)
 
 
 @operation(0)
@@ -307,17 +306,6 @@ async def move_without_volumes(operator: Operator, _: Random) -> bool:
     """Move with a backup that only has the keys."""
     await _stop_last_cluster(operator)
     return await _move_until_refused(operator, await _back_up_last_cluster(operator, options=""))
-
-
-def _point_dns_to_former_gateway(operator: Operator, old: str, new: str) -> None:
-    """The sandbox publishes a cluster's gateway address only once, so moving back needs the operator."""
-    for service in operator.objects(old, "Service"):
-        for entry in service.get("status", {}).get("loadBalancer", {}).get("ingress", ()):
-            operator.former_addresses[old] = entry["ip"]
-    if new in operator.former_addresses:
-        domain = operator.preset["clusters"][-1]["domain"]
-        for name in (domain, f"*.{domain}"):
-            operator.world.names.set(name, "A", (operator.former_addresses[new],))
 
 
 def _read_volumes(operator: Operator, context: str) -> dict[tuple[str, str], object]:
