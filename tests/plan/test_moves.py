@@ -53,7 +53,7 @@ def test_an_older_copy_of_unique_data_needs_consent_to_start_and_to_clean_up(lay
         world.scale("old", 0)
     world.restore_backups(backups)
     assert list_consents(world.deploy_to) == {"older-volume"}
-    assert "older-volume" in {notice.code for notice in world.deploy_to(allowed=("older-volume",)).notices}
+    assert "older-volume" in {effect.code for effect in world.deploy_to(allowed=("older-volume",)).effects}
     owners = {backup.organization for backup in backups}
     assert list_consents(world.clean_up) == owners
     assert {notice.code for notice in world.clean_up(allowed=owners).proposal.notices} == {"last-copy-deleted"}
@@ -187,7 +187,7 @@ def test_a_lost_cluster_is_recovered_with_a_warning_and_reported_when_it_returns
     backups = world.back_up()
     world.responding = ("new",)
     assert len(world.restore_backups(backups)) == len(backups)
-    assert "old-cluster-unchecked" in {notice.code for notice in world.deploy_to().notices}
+    assert "old-cluster-unchecked" in {effect.code for effect in world.deploy_to().effects}
     assert not describe_as_checks(world.propose(world.preset("new"), "check"))
     world.responding = ("new", "old")
     (check,) = describe_as_checks(world.propose(world.preset("new"), "check"))

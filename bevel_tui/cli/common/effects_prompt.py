@@ -36,7 +36,7 @@ async def confirm_effects(
         for line in list_effect_lines(preview):
             printer.line(f"  {line}")
         for change in preview.changes:
-            if change.obstacle:
+            if change.obstacle or change.remedy:
                 printer.line(f"  {change.cause}")
         decide_plan_exit_code(preview.changes, preview.refusal, exit_code=False)
         notes = (*notes, *preview.notes)
@@ -94,7 +94,7 @@ def _refuse_losses(changes: Sequence[Change], *, exit_code: bool) -> None:
     losses = [change for change in changes if change.remedy]
     if not losses:
         return
-    remedy = " ".join(dict.fromkeys(change.remedy for change in losses))
+    remedy = "\n".join(dict.fromkeys(change.remedy for change in losses))
     refusal = BevelError(
         Code.DESTRUCTIVE, "This deployment is blocked because it would lose keys or data.", remedy=remedy
     )

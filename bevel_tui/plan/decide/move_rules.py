@@ -26,9 +26,8 @@ from bevel_tui.plan.decide.replaced_clusters import Move, find_moves
 from bevel_tui.plan.observed import data_origins
 from bevel_tui.plan.observed.observed_state import ObservedState, collect_each, find_named
 from bevel_tui.plan.step_queries import list_rendered, select_releases
-from bevel_tui.records.effects import Effect
+from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.events import Notice
 from bevel_tui.records.labels import UNFINISHED
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ReleaseStep
@@ -51,16 +50,15 @@ def check_moves(proposal: Proposal) -> Proposal:
     proposal = proposal.evaluate(collect_each(partial(_check_old_nodes, proposal), moves))
     older = _select_unique(proposal, collect_each(partial(_list_older_volumes, proposal), moves))
     effects = list(dict.fromkeys(map(_describe_older_volume, older)))
-    notices = []
+    warnings = []
     for move in moves:
         if move.is_adoption and move.sources and not move.old_clusters:
-            text = describe_silent_cluster(move.cluster)
-            notices.append(Notice(level="warning", cluster=move.cluster, text=text, code="old-cluster-unchecked"))
+            sentence = describe_silent_cluster(move.cluster).rstrip(".")
+            warnings.append(make_effect("old-cluster-unchecked", move.cluster, sentence, "warning"))
     if OLDER_VOLUME in proposal.command.allowed:
-        for effect in effects:
-            notices.append(Notice(level="warning", cluster=effect.cluster, text=f"{effect}.", code=OLDER_VOLUME))
-    proposal = replace(proposal, current_copies=frozenset(collect_each(partial(_list_current_copies, proposal), moves)))
-    return proposal.evaluate(effects).add_notices(notices)
+        warnings += [make_effect(OLDER_VOLUME, effect.cluster, str(effect), "warning") for effect in effects]
+    current_copies = frozenset(collect_each(partial(_list_current_copies, proposal), moves))
+    return replace(proposal, current_copies=current_copies, effects=(*proposal.effects, *warnings)).evaluate(effects)
 
 
 def _check_old_nodes(proposal: Proposal, move: Move) -> Iterator[Effect]:
