@@ -37,13 +37,14 @@ NOT_HERE = {
     r"bevel-tui cleanup |.*(--context (spare|old-west)|west=new-west)": (
         "needs another cluster: tests/operations/backup/test_drill_and_move.py runs the drill and the move"
     ),
+    r"kubectl .* delete namespace |bevel-tui deploy previous\.yaml": "a rollback, which needs a backup and the reader's key",
     r"bevel-tui renew ": "a Fabric network, and Besu's is deployed here: tests/operations/renewal/test_renewal.py renews one",
     r"pip install \./bevel-tui$": "the wheel, which tests/package installs in empty environments",
     r'echo "\$KUBECONFIG_TEXT"': "would overwrite the kubeconfig that the other commands use",
     r"python3 -m venv": "installs: .ci/run takes these lines from the page itself, and tests/package installs the wheel",
     r"\.venv/bin/pip install": "part of the installation",
     r"bevel-tui demo$": ".ci/run takes it from the README, and tests/ui/test_demo.py walks its screens",
-    r"\.venv/bin/pytest": "the tests themselves",
+    r"(BEVEL_TUI_RECORD=1 )?\.venv/bin/pytest": "the tests themselves",
     r"\.venv/bin/python (benchmarks|tests/plan/regenerate)": "for contributors; writes to the clone",
     r"git (diff|pull)": "needs a Git clone",
     r"export KUBECONFIG=PATH": "tests/docs/test_tutorial.py",
