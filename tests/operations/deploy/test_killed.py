@@ -13,6 +13,7 @@ from unittest.mock import AsyncMock
 
 import pytest
 
+from bevel_tui.clusters.nodes.ledger_voters import VoterReader
 from bevel_tui.clusters.nodes.node_states import NodeReader
 from bevel_tui.clusters.state import inventory
 from bevel_tui.network.load import load
@@ -141,6 +142,7 @@ def test_next_run_completes_after_a_kill_at_any_event(preset: str, monkeypatch: 
         monkeypatch.setenv(name, f"canary-{name}")
     # clusters in memory have no gateways and no name servers, so a probe would ask those of this machine
     monkeypatch.setattr(NodeReader, "_ask", AsyncMock(return_value=[]))
+    monkeypatch.setattr(VoterReader, "read_lists", AsyncMock(return_value={}))
     plan = planned(network)
     undisturbed = PresetWorld(network, plan)
     recording = Recording.of(undisturbed)
