@@ -34,6 +34,10 @@ needs_jq = pytest.mark.skipif(shutil.which("jq") is None, reason="needs jq")
 
 PEER = """#!/bin/sh
 echo "$*" >> "$CALLS"
+if [ "$(wc -l < "$CALLS")" -le "${FAILED_LAUNCHES:-0}" ]; then
+  echo 'Error: error in simulation: could not launch chaincode a_1: dial tcp: lookup cc-a.supplychain-net.svc: no such host' >&2
+  exit 1
+fi
 case "$*" in
   'channel fetch config '*)
     if [ "$(wc -l < "$CALLS")" -le "${FAILED_LOOKUPS:-0}" ]; then
@@ -131,6 +135,13 @@ def test_the_transaction_waits_for_a_cached_dns_failure_to_expire(tmp_path: Path
     config = make_config_block("carrier", "supplychain")
     found, _ = send(tmp_path, name="fabric-two-clusters", CONFIG=config, FAILED_LOOKUPS="2")
     assert found.status == "ok"
+
+
+@pytest.mark.parametrize("check", ["", "      check: [ReadAsset, asset1]\n"], ids=["query", "invoke"])
+@pytest.mark.parametrize(("seconds", "status"), [("30", "ok"), ("0", "failed")])
+def test_the_transaction_waits_until_a_restored_peer_can_resolve_its_chaincode(tmp_path, check, seconds, status):
+    found, _ = send(tmp_path, check, FAILED_LAUNCHES="1", PATIENCE=seconds)
+    assert found.status == status
 
 
 def test_a_peer_name_that_never_resolves_is_reported(tmp_path: Path) -> None:

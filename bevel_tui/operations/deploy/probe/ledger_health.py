@@ -7,8 +7,9 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.interfaces import ClusterClient
@@ -28,12 +29,14 @@ from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.network_record import HOME
 from bevel_tui.records.objects import Object
-from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, Snapshot
+from bevel_tui.records.snapshot import ClusterSnapshot, NetworkFacts, ProcessQueryResult, Snapshot
 from bevel_tui.tasks import gather_all, gather_or_stop
 
 _API_VERSIONS = {"Pod": "v1", "StatefulSet": "apps/v1", "Deployment": "apps/v1", "Job": "batch/v1"}
 #: Seconds between attempts.
 _RETRY_INTERVAL_SECONDS = 5.0
+#: How long the cluster's DNS may remember that a name does not exist. This is CoreDNS's default, plus a margin.
+_DNS_CACHE_SECONDS = 35.0
 _SEVERITY = {"warning": 1, "failed": 2}
 
 
@@ -48,7 +51,7 @@ async def check_ledger_health(
     """Run the ``ledger-works`` check, taking the `results` of the other checks into account.
 
     Nodes may have only just started, so the check is retried while its result is worse than all the others: for up to
-    `retry` seconds on a failure, and once on a warning. The contracts are then queried once.
+    `retry` seconds on a failure, and once on a warning. The contracts are queried last.
 
     Set `holds_lease` if the caller is the run that is changing the network.
     """
@@ -67,16 +70,35 @@ async def check_ledger_health(
             break
         end_observation()
         await asyncio.sleep(_RETRY_INTERVAL_SECONDS)
-    (line,) = list_ledger_lines(await _add_contract_responses(snapshot, clusters))
+    (line,) = list_ledger_lines(await _add_contract_responses(snapshot, clusters, retry))
     is_new_failure = line.status == "failed" and worst_other < _SEVERITY["failed"]
     return line.model_copy(update={"status": "warning"}) if is_shared and is_new_failure else line
 
 
-async def _add_contract_responses(snapshot: Snapshot, clusters: Mapping[str, ConnectedCluster]) -> Snapshot:
+async def _add_contract_responses(
+    snapshot: Snapshot, clusters: Mapping[str, ConnectedCluster], retry: float
+) -> Snapshot:
     (network,) = snapshot.networks
     health = evaluate_health(snapshot, network)
-    answers = () if health.is_changing else await query_contracts(health, network, _list_clients(clusters))
+    query = partial(query_contracts, health, network, _list_clients(clusters))
+    answers = () if health.is_changing else await query_until_resolved(query, retry)
     return replace(snapshot, answers=snapshot.answers + answers) if answers else snapshot
+
+
+async def query_until_resolved(
+    query: Callable[[], Awaitable[tuple[ProcessQueryResult, ...]]], retry: float
+) -> tuple[ProcessQueryResult, ...]:
+    """Query the contracts, and repeat that for up to `retry` seconds while a node may see a cached DNS failure.
+
+    A peer that starts with its data, as after a move, looks up its chaincodes before their Services exist.
+    """
+    loop = asyncio.get_running_loop()
+    deadline = loop.time() + min(retry, _DNS_CACHE_SECONDS)
+    answers = await query()
+    while any("no such host" in answer.detail for answer in answers) and loop.time() < deadline:
+        await asyncio.sleep(_RETRY_INTERVAL_SECONDS)
+        answers = await query()
+    return answers
 
 
 def _list_clients(clusters: Mapping[str, ConnectedCluster]) -> dict[str, ClusterClient]:

@@ -4,15 +4,22 @@ set -u
 say() { printf 'bevel-tui: %s\n' "$*"; }
 at() { printf -- '--peerAddresses %s --tlsRootCertFiles %s/%s/msp/cacerts/ca.crt ' "${1#*=}" "$authorities" "${1%%=*}"; }
 error() { sed -n 's/^Error: //p' | tail -n 1 | sed 's/ - proposal response: .*//' | cut -c 1-400; }
-# The peer's headless Service has no DNS record until the peer is ready, and CoreDNS caches that answer for up to 30 s.
+# CoreDNS caches a missing record for up to 30 s. A peer's headless Service has no record until the peer is ready, and
+# a peer that starts with its data looks up its chaincodes before their Services exist.
 dns_deadline=$(($(date +%s) + PATIENCE))
-fetch_config() {
-  until peer channel fetch config /tmp/config.block -c "$CHANNEL" >/tmp/error 2>&1; do
-    grep -q 'no such host' /tmp/error || return 1
-    [ "$(date +%s)" -lt "$dns_deadline" ] || return 1
-    sleep 1
+# run_peer ERROR ARGUMENTS...: prints the command's output, after retrying for as long as ERROR is due to a missing record
+run_peer() {
+  retried=$1
+  shift
+  until output=$(peer "$@" 2>&1); do
+    case $output in *"$retried"*'no such host'*) [ "$(date +%s)" -lt "$dns_deadline" ] && sleep 1 && continue ;; esac
+    printf '%s\n' "$output"
+    return 1
   done
+  printf '%s\n' "$output"
 }
+fetch_config() { run_peer '' channel fetch config /tmp/config.block -c "$CHANNEL" >/tmp/error; }
+call_chaincode() { run_peer 'could not launch chaincode' chaincode "$@"; }
 authorities=/keys/endorsers
 if [ -n "$MSP_IDS" ]; then # the endorsers' TLS CA certificates come from the channel's configuration
   authorities=/tmp/endorsers
@@ -33,7 +40,7 @@ name=$CHAINCODE call=$CALL
 if [ -z "$call" ]; then
   call=$METADATA
   for one in $ENDORSERS; do
-    said=$(peer chaincode query -C "$CHANNEL" -n "$CHAINCODE" -c "$METADATA" $(at "$one") 2>&1)
+    said=$(call_chaincode query -C "$CHANNEL" -n "$CHAINCODE" -c "$METADATA" $(at "$one"))
     case $said in
       *'"contracts"'*) ;;
       *'error in simulation'* | *'make sure the chaincode'* | *'failed to connect'*) say silent "$one" "$(printf '%s\n' "$said" | error)"; exit 0 ;;
@@ -45,8 +52,8 @@ read -r begun _ < /proc/uptime
 for orderer in $ORDERERS; do
   # peers list the definitions of several chaincodes in any order, and only equal answers make a transaction
   for _ in 1 2 3 4 5 6 7 8 9 10; do
-    said=$(peer chaincode invoke -o "$orderer" --tls --cafile /keys/orderer/tls/ca.crt -C "$CHANNEL" -n "$name" -c "$call" \
-      --waitForEvent --waitForEventTimeout "${PATIENCE}s" $everywhere 2>&1)
+    said=$(call_chaincode invoke -o "$orderer" --tls --cafile /keys/orderer/tls/ca.crt -C "$CHANNEL" -n "$name" -c "$call" \
+      --waitForEvent --waitForEventTimeout "${PATIENCE}s" $everywhere)
     case $name/$said in _lifecycle/*'ProposalResponsePayloads do not match'*) ;; *) break ;; esac
   done
   case $said in *'orderer client failed to connect'* | *SERVICE_UNAVAILABLE*) ;; *) break ;; esac
