@@ -340,3 +340,11 @@ def test_a_user_who_cannot_read_cluster_uids_moves_without_consent():
     world.move()
     assert not world.clean_up().proposal.notices
     assert list_consents(world.deploy_to, "old") == set()
+
+
+def test_an_outdated_preset_is_not_told_to_replace_the_keys_that_have_moved():
+    world = deployed("all-orderers")
+    world.move()
+    world.forget("old", lambda ref: ref.namespace == "mint-net")
+    assert list_consents(world.deploy_to, "old") == set()
+    assert list_consents(world.deploy_to, "old", allowed=("genesis",)) == set()

@@ -16,6 +16,7 @@ from bevel_tui.plan.decide.gate_table import Refusal
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.observed import fingerprints, stored_records
 from bevel_tui.plan.observed.observed_state import ObservedState, apply_to_each, collect_each
+from bevel_tui.plan.observed.placement import Standing
 from bevel_tui.plan.observed.recorded_state_loader import list_other_recorded_states
 from bevel_tui.plan.removal_order import step_object
 from bevel_tui.platforms.common.organizations import founder, namespace_of
@@ -39,7 +40,8 @@ _CODES = {
 
 def list_state_effects(proposal: Proposal) -> list[Effect]:
     """Return the effects of using the data that is in the clusters, and of recreating the data that is lost."""
-    effects = list(proposal.losses)
+    retired = proposal.running.placement.select(Standing.RETIRED)  # their keys have moved, and are not lost
+    effects = [loss for loss in proposal.losses if loss.cluster not in retired]
     if starts_new_ledger(
         proposal.effects
     ):  # a new ledger needs nothing from the previous one, but it still needs the right clusters
