@@ -6,7 +6,6 @@ import pytest
 
 from bevel_tui.network import load
 from bevel_tui.ui.wizard.session import Hooks
-from tests.marks import repeated
 from tests.ui.snapshot import picture, running, settle
 from tests.ui.wizard import Deployed, here, ready, wizard
 
@@ -30,9 +29,7 @@ async def click(pilot, text):
     assert await wait_for_final_screen(pilot) != before, f"the click on {text!r} had no effect on\n{before}"
 
 
-@pytest.mark.parametrize(
-    ("size", "next_step"), [repeated((80, 24), "^n"), ((140, 40), " ›")], ids=["footer", "buttons"]
-)
+@pytest.mark.parametrize(("size", "next_step"), [((80, 24), "^n"), ((140, 40), " ›")], ids=["footer", "buttons"])
 async def test_the_mouse_alone_deploys_a_network(size, next_step, monkeypatch, tmp_path):
     deployed = Deployed()
     app, setup = wizard(monkeypatch, tmp_path, map(ready, ("oslo", "lima", "rome")), hooks=Hooks(deploy=deployed))
