@@ -49,6 +49,7 @@ async def _search_context(question: SiteSearch, place: ContextChoice) -> Searche
     make_site = partial(NetworkSite, question.network, place.context, kubeconfig=place.kubeconfig)
     try:
         async with logins.time_limit(question.timeout):
+            # `verify` only controls the first request, which `_is_responding` replaces. TLS is verified as usual.
             client = await KubeClient.connect(*place, verify=False)
     except TimeoutError:  # a login that hangs or fails says nothing about the cluster
         return SearchedSite(make_site("", StoredHistory()), _describe_timeout(place.context, question.timeout))

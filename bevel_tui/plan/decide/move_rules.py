@@ -131,7 +131,8 @@ def _compare_claims(step: ReleaseStep, old: ObservedState, new: ObservedState) -
         if UNFINISHED in copy.labels:  # `network_state` refuses an interrupted restore
             continue
         stop_token = data_origins.read_stop_token(claim, source.stateful_sets)
-        is_from_copy = any(origin.claim == copy.uid != "" for origin in data_origins.read_origins(claim)[:1])
+        origin = data_origins.find_origin(claim)
+        is_from_copy = origin is not None and bool(copy.uid) and origin.claim == copy.uid
         is_undone_move = is_from_copy and data_origins.is_unused_copy(claim, source.stateful_sets)
         if not is_undone_move and not data_origins.is_current_copy(copy, claim, stop_token):
             reasons[claim.name] = _explain_older_copy(copy)

@@ -48,6 +48,11 @@ def read_origins(obj: KubeObject) -> list[DataOrigin]:
     return origins
 
 
+def find_origin(obj: KubeObject) -> DataOrigin | None:
+    """Return the origin that the last restore recorded on an object, or None if there is none."""
+    return next(iter(read_origins(obj)), None)
+
+
 def format_origins(origins: Iterable[DataOrigin]) -> str:
     """Format origins as the value of `RESTORED_FROM`."""
     return json.dumps([asdict(origin) for origin in origins][:_MAX_ORIGINS], separators=(",", ":"))
@@ -55,8 +60,8 @@ def format_origins(origins: Iterable[DataOrigin]) -> str:
 
 def find_backup_time(obj: KubeObject) -> str:
     """Return the time of the backup that an object was restored from, or "" if none is recorded."""
-    origins = read_origins(obj)
-    return origins[0].backup if origins else obj.annotations.get(RESTORED, "")
+    origin = find_origin(obj)
+    return origin.backup if origin else obj.annotations.get(RESTORED, "")
 
 
 def list_mounted_claims(pod_spec: PodSpec) -> list[str]:

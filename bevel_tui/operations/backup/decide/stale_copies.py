@@ -53,10 +53,12 @@ def list_stale_secrets(backup: Backup, observed: ObservedState) -> list[Effect]:
 def is_restored_from(backup: Backup, volume: SavedVolume, claim: KubeObject) -> bool:
     """Return whether a claim was filled with the data that the backup has for `volume`."""
     saved = list_volume_origins(backup, volume)[0]
-    for origin in data_origins.read_origins(claim)[:1]:
-        is_same_data = origin.stop_token == saved.stop_token and (saved.stop_token or origin.backup == saved.backup)
-        return origin.claim == saved.claim and bool(is_same_data)
-    return claim.annotations.get(RESTORED) == backup.taken
+    origin = data_origins.find_origin(claim)
+    if origin is None:
+        return claim.annotations.get(RESTORED) == backup.taken
+    if (origin.claim, origin.stop_token) != (saved.claim, saved.stop_token):
+        return False
+    return bool(saved.stop_token) or origin.backup == saved.backup  # all backups during one stop have the same data
 
 
 def can_fill(volume: SavedVolume, claim: KubeObject) -> bool:
@@ -89,6 +91,9 @@ def _is_stale(backup: Backup, volume: SavedVolume, claim: KubeObject, site: Netw
 
 
 def _describe_stale_objects(backup: Backup, site: NetworkSite, objects: Sequence[KubeObject]) -> Iterable[Effect]:
+    if not objects:
+        return
+    remedy = _format_remedy(backup, site, objects)
     problem = f"Context {quoted(site.context)} already has data of {backup.organization} that is not from this backup."
     for obj in objects:
         backup_time = data_origins.find_backup_time(obj)
@@ -96,9 +101,7 @@ def _describe_stale_objects(backup: Backup, site: NetworkSite, objects: Sequence
             f"was restored from the backup of {backup_time}" if backup_time else "is left from an earlier deployment"
         )
         reason = f"{obj.kind} {obj.namespace}/{obj.name} {origin}"
-        yield describe_cluster_problem(
-            backup.cluster, problem, reason, _format_remedy(backup, site, objects), OLDER_VOLUME
-        )
+        yield describe_cluster_problem(backup.cluster, problem, reason, remedy, OLDER_VOLUME)
 
 
 def _format_remedy(backup: Backup, site: NetworkSite, objects: Sequence[KubeObject]) -> str:
