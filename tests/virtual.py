@@ -114,12 +114,21 @@ class VirtualLoop(asyncio.SelectorEventLoop):
     def _ended(self, _: object) -> None:
         self.threads -= 1
 
-    async def subprocess_exec(self, *arguments: Any, **options: Any) -> Any:
-        transport, protocol = await super().subprocess_exec(*arguments, **options)
+    async def subprocess_exec(self, create_protocol: Any, *arguments: Any, **options: Any) -> Any:
+        protocol = create_protocol()
+        ended = self.create_future()
+        notify_protocol = protocol.connection_lost
+
+        def record_end(error: Exception | None) -> None:
+            ended.set_result(None)
+            notify_protocol(error)
+
+        # Only this callback means that the pipes are closed too. Waiting for a process that has exited returns at once.
+        protocol.connection_lost = record_end
+        transport, _ = await super().subprocess_exec(lambda: protocol, *arguments, **options)
         process = transport.get_pid()
         self.children.add(process)
-        waiting = self.create_task(transport._wait())  # type: ignore[attr-defined]
-        waiting.add_done_callback(lambda _: self.children.discard(process))
+        ended.add_done_callback(lambda _: self.children.discard(process))
         return transport, protocol
 
 

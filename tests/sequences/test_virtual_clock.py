@@ -21,8 +21,15 @@ async def measure_child(*command: str) -> float:
 
 
 def test_clock_stops_until_the_loop_notices_that_a_child_has_exited():
-    # asyncio reports the exit only when the pipe closes
     assert play(measure_child("sh", "-c", "sleep 0.5 &")) < 5
+
+
+def test_clock_stops_for_a_child_that_exits_before_its_pipe_is_connected():
+    async def measure_on_busy_machine():
+        asyncio.get_running_loop().call_soon(time.sleep, 0.2)
+        return await measure_child("sh", "-c", "sleep 1 &")
+
+    assert play(measure_on_busy_machine()) < 5
 
 
 def test_waiting_for_a_core_does_not_advance_the_clock(monkeypatch):
