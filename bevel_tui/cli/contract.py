@@ -245,13 +245,14 @@ def _edit_preset(preset: str, source: ContractSource) -> str | None:
             remedy=f"Save the preset, and specify that file with --preset: {show_command} > my-network.yaml",
         )
     text = load.read_text(Path(preset))
-    before = load.parse(text, source=preset)
-    after = contracts.add_contract(before, source, Path(preset).absolute().parent) or before
+    folder = Path(preset).absolute().parent
+    before = load.parse(text, source=preset, folder=folder)
+    after = contracts.add_contract(before, source, folder) or before
     try:
-        new_text = update_text(text, before, after)
+        new_text = update_text(text, before, after, folder)
     except YAMLError as error:
         raise BevelError(Code.USAGE, f"{preset} cannot be updated.", details=(str(error),)) from None
-    load.parse(new_text, source=f"{preset} with this contract")
+    load.parse(new_text, source=f"{preset} with this contract", folder=folder)
     return None if new_text == text else new_text
 
 

@@ -19,6 +19,7 @@ from bevel_tui.network import rules, shipped, validation_messages
 from bevel_tui.network.defaults import assume_running
 from bevel_tui.network.domain_option import set_domains
 from bevel_tui.network.model import API_VERSION, Network
+from bevel_tui.records import partner_file
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path, printable
 from bevel_tui.records.text import spelling_suggestions, text_files
@@ -75,9 +76,9 @@ def load_document(path_or_name: str, *, domains: Iterable[str] = ()) -> Document
     return document
 
 
-def parse(text: str, *, source: str = "preset") -> Network:
+def parse(text: str, *, source: str = "preset", folder: Path | None = None) -> Network:
     """Parse the text of a preset. `source` is the name used in messages. Raises the same errors as `load`."""
-    return parse_document(text, source=source).network
+    return parse_document(text, source=source, folder=folder).network
 
 
 def parse_stored(text: str, *, source: str) -> Network:
@@ -86,7 +87,7 @@ def parse_stored(text: str, *, source: str) -> Network:
     The result is resolved (see `network.defaults`).
     """
     tree = _parse_yaml(text, source)
-    network, problems = _validate_tree(tree)
+    network, problems = _validate_tree(tree, partner_file.STORED)
     if network is None:
         raise _invalid_preset_error(printable(source, 200), tree, [p for p in problems if p.severity == "error"])
     return assume_running(network)
@@ -98,7 +99,7 @@ def parse_document(
     """Parse a preset like `parse`, but also return the validation warnings.
 
     The warnings include problems that are tolerated only in a running network (see `plan.build.refuse_new_network`).
-    Source folders in the preset are relative to `folder`.
+    Source folders and partners' files in the preset are relative to `folder`.
     """
     tree = _parse_yaml(text, source)
     tree = replace(tree, data=set_domains(tree.data, domains))
@@ -218,7 +219,7 @@ def _decode_text(data: bytes, source: str) -> str:
 # ---------------------------------------------------------------- validating
 
 
-def _validate_tree(tree: Tree, folder: Path | None = None) -> tuple[Network | None, list[PresetProblem]]:
+def _validate_tree(tree: Tree, folder: Path | str | None = None) -> tuple[Network | None, list[PresetProblem]]:
     """Return the Network (None if the document is invalid) and all problems.
 
     Invalid values are replaced so that the rules can still check the rest of the document.
@@ -230,10 +231,10 @@ def _validate_tree(tree: Tree, folder: Path | None = None) -> tuple[Network | No
     network, errors = _build_network(tree.data, folder)
     if network is not None:
         return network, problems + rules.problems(network)
-    refused = validation_messages.translate_errors(_check_intended_values(tree, errors), tree.texts)
+    refused = validation_messages.translate_errors(_check_intended_values(tree, errors, folder), tree.texts)
     problems += refused
     patched = _replace_invalid_values(tree.data, refused)
-    network = _build_network(patched)[0] if patched is not None else None
+    network = _build_network(patched, folder)[0] if patched is not None else None
     if network is not None:
         # the rules must not report on the substituted values
         replaced_paths = [p.path for p in refused]
@@ -241,14 +242,16 @@ def _validate_tree(tree: Tree, folder: Path | None = None) -> tuple[Network | No
     return None, validation_messages.drop_typo_side_effects(problems)
 
 
-def _build_network(data: object, folder: Path | None = None) -> tuple[Network | None, Sequence[ErrorDetails]]:
+def _build_network(data: object, folder: Path | str | None = None) -> tuple[Network | None, Sequence[ErrorDetails]]:
     try:
         return Network.model_validate(data, strict=True, context=folder), []
     except ValidationError as exc:
         return None, exc.errors(include_url=False)
 
 
-def _check_intended_values(tree: Tree, errors: Sequence[ErrorDetails]) -> Sequence[ErrorDetails]:
+def _check_intended_values(
+    tree: Tree, errors: Sequence[ErrorDetails], folder: Path | str | None
+) -> Sequence[ErrorDetails]:
     """Replace each type error with the underlying error if the value would still be invalid with the right type.
 
     Otherwise, the user would correct the type only to get another error for the same value.
@@ -264,7 +267,7 @@ def _check_intended_values(tree: Tree, errors: Sequence[ErrorDetails]) -> Sequen
     if not locations:
         return errors
     following = {
-        error["loc"]: error for error in _build_network(_freeze_value(retyped))[1] if error["loc"] in locations
+        error["loc"]: error for error in _build_network(_freeze_value(retyped), folder)[1] if error["loc"] in locations
     }
     return [following.get(error["loc"], error) for error in errors]
 

@@ -5,6 +5,7 @@ The text round-trips to the same Network, because strings that YAML 1.1 or 1.2 c
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 import yaml
@@ -44,9 +45,9 @@ def _represent_text(dumper: _PresetDumper, value: str) -> yaml.ScalarNode:
 _PresetDumper.add_representer(str, _represent_text)
 
 
-def to_tree(network: Network) -> dict[str, Any]:
+def to_tree(network: Network, folder: Path | None = None) -> dict[str, Any]:
     """Return a preset as plain data, without the values that can be omitted."""
-    tree = network.model_dump(mode="json", by_alias=True, exclude_defaults=True)
+    tree = network.model_dump(mode="json", by_alias=True, exclude_defaults=True, context=folder)
     if network.defaults != BEVEL_DEFAULTS:
         # a new network would get different values for these if they were omitted
         stated = network.platform.model_fields_set & platform(network.platform.type).new_settings(network).keys()
@@ -58,12 +59,13 @@ def to_tree(network: Network) -> dict[str, Any]:
     return tree
 
 
-def dump(network: Network, *, schema: str | None = None) -> str:
+def dump(network: Network, *, schema: str | None = None, folder: Path | None = None) -> str:
     """Return the text of a preset.
 
-    `schema` is the path or URL of an existing schema to reference in the header, for editors.
+    `schema` is the path or URL of an existing schema to reference in the header, for editors. If the preset is meant
+    for a `folder`, it refers to partners' files by path where possible, instead of embedding them.
     """
-    tree = to_tree(network)
+    tree = to_tree(network, folder)
     keys = [field.alias or name for name, field in type(network).model_fields.items()]
     ordered = {key: tree[key] for key in keys if key in tree}
     body = yaml.dump(ordered, Dumper=_PresetDumper, sort_keys=False, allow_unicode=True, width=1 << 16)
@@ -81,7 +83,7 @@ def dump_record(network: Network) -> str:
     return text
 
 
-def dump_with_comments(network: Network) -> str:
+def dump_with_comments(network: Network, folder: Path = Path()) -> str:
     """Return the text of a preset for the user, with header comments that explain the next steps."""
-    first_line, _, body = dump(network).partition("\n")
+    first_line, _, body = dump(network, folder=folder).partition("\n")
     return f"{first_line}\n{_ADVICE}\n{body}"

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import io
 import re
+from pathlib import Path
 from typing import Any
 
 from ruamel.yaml import YAML
@@ -21,7 +22,7 @@ _Location = tuple[object, ...]
 _END: _Location = ("end of the text",)
 
 
-def update_text(text: str, before: Network, after: Network) -> str:
+def update_text(text: str, before: Network, after: Network, folder: Path = Path()) -> str:
     """Update the text of a preset with the changes between the Networks `before` and `after`.
 
     `text` must be a valid preset, but the result may be invalid. If a setting was changed both in the text and in
@@ -40,14 +41,15 @@ def update_text(text: str, before: Network, after: Network) -> str:
     bare_text, comments = _extract_comments(text)
     document = yaml.load(bare_text)
     renamed: dict[object, object] = {}
-    _update_mapping(document, _dump_all(before), _dump_all(after), yaml.load(dump(after).partition("\n")[2]), renamed)
+    written = yaml.load(dump(after, folder=folder).partition("\n")[2])
+    _update_mapping(document, _dump_all(before, folder), _dump_all(after, folder), written, renamed)
     output = io.StringIO()
     yaml.dump(document, output)
     return _restore_comments(output.getvalue(), comments, renamed)
 
 
-def _dump_all(network: Network) -> dict[str, object]:
-    return network.model_dump(mode="json", by_alias=True)
+def _dump_all(network: Network, folder: Path) -> dict[str, object]:
+    return network.model_dump(mode="json", by_alias=True, context=folder)
 
 
 def _update_mapping(
@@ -64,7 +66,7 @@ def _update_mapping(
         old_value = before.get(key)
         if value == old_value or (key not in before and key not in written):
             continue
-        if isinstance(value, dict) and isinstance(node.get(key), dict):
+        if all(isinstance(each, dict) for each in (value, old_value or {}, node.get(key))):
             _update_mapping(node[key], old_value or {}, value, written.get(key, {}), renamed)
         elif key in written and all(map(_has_named_entries, (node.get(key), old_value or [], value))):
             _update_entries(node[key], old_value or [], value, written[key], renamed)

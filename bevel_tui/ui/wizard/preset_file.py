@@ -28,7 +28,7 @@ class PresetFile:
     def read(cls, path: Path) -> PresetFile:
         """Read a preset file. Raise BevelError if it is not a valid preset."""
         text = load.read_text(path)
-        return cls(path, text, load.parse(text, source=str(path)))
+        return cls(path, text, load.parse(text, source=str(path), folder=path.absolute().parent))
 
     def has_changed(self) -> bool:
         """Return whether the file has changed on disk.
@@ -51,10 +51,10 @@ class PresetFile:
 
         current = PresetFile.read(self.path) if self.has_changed() else self
         try:
-            text = update_text(current.text, _normalize(self.network), network)
+            text = update_text(current.text, _normalize(self.network), network, self.path.parent)
         except YAMLError as error:
             raise BevelError(Code.USAGE, f"Cannot update {self.path}.", details=(str(error),)) from None
-        merged = load.parse(text, source=f"{self.path} with your answers")
+        merged = load.parse(text, source=f"{self.path} with your answers", folder=self.path.absolute().parent)
         # A YAML alias can make one change apply in two places.
         if current is self and _normalize(merged) != _normalize(network):
             raise BevelError(Code.USAGE, f"{self.path} uses YAML aliases that prevent this change.")
@@ -71,7 +71,7 @@ def write_preset(path: Path, network: Network, text: str | None = None) -> Prese
 
     Raise OSError on failure, in which case any existing file is left intact.
     """
-    text = dump_with_comments(network) if text is None else text
+    text = dump_with_comments(network, path.parent) if text is None else text
     path.resolve().parent.mkdir(parents=True, exist_ok=True)
     replace_file(path, text)
     return PresetFile(path, text, network)
