@@ -167,13 +167,13 @@ def _report_crash(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatu
     count = count_failures(container)
     reason, remedy = _explain_crash(exit_code, lines, warning)
     arguments = f"logs {pod.name} -c {container.name}" + (" --previous" if container.restarts else "")
-    if not reason and f"{pod.namespace}/{pod.name}/{container.name}" not in snapshot.logs:
-        remedy = _UNAVAILABLE_LOG
-    elif not (
-        exit_code or lines or warning
-    ):  # Besu exits this way when its disk is full [besu: RocksDBTransaction, System.exit(0)]
+    has_log = f"{pod.namespace}/{pod.name}/{container.name}" in snapshot.logs
+    # Besu exits with 0 when its disk is full [besu: RocksDBTransaction], and a full disk may not hold a log either.
+    if not (exit_code or lines or warning):
         remedy = _CHECK_FULL_DISK
         arguments = f"delete pod {pod.name}"
+    elif not reason and not has_log:
+        remedy = _UNAVAILABLE_LOG
     elif not log and not reason:
         remedy = _TRACE_SCRIPT
     code, title = ("POD-INIT", "Init container") if container in pod.init_statuses else ("POD-CRASH", "Container")
