@@ -1,24 +1,53 @@
-"""Offer a deployment as the repair for findings that have no repair action of their own.
-
-An example is a release that is not installed.
-"""
+"""Select the repairs to offer for a finding or an object."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from bevel_tui.records.actions import Action
+    from bevel_tui.records.actions import Action, Subject
     from bevel_tui.records.findings import Finding
     from bevel_tui.records.snapshot import Snapshot
 
 
-def add_deployment(
-    actions: tuple[Action, ...], snapshot: Snapshot, finding: Finding, kubeconfig: str | None = None
-) -> tuple[Action, ...]:
-    """Prepend an action that deploys the finding's network, unless `actions` already includes one."""
-    from bevel_tui.operations.watch.repair_actions import offer_deployment
+def list_repairs(snapshot: Snapshot, about: Subject, kubeconfig: str | None = None) -> tuple[Action, ...]:
+    """Return the repairs to offer, with those that fix a finding first.
 
-    if any(action.kind == "retry-release" for action in actions):
-        return actions
-    return (*offer_deployment(snapshot, finding.cluster, finding.namespace, kubeconfig), *actions)
+    A deployment and undoing manual changes both reapply a release, so only one of them is offered: the deployment if
+    the finding asks for it, and otherwise the undo, which leaves the other releases alone.
+    """
+    from bevel_tui.operations.watch.repair_actions import offer_actions, offer_deployment
+    from bevel_tui.records.findings import Finding
+
+    actions = list(offer_actions(snapshot, about.cluster, about.kind, about.namespace, about.name, kubeconfig))
+    kinds = {action.kind for action in actions}
+    if isinstance(about, Finding) and _needs_deployment(about):
+        actions = [action for action in actions if action.kind != "put-back"]
+        if "retry-release" not in kinds:
+            actions = [*offer_deployment(snapshot, about.cluster, about.namespace, kubeconfig), *actions]
+    elif "put-back" in kinds:
+        actions = [action for action in actions if action.kind != "retry-release"]
+    if isinstance(about, Finding):
+        actions.sort(key=lambda action: not is_fix(action, about))
+    return tuple(actions)
+
+
+def is_fix(action: Action, finding: Finding) -> bool:
+    """Return whether an action fixes a finding, and bevel-tui would carry it out.
+
+    Restarting a pod, rerunning a Job or reinstalling a release is always possible, but only counts as a fix if it agrees
+    with the finding's remedy.
+    """
+    if action.objection:
+        return False
+    if action.kind == "restart-pod":
+        return finding.effect == "restarts"
+    if action.kind == "retry-release":
+        return _needs_deployment(finding)
+    if action.kind == "rerun-job":  # a copy of the Job would still need the change that the remedy makes
+        return finding.effect != "changes"
+    return action.kind != "rerun-checks"
+
+
+def _needs_deployment(finding: Finding) -> bool:
+    return (finding.command or "").startswith(("bevel-tui deploy ", "bevel-tui plan "))

@@ -45,7 +45,11 @@ class Action(BaseModel):
     network: str | None = None
     revision: int | None = None
     uid: str | None = None
-    #: why the node must not be taken down right now; if this is set, bevel-tui refuses to perform the action
+    #: the name to show to the user, such as ``carrier/peer0``, because `name` is only unique in its namespace
+    subject: str = ""
+    #: the pods to restart afterwards, because they read a restored ConfigMap or Secret only at startup
+    pods: tuple[str, ...] = ()
+    #: why bevel-tui refuses to perform the action right now, for example because the ledger needs the node
     objection: str = ""
     #: the step ID of the release whose ready pods are restarted, and (name, context, kubeconfig) for each cluster of
     #: its network

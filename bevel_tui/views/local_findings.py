@@ -10,6 +10,7 @@ import shutil
 from dataclasses import replace
 
 from bevel_tui.diagnosis.finding import bevel_tui_command
+from bevel_tui.diagnosis.refused_deployments import list_deploy_refusals
 from bevel_tui.diagnosis.rules.outages import OUTAGE, ROUNDS
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
@@ -68,6 +69,6 @@ def _advise_without_helm(finding: Finding, snapshot: Snapshot) -> tuple[str, str
     if finding.code == "CHANGED" and not finding.facts.is_image_changed and "helm --kube-context" in command:
         return bevel_tui_command(network, "dashboard"), "Select this finding in the dashboard, and undo the change."
     is_adopted = any(release.namespace == finding.namespace and release.network is None for release in cluster.releases)
-    if is_adopted or not command.startswith("helm "):
+    if is_adopted or list_deploy_refusals(snapshot, network) or not command.startswith("helm "):
         return None
     return bevel_tui_command(network), "Deploy again to restore the release's objects."

@@ -18,6 +18,7 @@ from bevel_tui.diagnosis.knowledge.advice import NO_REMEDY
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain
 from bevel_tui.diagnosis.object_fields import age
+from bevel_tui.diagnosis.refused_deployments import RESTORE_COMMAND, build_unblocking_command, list_deploy_refusals
 from bevel_tui.diagnosis.relations.network_presence import (
     find_deployed,
     has_inventory,
@@ -49,8 +50,11 @@ _AWAITED_OBJECT = LazyRegex(
 _TRANSIENT_FAILURE = LazyRegex(
     r"(?i)timed out|deadline exceeded|not ready|connection (?:refused|reset)|i/o timeout|unexpected EOF|etcdserver|too many requests"
 )
-_RESTORE = "bevel-tui restore FILE --key KEY-FILE --context CONTEXT"
 _RECREATE = "Deploy again to recreate the deleted objects."
+_REPAIR_WITH_HELM = (
+    "bevel-tui did not install this release, so repair it with Helm: roll it back to a revision that worked. If there "
+    "is none, uninstall it, and install it again."
+)
 _PENDING = {"pending-install", "pending-upgrade", "pending-rollback", "uninstalling"}
 
 
@@ -66,7 +70,7 @@ def report_failed_releases(snapshot: ClusterSnapshot, pending: Pending) -> Itera
             yield item.report(
                 "HELM-PENDING",
                 f"Release {release.name} has been {release.status} for {since / 60:.0f} minutes.",
-                "Deploy again to repair the release.",
+                "Deploy again to repair the release." if release.network else _REPAIR_WITH_HELM,
                 command=bevel_tui_command(release.network) if release.network else f"{helm} history {release.name}",
                 evidence=(f"revision {release.revision}",),
             )
@@ -87,7 +91,7 @@ def _report_failed_release(item: ClusterItem, release: ReleaseState, inspect_com
     return item.report(
         explanation.code,
         f"Release {release.name} has failed" + (f": {explanation.cause}." if explanation.cause else "."),
-        explanation.remedy,
+        explanation.remedy if release.network else explanation.remedy + f" {_REPAIR_WITH_HELM}",
         command=_choose_repair(release, explanation.command) or inspect_command,
         evidence=(f"revision {release.revision}", release.description),
         blames=(f"{m['kind'] or 'Job'}/{m['space'] or release.namespace}/{m['name'] or m['job']}" for m in awaited),
@@ -116,7 +120,7 @@ def report_missing_releases(snapshot: Snapshot) -> Iterator[Finding]:
     cluster. If they have never run, that finding is a warning rather than an error.
     """
     for network in snapshot.networks:
-        refusals = list_refusals(snapshot, network)
+        refusals = list_deploy_refusals(snapshot, network.name)
         yield from (_report_refusal(snapshot, network, refusal) for refusal in refusals)
         if is_stopped(snapshot, network) or is_run_active(snapshot, network.name):
             continue
@@ -172,7 +176,7 @@ def _report_missing_steps(
         remedy = "Deploy again. The nodes will reuse their existing volumes."
     if lost:  # the record that the deploy command reads may have been lost too
         remedy = f"Restore the backup of {' and '.join(lost)}, then deploy."
-        command = _RESTORE
+        command = RESTORE_COMMAND
     elif vanished:
         remedy += f" If {' or '.join(vanished)} was in use, restore the backup first."
         command = bevel_tui_command(network.name, "plan --diff ")
@@ -197,12 +201,8 @@ def has_claims(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
 
 
 def list_refusals(snapshot: Snapshot, network: NetworkFacts) -> list[CheckResult]:
-    """Return the check results that explain why deploying the network would be refused.
-
-    Snapshots taken by the dashboard do not include these results.
-    """
-    results = (result for result in snapshot.checks if result.id == "ledger-organizations")
-    return [result for result in results if result.facts.get("network") == network.name]
+    """Return the check results that explain why deploying the network would be refused."""
+    return list_deploy_refusals(snapshot, network.name)
 
 
 def _report_refusal(snapshot: Snapshot, network: NetworkFacts, refusal: CheckResult) -> Finding:
@@ -223,7 +223,7 @@ def _report_refusal(snapshot: Snapshot, network: NetworkFacts, refusal: CheckRes
         code,
         cause,
         refusal.remedy or NO_REMEDY,
-        command=_RESTORE if refusal.code == "ledger-lost-organization" else None,
+        command=build_unblocking_command(snapshot, refusal),
         evidence=refusal.evidence,
         severity="error",
         facts=Facts(problem=cause, details=refusal.evidence[:2]),  # these lines identify the affected keys or volumes
@@ -290,7 +290,7 @@ def _report_lost_organization(missing: Sequence[SnapshotStep]) -> Finding:
         "HELM-MISSING",
         f"Organization {first.organization} was deployed in cluster {first.cluster}, but its releases and keys are missing.",
         "Restore the organization's backup, then deploy. bevel-tui refuses to deploy without the backup, because the ledger would not accept the new keys.",
-        command=_RESTORE,
+        command=RESTORE_COMMAND,
         evidence=(", ".join(str(step.release) for step in missing),),
         severity="error",
     )
@@ -364,7 +364,8 @@ def report_jobs_without_result(snapshot: Snapshot) -> Iterator[Finding]:
         for result in missing:
             if (network.name, result) not in reported and (creator.kind == "Job" or result.kind == "Secret"):
                 reported.add((network.name, result))
-                yield _report_missing_result(step, creator, result, has_keys=has_keys)
+                can_deploy = not list_deploy_refusals(snapshot, network.name)
+                yield _report_missing_result(step, creator, result, has_keys=has_keys, can_deploy=can_deploy)
                 break
 
 
@@ -380,7 +381,9 @@ def _find_creator(cluster: ClusterSnapshot, step: SnapshotStep, *, has_keys: boo
     return None
 
 
-def _report_missing_result(step: SnapshotStep, creator: ClusterItem, result: ClusterItem, *, has_keys: bool) -> Finding:
+def _report_missing_result(
+    step: SnapshotStep, creator: ClusterItem, result: ClusterItem, *, has_keys: bool, can_deploy: bool
+) -> Finding:
     """Create the JOB-NO-RESULT finding for a missing object.
 
     If the organization has keys, the object must have been deleted. The remedy is then to restore it, because running
@@ -394,10 +397,10 @@ def _report_missing_result(step: SnapshotStep, creator: ClusterItem, result: Clu
     command = kubectl(creator.namespace, f"logs job/{creator.name} --all-containers")
     if has_keys:
         cause = f"{title} in organization {step.organization} was deleted. {creator.kind} {creator.name} created it for release {step.release}."
-        remedy = (
-            "Restore the organization's backup, which recreates only what is missing. "
-            "Without a backup, deploy while a running pod still mounts the object. "
-            f"{'Do not run the Job again' if creator.kind == 'Job' else 'Do not restart its pods'}, because doing so may generate a new key."
-        )
-        command = _RESTORE
+        remedy = "Restore the organization's backup, which recreates only what is missing. "
+        if can_deploy:
+            remedy += "Without a backup, deploy while a running pod still mounts the object. "
+        warning = "Do not run the Job again" if creator.kind == "Job" else "Do not restart its pods"
+        remedy += f"{warning}, because doing so may generate a new key."
+        command = RESTORE_COMMAND
     return creator.report("JOB-NO-RESULT", cause, remedy, command=command, evidence=(f"{title} is missing",))

@@ -64,7 +64,7 @@ def _report_change(snapshot: ClusterSnapshot, change: ChangedObject) -> Finding:
         problem = f"{name_object(change)} differs from release {change.release}"
         remedy = f"Undo the manual changes to release {change.release}" if _needs_helm(change) else "Undo the change"
         remedy += (
-            f", and restart the pods that use the {change.kind}." if _find_consuming_pods(snapshot, change) else "."
+            f", and restart the pods that use the {change.kind}." if find_consuming_pods(snapshot, change) else "."
         )
     is_image_changed = any(path.endswith(".image") for path in change.fields)
     fields = [f"changed: {describe_field(change, path)}" for path in change.fields[:8]]
@@ -86,7 +86,7 @@ def build_repair_command(snapshot: ClusterSnapshot, change: ChangedObject) -> st
     if not change.release:
         return kubectl(change.namespace, f"describe {change.kind.lower()} {change.name}")
     commands = _list_helm_commands(snapshot, change) if _needs_helm(change) else [_build_patch_command(change)]
-    pods = _find_consuming_pods(snapshot, change) or _find_stuck_pods(snapshot, change)
+    pods = find_consuming_pods(snapshot, change) or _find_stuck_pods(snapshot, change)
     if pods:
         commands.append(kubectl(change.namespace, f"delete pod {' '.join(pods)}"))
     return " && ".join(f"({command})" if " || " in command and len(commands) > 1 else command for command in commands)
@@ -241,7 +241,7 @@ def _find_stuck_pods(snapshot: ClusterSnapshot, change: ChangedObject) -> list[s
     return [pod.name for pod in unready_pods if pod.name.rpartition("-")[0] == change.name]
 
 
-def _find_consuming_pods(snapshot: ClusterSnapshot, change: ChangedObject) -> list[str]:
+def find_consuming_pods(snapshot: ClusterSnapshot, change: ChangedObject) -> list[str]:
     """Return the names of the pods that use a changed ConfigMap or Secret.
 
     These pods need a restart, because most containers read their configuration only at startup.

@@ -6,6 +6,7 @@ Other repairs do not take the Lease, because the deployment that holds it may be
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 from collections.abc import AsyncIterator
 from functools import partial
@@ -25,12 +26,17 @@ from bevel_tui.clusters.read_answers import Readers
 from bevel_tui.clusters.read_revisions import installed_objects
 from bevel_tui.clusters.require_members import require_member
 from bevel_tui.operations.deploy.install.changed_workloads import reclaim_for_revision
+from bevel_tui.operations.deploy.install.outdated_pods import find_stuck_pods
 from bevel_tui.operations.watch.decide_repair import RepairProposal, RevisionObjects, decide_repair, find_network
 from bevel_tui.plan.observed.observed_state import Forbidden
 from bevel_tui.records.actions import Action, ActionDone
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.problem import Problem, ProblemError
 from bevel_tui.records.steps import ObjectRef
+
+#: how often to check, once a second, whether the controller has seen a StatefulSet's restored template
+_CONTROLLER_POLLS = 30
 
 
 async def perform(action: Action, kubeconfig: str | None) -> ActionDone:
@@ -39,10 +45,10 @@ async def perform(action: Action, kubeconfig: str | None) -> ActionDone:
 
     Raises BevelError if the cluster is unusable or is not the recorded one. Other refusals are reported in the result.
     """
-    if action.objection:
-        return ActionDone(ok=False, message=f"{action.objection} To do it anyway, run: {action.command}")
     if action.kind not in _EXECUTORS:
         raise BevelError(Code.USAGE, f"{action.kind} is a run, not a change to a single object.")
+    if action.objection:
+        return ActionDone(ok=False, message=f"{action.objection} To do it anyway, run: {action.command}")
     own_kubeconfig = action.kubeconfig or kubeconfig
     client = await connect_client(action.context, own_kubeconfig)
     access = ConnectedCluster(action.cluster, action.context, Path(own_kubeconfig) if own_kubeconfig else None, client)
@@ -140,13 +146,41 @@ async def _roll_back(access: ConnectedCluster, action: Action, proposal: RepairP
 
     outcome = await apply(action.revision)
     if outcome.ok:
-        return ActionDone(ok=True, message=f"Release {action.name} was rolled back to revision {action.revision}.")
+        await _replace_outdated_pods(access, action, proposal)
+        release = action.subject or action.name
+        if action.kind == "put-back":
+            return ActionDone(ok=True, message=f"The manual changes to {release} were undone.")
+        return ActionDone(ok=True, message=f"Release {release} was rolled back to revision {action.revision}.")
     message = f"Helm: {outcome.error or 'no reason was reported'}"
     if deployed is None:
         return ActionDone(ok=False, message=f"{message}. The release is still incomplete; deploy again.")
     if (await apply(deployed)).ok:
         return ActionDone(ok=False, message=f"{message}. Revision {deployed} was restored.")
     return ActionDone(ok=False, message=f"{message}. The release may now be incomplete; deploy again to repair it.")
+
+
+async def _replace_outdated_pods(access: ConnectedCluster, action: Action, proposal: RepairProposal) -> None:
+    """Delete the pods that Kubernetes would leave with the template or the configuration that was just undone."""
+    stateful_sets = []
+    for obj in map(KubeObject, proposal.objects):
+        if obj.kind == "StatefulSet":
+            ref = ObjectRef("apps/v1", obj.kind, obj.name, action.namespace)
+            stateful_sets.append(await _wait_for_controller(access, ref))
+    pods = [Pod(pod) for pod in await access.client.list("v1", "Pod", action.namespace)]
+    names = set(action.pods)
+    for stateful_set in stateful_sets:
+        names.update(pod.name for pod in find_stuck_pods(stateful_set, pods))
+    await delete_pods(access, [pod for pod in pods if pod.name in names and not pod.is_being_deleted])
+
+
+async def _wait_for_controller(access: ConnectedCluster, ref: ObjectRef) -> KubeObject:
+    """Return a workload once its controller has seen its latest template, or as it is after a timeout."""
+    for _ in range(_CONTROLLER_POLLS):
+        workload = KubeObject(await access.client.get(ref))
+        if workload.status.number("observedGeneration") >= workload.meta.number("generation"):
+            break
+        await asyncio.sleep(1)
+    return workload
 
 
 _EXECUTORS = {"restart-pod": _restart_pod, "rerun-job": _rerun_job, "rollback": _roll_back, "put-back": _roll_back}

@@ -12,7 +12,9 @@ from bevel_tui.clusters.kube.job_copies import CONTROLLER_LABELS
 from bevel_tui.diagnosis.finding import bevel_tui_command
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.object_fields import workload_of
+from bevel_tui.diagnosis.refused_deployments import explain_refusal, list_deploy_refusals
 from bevel_tui.diagnosis.relations.node_losses import evaluate_restart
+from bevel_tui.diagnosis.rules.manual_changes import find_consuming_pods
 from bevel_tui.network.stop_rule import make_sentence
 from bevel_tui.operations.watch.release_and_vault_details import list_revisions
 from bevel_tui.plan.decide.effects.access_rules import ACCESS_KINDS
@@ -21,8 +23,9 @@ from bevel_tui.plan.observed.release_records import SECRET_PREFIX
 from bevel_tui.platforms.common.step_ids import release_id
 from bevel_tui.records.actions import Action
 from bevel_tui.records.argocd import get_argocd_application
+from bevel_tui.records.kubernetes.changed_objects import DELETED
 from bevel_tui.records.objects import KubeObject
-from bevel_tui.records.snapshot import ClusterSnapshot, ReleaseState, Snapshot, object_key
+from bevel_tui.records.snapshot import ChangedObject, ClusterSnapshot, ReleaseState, Snapshot, object_key
 from bevel_tui.records.text.shell import helm, kubectl, quoted
 
 #: a jq filter that removes the selector and the controller's labels, because the API server only accepts those it
@@ -50,7 +53,7 @@ def offer_actions(
         return ()
     selected = _SelectedObject(snapshot, cluster_snapshot, kind, namespace, name, kubeconfig)
     actions = (*selected.offer_checks(), *selected.offer_restarts(), *selected.offer_release_actions())
-    return tuple(_apply_stop_rule(snapshot, action) for action in actions)
+    return tuple(_add_objection(snapshot, action) for action in actions)
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,6 +77,14 @@ class _SelectedObject:
     def _make_action(self, **fields: object) -> Action:
         place = {"cluster": self.cluster.cluster, "context": self.context, "namespace": self.namespace}
         return Action.model_validate({**place, "kubeconfig": self.cluster.kubeconfig or None, **fields})
+
+    def _qualify(self, name: str) -> str:
+        """Return a name with its organization, or else with its cluster, because releases often share a name."""
+        for network in self.snapshot.networks:
+            for step in network.steps:
+                if step.organization and (step.cluster, step.namespace) == (self.cluster.cluster, self.namespace):
+                    return f"{step.organization}/{name}"
+        return f"{name} in {self.cluster.cluster}"
 
     def offer_checks(self) -> Iterator[Action]:
         """Offer to rerun the checks. They change nothing, but still require confirmation."""
@@ -99,7 +110,8 @@ class _SelectedObject:
         if self.kind == "Pod":
             yield self._make_action(
                 kind="restart-pod",
-                title=f"Restart pod {self.name}?",
+                title=f"Restart pod {self._qualify(self.name)}?",
+                subject=self._qualify(self.name),
                 effect="bevel-tui deletes the pod, and its controller creates a new one. Data in memory is lost.",
                 command=f"{base} delete pod {quoted(self.name)}",
                 name=self.name,
@@ -109,7 +121,8 @@ class _SelectedObject:
         if job is not None and not get_argocd_application(job):  # Argo CD would report a recreated Job as out of sync
             yield self._make_action(
                 kind="rerun-job",
-                title=f"Run Job {job.name} again?",
+                title=f"Run Job {self._qualify(job.name)} again?",
+                subject=self._qualify(job.name),
                 effect="bevel-tui deletes the Job and its pods, and then recreates the Job.",
                 command=f"{base} get job {quoted(job.name)} -o json | jq '{_JQ_FILTER}' | {base} replace --force -f -",
                 name=job.name,
@@ -122,10 +135,12 @@ class _SelectedObject:
         if release is None:
             return
         network = release.network or next((network.name for network in self.snapshot.networks), None)
+        subject = self._qualify(release.name)
         if network is not None:
             yield self._make_action(
                 kind="retry-release",
-                title=f"Reinstall release {release.name}?",
+                title=f"Reinstall release {subject}?",
+                subject=subject,
                 effect=_describe_deployment(self.snapshot, network),
                 command=_format_command("deploy", network, self.kubeconfig),
                 name=release.name,
@@ -135,12 +150,26 @@ class _SelectedObject:
         # rolled back.
         revision = 0 if release.status == "deployed" else _find_last_complete(self.cluster, release)
         if revision:
-            title = f"Roll release {release.name} back to revision {revision}?"
+            title = f"Roll release {subject} back to revision {revision}?"
             yield self._reapply(release, revision, _ROLLBACK_EFFECT, kind="rollback", title=title, network=network)
         elif release.status == "deployed" and release.revision and self._is_changed():
-            title = f"Undo the manual changes to release {release.name}?"
+            title = f"Undo the manual changes to {subject}?"
             losses = _describe_overwritten(self.cluster, release)
-            yield self._reapply(release, release.revision, losses, kind="put-back", title=title, network=network)
+            pods = self._list_reconfigured_pods(release)
+            if pods or any(map(restarts_pods, _list_changes(self.cluster, release))):
+                losses += " Its pods will restart."
+            yield self._reapply(
+                release, release.revision, losses, kind="put-back", title=title, network=network, pods=pods
+            )
+
+    def _list_reconfigured_pods(self, release: ReleaseState) -> tuple[str, ...]:
+        """Return the release's own pods that read one of its manually changed ConfigMaps or Secrets."""
+        pods = set()
+        for change in _list_changes(self.cluster, release):
+            for pod in find_consuming_pods(self.cluster, change):
+                if _find_release(self.snapshot, self.cluster, "Pod", self.namespace, pod) == release.name:
+                    pods.add(pod)
+        return tuple(sorted(pods))
 
     def _reapply(self, release: ReleaseState, revision: int, losses: str, **fields: object) -> Action:
         """Return an action that has Helm reapply a revision.
@@ -155,6 +184,7 @@ class _SelectedObject:
             effect=f"Helm reapplies the objects from revision {revision}.{losses}",
             command=f"{rollback} --force-conflicts || {rollback}",
             name=release.name,
+            subject=self._qualify(release.name),
             revision=revision,
             uid=KubeObject(record).uid or None,
             **fields,
@@ -169,8 +199,12 @@ class _SelectedObject:
         return obj is not None and obj.spec.get("replicas") == 0
 
 
-def _apply_stop_rule(snapshot: Snapshot, action: Action) -> Action:
-    """Return the action, updated with the effect that restarting its node would have on the ledger."""
+def _add_objection(snapshot: Snapshot, action: Action) -> Action:
+    """Return the action with the reason why it would be refused, or with the effect of restarting its node."""
+    refusals = list_deploy_refusals(snapshot, action.network) if action.kind == "retry-release" else ()
+    if refusals:
+        objection = explain_refusal(refusals[0])
+        return action.model_copy(update={"effect": objection, "objection": objection})
     if action.kind == "restart-pod":
         restart = evaluate_restart(snapshot, action.cluster, action.namespace, pod=action.name)
     elif action.kind in {"rollback", "put-back"}:
@@ -243,14 +277,23 @@ def _describe_deployment(snapshot: Snapshot, network: str) -> str:
     return text
 
 
+def _list_changes(cluster: ClusterSnapshot, release: ReleaseState) -> list[ChangedObject]:
+    return [one for one in cluster.changed if (one.namespace, one.release) == (release.namespace, release.name)]
+
+
+def _may_widen_access(change: ChangedObject) -> bool:
+    """Return whether undoing a change may admit more clients, rather than just lead a Service to its pods again."""
+    if change.kind == "Service":
+        return not all(field == DELETED or field.startswith("selector") for field in change.fields)
+    return change.kind in ACCESS_KINDS
+
+
 def _describe_overwritten(cluster_snapshot: ClusterSnapshot, release: ReleaseState) -> str:
     """Describe the manual changes that are lost when Helm reapplies the release, across all of its objects."""
-    own = [one for one in cluster_snapshot.changed if (one.namespace, one.release) == (release.namespace, release.name)]
+    own = _list_changes(cluster_snapshot, release)
     effects = [each for one in own for each in describe_lost(cluster_snapshot.cluster, one)]
     sentences = [make_sentence(str(effect)) for effect in effects]
-    if any(map(restarts_pods, own)):
-        sentences.append("Its pods will restart.")
-    if any(one.kind in ACCESS_KINDS for one in own):
+    if any(map(_may_widen_access, own)):
         sentences.append("This may widen access.")
     return "".join(f" {sentence}" for sentence in sentences)
 

@@ -6,11 +6,12 @@ from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
+from bevel_tui.api.repairs import is_fix
 from bevel_tui.records.actions import Action, Subject
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.text.enumerations import join_names
-from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource, is_fix
+from bevel_tui.ui.dashboard.snapshot_source import ACTION_KINDS, SnapshotSource
 from bevel_tui.ui.widgets.dialog import CLOSE, NOT_NOW, DialogButton, ask_minutes, show_choice_dialog, show_waiting
 from bevel_tui.views.dashboard.network_list import RENEWABLE
 from bevel_tui.views.own_preset import read_verb, shorten_command
@@ -34,11 +35,12 @@ A headless run stops at its time limit. To resume it with a longer limit, run:
 
 
 def format_action_label(action: Action, *others: Action) -> str:
-    """Return a label such as ``Restart the pod: peer0-0`` for one or more actions of the same kind."""
+    """Return a label such as ``Roll back: carrier/peer0`` for one or more actions of the same kind."""
     is_whole_network = action.kind == "retry-release" and action.namespace is None
-    # A button is one line high, so a longer name would not be displayed at all.
-    name = action.name if len(action.name) <= 36 else f"…{action.name[-35:]}"
-    name = join_names((name, *(other.name for other in others)), most=3)
+    name = action.subject or action.name
+    if len(name) > 44:  # a button is one line high, so a longer name would not be displayed at all
+        name = f"{name[:18]}…{name[-25:]}"
+    name = join_names((name, *(other.subject or other.name for other in others)), most=3)
     return clean(f"{'Redeploy the network' if is_whole_network else ACTION_KINDS[action.kind][1]}: {name}")
 
 
@@ -56,27 +58,34 @@ def list_common_fixes(source: SnapshotSource, group: Sequence[Finding]) -> list[
     fixes = {}
     for finding in group:
         action = next(iter(source.actions(finding)), None)
-        if action is None or not is_fix(action, finding) or action.kind == "retry-release" or action.objection:
+        if action is None or not is_fix(action, finding) or action.kind == "retry-release":
             return []
         fixes[action.command] = action
     return list(fixes.values()) if len({action.kind for action in fixes.values()}) == 1 else []
 
 
-def confirm_fixes(screen: Screen[None], source: SnapshotSource, actions: Sequence[Action]) -> None:
+def confirm_fixes(
+    screen: Screen[None], source: SnapshotSource, actions: Sequence[Action], group: Sequence[Finding]
+) -> None:
     """Ask for a single confirmation of several actions of one kind, then run them in order until one fails."""
-    text = "\n\n".join(clean(f"{action.name}: {action.effect}") for action in actions)
+    text = "\n\n".join(clean(f"{action.subject or action.name}: {action.effect}") for action in actions)
 
     def start() -> None:
-        screen.run_worker(_run_actions(screen, source, actions), name=actions[0].kind)
+        screen.run_worker(_run_actions(screen, source, actions, group), name=actions[0].kind)
 
     title = f"{format_action_label(*actions)}?"
     show_choice_dialog(screen.app, title, text, NOT_NOW, DialogButton("d", "Do it", start, danger=True))
 
 
-async def _run_actions(screen: Screen[None], source: SnapshotSource, actions: Sequence[Action]) -> None:
+async def _run_actions(
+    screen: Screen[None], source: SnapshotSource, actions: Sequence[Action], subjects: Sequence[Subject]
+) -> None:
+    repair = source.describe_repair(actions, subjects)
     for action in actions:
         result = await source.act(action)
         screen.notify(clean(result.message), severity="information" if result.ok else "error")
+        if action.kind != "rerun-checks":
+            source.follow_repair(repair, "" if result.ok else result.message)
         if not result.ok:
             return
 
@@ -93,7 +102,7 @@ def offer_actions(screen: Screen[None], source: SnapshotSource, about: Subject) 
             return
     actions = source.actions(about)
     advice = "\n".join(map(clean, (source.advice(about) or "").splitlines()))
-    confirm = partial(_preview_and_confirm, screen, source)
+    confirm = partial(_preview_and_confirm, screen, source, about)
     if len(actions) == 1 and not advice:
         confirm(actions[0])
     elif actions:
@@ -109,7 +118,7 @@ def offer_actions(screen: Screen[None], source: SnapshotSource, about: Subject) 
         screen.notify("No actions are available for this object.")
 
 
-def _preview_and_confirm(screen: Screen[None], source: SnapshotSource, action: Action) -> None:
+def _preview_and_confirm(screen: Screen[None], source: SnapshotSource, about: Subject, action: Action) -> None:
     """Ask the user to confirm an action.
 
     For a deployment, compute its effects first so that the dialog can show them.
@@ -122,21 +131,33 @@ def _preview_and_confirm(screen: Screen[None], source: SnapshotSource, action: A
         except BevelError as error:
             effects = [f"Cannot preview the changes: {error.message}"]
         if screen.is_current:
-            _confirm_action(screen, source, action, effects)
+            _confirm_action(screen, source, about, action, effects)
 
-    if action.kind == "retry-release" and action.network is not None and source.preview is not None:
+    if action.objection:
+        _show_objection(screen, action)
+    elif action.kind == "retry-release" and action.network is not None and source.preview is not None:
         screen.run_worker(preview(source.preview), name="preview", group="preview", exclusive=True)
     else:
-        _confirm_action(screen, source, action)
+        _confirm_action(screen, source, about, action)
 
 
-def _confirm_action(screen: Screen[None], source: SnapshotSource, action: Action, effects: Sequence[str] = ()) -> None:
+def _show_objection(screen: Screen[None], action: Action) -> None:
+    text = clean(action.objection)
+    if action.kind != "retry-release":  # unlike kubectl and Helm, `deploy` would refuse as well
+        text += f"\n\nTo do it anyway, run:\n  {clean(shorten_command(action.command))}"
+    show_choice_dialog(screen.app, "This repair is not safe now", text, CLOSE)
+
+
+def _confirm_action(
+    screen: Screen[None], source: SnapshotSource, about: Subject, action: Action, effects: Sequence[str] = ()
+) -> None:
     def start() -> None:
         if action.kind != "retry-release":
-            screen.run_worker(_run_actions(screen, source, [action]), name=action.kind)
+            screen.run_worker(_run_actions(screen, source, [action], [about]), name=action.kind)
         elif source.retry is None or action.network is None:
             screen.notify(clean(f"Run this command: {action.command}"), severity="warning")
         else:
+            source.follow_repair(source.describe_repair([action], [about]))
             source.retry(action.network)
 
     text = "\n\n".join(filter(None, (clean(action.effect), "\n".join(map(clean, effects)))))

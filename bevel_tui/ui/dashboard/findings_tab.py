@@ -16,11 +16,12 @@ from textual.content import Content
 from textual.widget import Widget
 from textual.widgets import Static
 
+from bevel_tui.api.repairs import is_fix
 from bevel_tui.records.findings import Finding
 from bevel_tui.ui.base import BaseScreen
 from bevel_tui.ui.dashboard.action_dialog import find_managed_verb, format_action_label, list_common_fixes
 from bevel_tui.ui.dashboard.finding_tree import Findings
-from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource, is_fix
+from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.finding_groups import describe_cause

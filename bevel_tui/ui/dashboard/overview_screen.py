@@ -44,6 +44,7 @@ from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.views.dashboard.changes import ChangeEntry
 from bevel_tui.views.dashboard.node_rows import NodeRow
+from bevel_tui.views.dashboard.repair_outcome import draw_outcome
 from bevel_tui.views.dashboard.state_lines import draw_notes, draw_states
 from bevel_tui.views.host_rows import HostRow
 from bevel_tui.views.network_drawings import describe_snapshot
@@ -160,6 +161,8 @@ class DashboardScreen(NetworkScreen):
         canvas = Canvas(self.app.size.width - 2)
         box = self.query_one("#ledgers", Lines)
         lines = draw_states(self.source.states, nodes, canvas, menu_key=self.get_key_label("menu"))
+        if self.source.repair_outcome is not None:
+            lines.append(draw_outcome(self.source.repair_outcome, canvas))
         lines += draw_notes(snapshot, self.source.diagnosis, canvas) if self.source.has_nodes else []
         box.styles.height = min(len(lines), self.app.size.height // 3)
         box.show(lines)
@@ -316,7 +319,7 @@ class DashboardScreen(NetworkScreen):
         group = self.query_one(Findings).selected_group if self._tabs.current == "findings" else ()
         fixes = list_common_fixes(self.source, group) if group and not find_managed_verb(group[0]) else []
         if len(fixes) > 1:
-            confirm_fixes(self, self.source, fixes)
+            confirm_fixes(self, self.source, fixes, group)
         elif target is not None and (isinstance(target, Finding) or self.source.actions(target)):
             offer_actions(self, self.source, target)
         elif self.check_action("menu", ()):

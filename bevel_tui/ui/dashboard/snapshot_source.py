@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Literal, Protocol
 from textual.app import App
 
 from bevel_tui import api
-from bevel_tui.api.repairs import add_deployment
+from bevel_tui.api.repairs import list_repairs
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.diagnosis.relations.argocd_releases import advise_on_argocd
 from bevel_tui.network.context_option import has_edits
@@ -28,17 +28,19 @@ from bevel_tui.records.dns import DomainState
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.tasks import gather_all
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.views import objects
 from bevel_tui.views.dashboard.changes import ChangeEntry, list_changes
 from bevel_tui.views.dashboard.pod_usage import UsageHistory
+from bevel_tui.views.dashboard.repair_outcome import AppliedRepair, RepairOutcome, evaluate_repair
 from bevel_tui.views.local_findings import adapt_findings
 from bevel_tui.views.network_state import NetworkState, evaluate_networks, list_unfinished
-from bevel_tui.views.one_network import select_network
+from bevel_tui.views.one_network import find_network_name, select_network
 from bevel_tui.views.overview import Overview, overview
-from bevel_tui.views.own_preset import read_verb, use_own_preset
+from bevel_tui.views.own_preset import use_own_preset
 
 if TYPE_CHECKING:
     from bevel_tui.operations.watch.watch import Watching
@@ -61,6 +63,10 @@ ACTION_KINDS = {
 Tab = Literal["yaml", "events", "logs"]
 #: Seconds to show the results of probe pods. They are never refreshed, so an old success would be misleading.
 _POD_CHECK_LIFETIME = 300.0
+#: Seconds to keep showing that a repair worked
+_SUCCESS_LIFETIME = 60.0
+#: Seconds to follow a repair that has not worked. After that, a recovery probably has another reason.
+_REPAIR_LIFETIME = 600.0
 #: Redeploys the named network on a separate screen
 Retry = Callable[[str], None]
 
@@ -68,19 +74,6 @@ Retry = Callable[[str], None]
 @lru_cache(maxsize=1)
 def _load_preset(path: str, _modified: int) -> Network:
     return api.load(path)
-
-
-def is_fix(action: Action, finding: Finding) -> bool:
-    """Return whether an action fixes a finding.
-
-    Restarting a pod or reinstalling a release is always possible, but only counts as a fix if the finding's remedy
-    recommends it.
-    """
-    if action.kind == "restart-pod":
-        return finding.effect == "restarts"
-    if action.kind == "retry-release":
-        return read_verb(finding.command) in ("deploy", "plan")
-    return action.kind != "rerun-checks"
 
 
 class Navigator(Protocol):
@@ -134,6 +127,10 @@ class SnapshotSource:
         self.overview = Overview()
         self.states: dict[str, NetworkState] = {}
         self.timeline: deque[ChangeEntry] = deque(maxlen=KEPT)
+        #: Whether the latest repair worked, or None if there is no recent repair
+        self.repair_outcome: RepairOutcome | None = None
+        self._repair: AppliedRepair | None = None
+        self._repair_expires = 0.0
         self.usage = UsageHistory()
         self.revision = self.usage_revision = 0
         self.problem: BevelError | None = None
@@ -216,8 +213,53 @@ class SnapshotSource:
         self.states = evaluate_networks(snapshot, diagnosis, is_asking=self._is_probing, seen=self._seen)
         self.overview = overview(snapshot, diagnosis, unfinished=list_unfinished(self.states))
         self._seen.update(name for name, state in self.states.items() if state.name != "absent")
+        self._update_repair_outcome()
         self.revision += 1
         self._has_snapshot.set()
+
+    def describe_repair(self, actions: Sequence[Action], subjects: Sequence[Subject]) -> AppliedRepair:
+        """Record the problems before a repair starts. `subjects` are the findings or objects that it is meant for."""
+        first = actions[0]
+        targets = frozenset(subject.id for subject in subjects if isinstance(subject, Finding))
+        owner = find_network_name(self.snapshot, first.cluster, first.namespace) if self.snapshot else None
+        unrelated = (one.id for one in self.diagnosis.findings if self.diagnosis.chain(one)[-1].id not in targets)
+        return AppliedRepair(
+            subject=join_names([action.subject or action.name for action in actions], most=2),
+            cluster=first.cluster,
+            namespace=first.namespace,
+            network=first.network or owner or "",
+            applied_at=self._clock(),
+            targets=targets,
+            unrelated=frozenset(unrelated),
+        )
+
+    def follow_repair(self, repair: AppliedRepair, error: str = "") -> None:
+        """Keep `repair_outcome` up to date for a repair that was just applied, or that failed with `error`."""
+        self._repair = replace(repair, applied_at=self._clock(), error=error)
+        self.repair_outcome = None
+        self._update_repair_outcome()
+        self.revision += 1
+
+    def _update_repair_outcome(self) -> None:
+        if self._repair is None or self.snapshot is None:
+            return
+        now = self._clock()
+        previous = self.repair_outcome
+        state = self.states.get(self._repair.network)
+        if state is not None and state.name == "deploying":  # the time to recover starts when the run ends
+            self._repair = replace(self._repair, applied_at=now)
+            self._repair_expires = now + _REPAIR_LIFETIME
+        outcome = evaluate_repair(self._repair, self.snapshot, self.diagnosis, state)
+        self.repair_outcome = outcome
+        if previous is None or previous.state != outcome.state:
+            self._repair_expires = now + (_SUCCESS_LIFETIME if outcome.state == "ok" else _REPAIR_LIFETIME)
+            subject = objects.ScreenSubject(
+                self._repair.cluster, "Ledger", self._repair.namespace, self._repair.subject
+            )
+            if outcome.state != "waiting":
+                self.timeline.append(ChangeEntry(subject, outcome.state, outcome.sentence, now))
+        elif now > self._repair_expires:
+            self._repair = self.repair_outcome = None
 
     @property
     def has_nodes(self) -> bool:
@@ -251,11 +293,7 @@ class SnapshotSource:
         """Return the actions available for a finding or an object in the latest snapshot, with fixes listed first."""
         if self.snapshot is None:
             return ()
-        actions = api.actions(self.snapshot, about, kubeconfig=self.kubeconfig)
-        if isinstance(about, Finding):
-            if read_verb(about.command) in {"deploy", "plan"}:
-                actions = add_deployment(actions, self.snapshot, about, self.kubeconfig)
-            actions = tuple(sorted(actions, key=lambda action: not is_fix(action, about)))
+        actions = list_repairs(self.snapshot, about, self.kubeconfig)
         return tuple(
             action.model_copy(update={"command": use_own_preset(action.command, self.snapshot, self._preset_option)})
             for action in actions
@@ -278,7 +316,7 @@ class SnapshotSource:
             result = ActionDone(ok=False, message=error.message)
         kind, name = ACTION_KINDS[action.kind]
         subject = objects.ScreenSubject(action.cluster, kind, action.namespace, action.name)
-        text = f"{name} ({action.name}): {result.message}"
+        text = f"{name} ({action.subject or action.name}): {result.message}"
         self.timeline.append(ChangeEntry(subject, "ok" if result.ok else "failed", text, self._clock()))
         self.revision += 1
         return result

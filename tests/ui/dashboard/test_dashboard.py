@@ -224,7 +224,7 @@ async def test_an_action_is_asked_with_its_command_before_it_happens(monkeypatch
         await settle(pilot)
         assert isinstance(pilot.app.screen, Dialog)
         shown = picture(pilot.app)
-        assert f"Restart pod {POD}?" in shown
+        assert f"Restart pod supplychain/{POD}?" in shown
         assert "kubectl --context bevel-east -n supplychain-bes delete pod" in shown
         await pilot.press("n")
         await settle(pilot)
@@ -396,7 +396,7 @@ async def test_a_healthy_node_can_be_restarted_and_copied() -> None:
         assert pilot.app.clipboard.startswith("validator-1")
         await pilot.press("a")
         await settle(pilot)
-        assert "Restart the pod: besu-node-validator-1-0" in picture(pilot.app)
+        assert "Restart the pod: supplychain/besu-node-validator-1-0" in picture(pilot.app)
 
 
 async def test_the_badge_and_the_menu_follow_the_state() -> None:

@@ -49,6 +49,9 @@ _GATEWAY_RESTART = _Outcome(
     "gateway-changes", "note", "the gateway in cluster {cluster} is updated; open connections may drop"
 )
 _RECREATED = _Outcome("access-widens", "warning", "access may widen: the run recreates {objects} in {cluster}")
+_SERVICE_RESTORED = _Outcome(
+    "access-widens", "note", "the run restores {objects} in {cluster}, so that clients can connect again"
+)
 _DELETION_LOST = _Outcome(
     "value-overwritten", "warning", "resuming the network will undo the manual deletion of {objects} in {cluster}"
 )
@@ -96,7 +99,10 @@ def _classify(change: ObjectChange) -> Iterator[_Outcome]:
     if change.is_first_policy:
         return
     for access in compare_access(change.ref.kind, change.before, change.after):
-        yield _RECREATED if change.is_deleted_manually else _Outcome(access.code, access.kind, access.sentence)
+        if change.is_deleted_manually:
+            yield _SERVICE_RESTORED if change.ref.kind == "Service" else _RECREATED
+        else:
+            yield _Outcome(access.code, access.kind, access.sentence)
 
 
 def _classify_data(change: ObjectChange) -> Iterator[_Outcome]:

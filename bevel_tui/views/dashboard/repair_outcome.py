@@ -1,0 +1,91 @@
+"""Tell whether a repair worked, by comparing the network's problems with those before the repair.
+
+A successful request only shows that the cluster accepted the repair. A finding also disappears while its pod is being
+replaced or its cluster is not responding, so its absence alone proves nothing either.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Literal, NamedTuple
+
+from bevel_tui.diagnosis.relations.rollouts import is_starting
+from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.views.network_state import NetworkState
+from bevel_tui.views.state_labels import Line, clean, glyph
+from bevel_tui.views.text_width import Canvas
+
+#: seconds until a repair's changes have reached the snapshots, and the nodes have been queried again
+SETTLE_SECONDS = 15.0
+#: seconds after which a remaining problem means that the repair did not work
+RECOVERY_SECONDS = 120.0
+
+
+@dataclass(frozen=True, slots=True)
+class AppliedRepair:
+    """A repair that the user confirmed.
+
+    `targets` holds the IDs of the findings that it should fix, and `unrelated` those of the other findings at that
+    time. `error` says why it could not be applied.
+    """
+
+    subject: str
+    cluster: str
+    namespace: str | None
+    network: str
+    applied_at: float
+    targets: frozenset[str] = frozenset()
+    unrelated: frozenset[str] = frozenset()
+    error: str = ""
+
+
+class RepairOutcome(NamedTuple):
+    """Whether a repair worked (``ok``), did not work (``failed``), or this is not known yet (``waiting``)."""
+
+    state: Literal["ok", "failed", "waiting"]
+    sentence: str
+
+
+def evaluate_repair(
+    repair: AppliedRepair, snapshot: Snapshot, diagnosis: Diagnosis, state: NetworkState | None
+) -> RepairOutcome:
+    """Return a repair's outcome so far. `state` is that of its network, or None if it belongs to no known network."""
+    if repair.error:
+        return _describe_failure(repair, repair.error)
+    unknown = RepairOutcome("waiting", f"It is not known yet whether the repair of {repair.subject} worked.")
+    elapsed = snapshot.taken - repair.applied_at
+    cluster = snapshot.cluster(repair.cluster)
+    if elapsed < SETTLE_SECONDS or cluster is None or cluster.access.state != "ok":
+        return unknown
+    remaining = _find_remaining_problem(repair, diagnosis)
+    if remaining is not None:
+        return _describe_failure(repair, remaining.cause) if elapsed >= RECOVERY_SECONDS else unknown
+    pods = (pod for pod in cluster.of("Pod") if pod.namespace == repair.namespace and not pod.has_ended)
+    if any(pod.is_being_deleted or is_starting(cluster, pod) for pod in pods):
+        return unknown
+    if state is None or state.name == "running":
+        return RepairOutcome("ok", f"The repair of {repair.subject} worked.")
+    if diagnosis.roots and state.name in ("degraded", "down", "unfinished"):
+        return RepairOutcome("ok", f"The repair of {repair.subject} worked, but other problems remain.")
+    return unknown
+
+
+def draw_outcome(outcome: RepairOutcome, canvas: Canvas) -> Line:
+    """Draw a repair's outcome on one line."""
+    style = {"ok": "green", "failed": "red", "waiting": ""}[outcome.state]
+    return canvas.fit((f"{glyph(outcome.state)} {clean(outcome.sentence)}", style))
+
+
+def _describe_failure(repair: AppliedRepair, reason: str) -> RepairOutcome:
+    return RepairOutcome("failed", f"The repair of {repair.subject} did not work. {reason}")
+
+
+def _find_remaining_problem(repair: AppliedRepair, diagnosis: Diagnosis) -> Finding | None:
+    """Return a finding that the repair should have fixed, or an error that has appeared in its place."""
+    for finding in diagnosis.findings:
+        is_nearby = finding.cluster == repair.cluster and repair.namespace in (None, finding.namespace)
+        is_new_cause = finding.caused_by is None and finding.id not in repair.unrelated
+        if finding.id in repair.targets or (is_nearby and is_new_cause and finding.severity == "error"):
+            return finding
+    return None
