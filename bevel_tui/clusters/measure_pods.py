@@ -100,7 +100,7 @@ class _MeasurementReader:
         for container in JsonView(await self._client.request("GET", path)).parts("containers"):
             usage = container.mapping("usage")
             self.containers[prefix + container.text("name")] = ResourceUsage(
-                number(usage.get("cpu")), number(usage.get("memory"))
+                number(usage.get("cpu")), number(usage.get("memory")), includes_page_cache=True
             )
 
     async def read_free_space(self, pod: Pod) -> None:
@@ -152,8 +152,12 @@ def _parse_usage(stats: JsonView) -> ResourceUsage:
     memory limit no matter how high that is.
     """
     nanocores = stats.value("cpu", "usageNanoCores")
-    memory = stats.value("memory", "rssBytes") or stats.value("memory", "workingSetBytes")
-    return ResourceUsage(None if nanocores is None else nanocores / 1e9, memory)
+    cores = None if nanocores is None else nanocores / 1e9
+    resident = stats.value("memory", "rssBytes")
+    if resident:
+        return ResourceUsage(cores, resident)
+    working_set = stats.value("memory", "workingSetBytes")
+    return ResourceUsage(cores, working_set, includes_page_cache=working_set is not None)
 
 
 def _parse_volume(stats: JsonView) -> VolumeSpace:

@@ -25,6 +25,8 @@ class ResourceUsage:
 
     cpu: float | None = None
     memory: float | None = None
+    #: if true, `memory` is only an upper bound, because the kernel frees the cache when the process needs more
+    includes_page_cache: bool = False
 
 
 @with_config(_STRICT)

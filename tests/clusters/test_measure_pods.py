@@ -82,7 +82,7 @@ async def test_metrics_api_and_df_stand_in_for_the_kubelet(scene):
     server.faults.append(intercept)
     server.commands = run_df
     measured = await measure_pods(client, pods)
-    assert measured.containers == {"default/peer/db": ResourceUsage(0.25, 2048)}
+    assert measured.containers == {"default/peer/db": ResourceUsage(0.25, 2048, includes_page_cache=True)}
     assert measured.volumes == {"default/data": VolumeSpace(1024000, 1024)}
     assert measured.volumes["default/data"].is_full
 

@@ -88,6 +88,12 @@ def test_busy_machine_does_not_explain_one_frozen_node(do_neighbours_respond, co
     assert machine in root.cause
 
 
+def test_page_cache_does_not_prove_a_memory_shortage():
+    usage = ResourceUsage(0.05, 1.99 * GIB, includes_page_cache=True)
+    findings = diagnose(measure(read("besu-starved"), "east", containers={VALIDATOR: usage})).findings
+    assert findings and "POD-LIMIT" not in {finding.code for finding in findings}
+
+
 def test_limit_does_not_outrank_a_known_cause():
     key = "carrier-net/fabric-peernode-peer0-0/peer0"
     snapshot = measure(read("certificate-expired"), "west", containers={key: ResourceUsage(99.0, 99 * GIB)})

@@ -60,12 +60,16 @@ def report_shortages(snapshot: Snapshot) -> Iterator[Finding]:
 def list_limit_shares(path_pod: PathPod, resource: str) -> Iterator[LimitShare]:
     """Yield each container's usage of `resource` as a fraction of its limit.
 
-    The fraction is 0 for a container that was measured but has no limit.
+    The fraction is 0 for a container that was measured but has no limit. A measurement that includes the page cache
+    can rule out a shortage, but cannot prove one.
     """
     for container in path_pod.pod.pod_spec.containers:
-        used = getattr(_find_usage(path_pod, container), resource)
+        usage = _find_usage(path_pod, container)
+        used = getattr(usage, resource)
         limit = number(container.limits.get(resource))
-        yield LimitShare(container, resource, None if used is None else used / limit if limit else 0.0)
+        share = LimitShare(container, resource, None if used is None else used / limit if limit else 0.0)
+        is_unproven = resource == "memory" and usage.includes_page_cache and share.is_exhausted
+        yield share._replace(share=None) if is_unproven else share
 
 
 def list_volumes(path_pod: PathPod) -> dict[str, VolumeSpace | None]:
