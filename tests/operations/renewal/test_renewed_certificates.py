@@ -6,7 +6,13 @@ import base64
 
 import pytest
 
-from bevel_tui.platforms.common.renewal.renewal_records import Enrolment, HeldCertificate, RenewedNode, find_refusal
+from bevel_tui.platforms.common.renewal.renewal_records import (
+    Enrolment,
+    HeldCertificate,
+    RenewedNode,
+    find_refusal,
+    parse_certificate,
+)
 from bevel_tui.platforms.fabric.renewal.identities import identities
 from bevel_tui.platforms.fabric.renewal.plan_renewal import build_renewal_job, read_results
 from bevel_tui.sandbox.ledger_certificates import (
@@ -28,11 +34,12 @@ OTHER_CA, OTHER_KEY = create_authority(make_subject("", "ca.org"), ["ca.org"])
         (reissue_certificate(OLD, ["orderer1.org"], CA, CA_KEY), None),
         (issue_certificate(NAME, ["orderer1.org"], CA, CA_KEY)[0], "it was issued for a different key"),
         (reissue_certificate(OLD, [], OTHER_CA, OTHER_KEY), "it was not issued by the organization's CA"),
-        (reissue_certificate(OLD, [], CA, CA_KEY, days=10), "it expires no later than the old certificate"),
+        (reissue_certificate(OLD, [], CA, CA_KEY, days=10), "it expires before the old certificate"),
+        (OLD, None),  # renewed within a minute of being issued
         (b"nothing", "it was not issued by the organization's CA"),
     ],
 )
-def test_only_a_longer_certificate_for_the_same_key_is_taken(new: bytes, why: str | None) -> None:
+def test_a_new_certificate_needs_the_same_key_and_no_earlier_expiry(new: bytes, why: str | None) -> None:
     held = HeldCertificate("orderer1-tls", "servercrt", "serverkey", "tls", OLD)
     found = find_refusal(held, new, "orderer1.org", CA)
     assert found == why or (why and found and found.startswith(why))
@@ -72,3 +79,12 @@ def test_the_job_mounts_no_key_of_the_ca() -> None:
     ca = next(volume["secret"] for volume in spec["volumes"] if volume["name"] == "ca")
     assert ca["items"] == [{"key": "tls.crt", "path": "tls.crt"}]
     assert spec["automountServiceAccountToken"] is False
+
+
+def test_the_ca_is_blamed_if_its_own_expiry_limits_the_new_certificate():
+    capped = reissue_certificate(OLD, [], CA, CA_KEY, days=9999)
+    held = HeldCertificate("orderer1-tls", "servercrt", "serverkey", "tls", capped)
+    end = parse_certificate(CA).not_valid_after_utc
+    assert find_refusal(held, capped, "orderer1.org", CA) == (
+        f"it expires no later than the old certificate, because the CA certificate expires on {end:%Y-%m-%d}"
+    )

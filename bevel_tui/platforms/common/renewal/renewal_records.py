@@ -207,9 +207,16 @@ def find_refusal(old: HeldCertificate, new: bytes, enrolment: str, ca: bytes) ->
         return "it was issued for a different name"
     if set(subject_values(certificate, "OU")) != set(subject_values(old.parsed, "OU")):
         return "it was issued for a different role or affiliation"
-    if certificate.not_valid_after_utc <= old.parsed.not_valid_after_utc:
-        end = parse_certificate(ca).not_valid_after_utc
-        return f"it expires no later than the old certificate, because the CA certificate expires on {end:%Y-%m-%d}"
+    new_end = certificate.not_valid_after_utc
+    old_end = old.parsed.not_valid_after_utc
+    ca_end = parse_certificate(ca).not_valid_after_utc
+    if ca_end <= new_end <= old_end:
+        return f"it expires no later than the old certificate, because the CA certificate expires on {ca_end:%Y-%m-%d}"
+    # Fabric CA rounds to the minute, so a certificate that was only just issued is renewed with the same expiry.
+    if new_end < old_end:
+        return (
+            f"it expires before the old certificate, because the CA only issues certificates until {new_end:%Y-%m-%d}"
+        )
     return None
 
 
