@@ -254,8 +254,8 @@ class StartScreen(BaseScreen):
                 lines = start_preview.draw_draft(draft, canvas)
             else:
                 entry = _ENTRIES[selected]
-                title = f"{entry.title} · {entry.help}"
-                lines = start_preview.draw_entry(entry.details, canvas)
+                title = entry.title
+                lines = start_preview.draw_entry((f"{entry.help}.", *entry.details), canvas)
             preview.border_title = Content(clean(title))
             preview.show(lines, selected)
 
