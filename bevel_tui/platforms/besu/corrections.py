@@ -83,8 +83,7 @@ def correct_node(network: Network, step: ReleaseStep, role: Role, *, has_tessera
     step = _add_patches(SLOW_START_PROBES, step, *probes)
     step = _add_patches(PERSISTENT_POOL, step, SAVED_POOL)
     step = _add_patches(SAFE_BASE64, step, JAVA_BASE64)
-    if network.has_current_defaults:
-        step = _add_patches(LATE_DNS, step, PEER_NAMES)
+    step = _add_patches(LATE_DNS, step, PEER_NAMES)
     step = correct_node_js(step)
     needed_patches = (NO_BALANCE_CHECK,) if versions.requires_balance(versions.read_version(network)) else ()
     return _add_patches(FREE_GAS, step, *needed_patches)

@@ -1,39 +1,77 @@
-"""Besu never repeats a lookup that failed at its start, so the start script waits for the names of its peers."""
+"""Besu never repeats a lookup that failed at its start, so the start script adds each peer when its name resolves."""
 
 import json
 import os
 import subprocess
+import sys
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+import pytest
 
 from bevel_tui.platforms import besu
 from bevel_tui.records.text.shell import read_script
 
-#: a DNS that fails twice, and never knows the host "gone"
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs GNU coreutils")
+
+#: The name "late" resolves on its third lookup. The name "gone" never does, and its peer leaves after three lookups.
 PROGRAMS = {
-    "getent": 'echo "$2" >>lookups; [ "$2" != gone ] && [ "$(wc -l <lookups)" -gt 2 ]',
-    "sleep": "echo >>seconds",
-    "date": "wc -l <seconds",
+    "getent": """echo >>"lookups-$2"; count=$(wc -l <"lookups-$2")
+case $2 in late) [ $count -ge 3 ] ;; gone) [ $count -lt 3 ] || sed -i /@gone/d live; exit 2 ;; esac""",
+    "sleep": "",
 }
 
 
-def wait_for_names(folder, hosts):
+def make_enode(host):
+    return f"enode://{host.encode().hex()}@{host}:30303?discport=0"
+
+
+class AdminApi(BaseHTTPRequestHandler):
+    def do_POST(self):
+        request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        (enode,) = request["params"]
+        is_adding = request["method"] == "admin_addPeer"
+        is_change = is_adding != (enode in self.server.peers)
+        if is_change:
+            self.server.peers ^= {enode}
+        self.send_response(200)
+        self.end_headers()
+        self.wfile.write(json.dumps({"result": is_change}).encode())
+
+
+def start_node(folder, hosts, *, loses_dns=False):
+    """Return the peers that Besu starts with, and those that it ends up with."""
     for name, script in PROGRAMS.items():
         (folder / name).write_text(f"#!/bin/sh\n{script}\n")
         (folder / name).chmod(0o755)
-    (folder / "seconds").touch()
-    (folder / "peers").write_text(json.dumps([f"enode://ab@{host}:30303?discport=0" for host in hosts]))
-    script = read_script(besu.__file__, "wait_for_peer_names.sh") + "wait_for_peer_names peers 5"
-    environment = {"PATH": f"{folder}:{os.environ['PATH']}"}
-    printed = subprocess.check_output(["sh", "-c", script], cwd=folder, env=environment, text=True, timeout=30)
-    return printed, (folder / "lookups").read_text().split()
+    for name in ("all", "live"):
+        (folder / name).write_text(json.dumps(list(map(make_enode, hosts)), indent=1))
+
+    def run(command):
+        script = read_script(besu.__file__, "late_peers.sh") + f"all_peers=all live_peers=live; {command}"
+        environment = {"PATH": f"{folder}:{os.environ['PATH']}"}
+        subprocess.run(["sh", "-c", script], cwd=folder, env=environment, timeout=120, check=True)
+
+    run("print_resolvable_peers >started")
+    started = set(json.loads((folder / "started").read_text()))
+    with HTTPServer(("127.0.0.1", 0), AdminApi) as server:
+        server.peers = {enode.replace("@bank", "@unresolved.invalid.") if loses_dns else enode for enode in started}
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        run(f"admin_ports={server.server_port}; add_late_peers started")
+        server.shutdown()
+    return started, server.peers
 
 
-def test_a_node_waits_until_every_name_resolves(tmp_path):
-    printed, lookups = wait_for_names(tmp_path, ["a.east.example.test", "[fd00::7]", "b.bank-bes"])
-    assert lookups == ["a.east.example.test"] * 3 + ["b.bank-bes"]
-    assert len(printed.splitlines()) == 1
+def test_a_dead_name_delays_neither_the_start_nor_the_other_peers(tmp_path):
+    started, peers = start_node(tmp_path, ["gone", "bank", "late", "192.0.2.7", "[fd00::7]"])
+    assert started == set(map(make_enode, ["bank", "192.0.2.7", "[fd00::7]"]))
+    assert peers == started | {make_enode("late")}
 
 
-def test_a_missing_name_only_delays_the_start(tmp_path):
-    printed, lookups = wait_for_names(tmp_path, ["gone"])
-    assert lookups == ["gone"] * 7
-    assert len(printed.splitlines()) == 2
+def test_a_node_starts_even_if_no_name_resolves(tmp_path):
+    assert start_node(tmp_path, ["late"]) == (set(), {make_enode("late")})
+
+
+def test_a_peer_is_replaced_if_dns_fails_just_before_besu_looks_it_up(tmp_path):
+    _, peers = start_node(tmp_path, ["bank"], loses_dns=True)
+    assert peers == {make_enode("bank")}

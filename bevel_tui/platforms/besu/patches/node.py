@@ -59,6 +59,16 @@ _KEEP_FOREST = (
     """if grep -Eqs 'FOREST|^[{]"version":1[,}]' {{ .Values.node.besu.dataPath }}/DATABASE_METADATA.json; """
     "then export BESU_DATA_STORAGE_FORMAT=FOREST; fi"
 )
+#: a custom image that lacks one of the programs starts with the whole list
+_START_LATE_PEERS = f"""\
+live_peers=/config/static/static-nodes.json
+all_peers=${{{PEERS_VARIABLE}:-$live_peers}}
+admin_ports="{rpc_interfaces.ADMINISTRATION_PORT} {{{{ .Values.node.besu.rpc.port }}}}"
+if hash bash getent paste timeout && print_resolvable_peers >/tmp/resolvable-peers.json; then
+  export {PEERS_VARIABLE}=/tmp/resolvable-peers.json
+  add_late_peers /tmp/resolvable-peers.json &
+fi
+"""
 
 
 def _replace_if_found(tree: Tree, path: str, pattern: str, new: str) -> Tree:
@@ -255,15 +265,21 @@ def disable_balance_check(tree: Tree) -> Tree:
     return _replace_if_found(tree, _NODE, _START, line)
 
 
-@define_patch(PEER_NAMES, "besu-node", after=(STOP_SIGNAL, CURRENT_OPTIONS, DIRECT_PEERS))
-def wait_for_peer_names(tree: Tree) -> Tree:
-    """Wait up to a minute for the peers' names to resolve before starting Besu.
+@define_patch(
+    PEER_NAMES,
+    "besu-node",
+    after=(STOP_SIGNAL, CURRENT_OPTIONS, DIRECT_PEERS),
+    revision=2,
+    reason="A node that starts during a DNS outage of more than a minute stays isolated until it restarts.",
+)
+def add_late_peers(tree: Tree) -> Tree:
+    """Start Besu with the peers whose names resolve, and add the others as soon as theirs do.
 
-    After an outage, the cluster's DNS may come up later than the node. [besu-node/templates/node-statefulset.yaml]
+    The admin API is on the proxy's port in a closed organization, and otherwise on the node's.
+    [besu-node/templates/node-statefulset.yaml]
     """
-    script = read_script(besu.__file__, "wait_for_peer_names.sh")
-    call = f'wait_for_peer_names "${{{PEERS_VARIABLE}:-/config/static/static-nodes.json}}" 60\n'
-    return _replace_if_found(tree, _NODE, _START, indent(script + call, r"\g<1>") + r"\g<0>")
+    script = read_script(besu.__file__, "late_peers.sh") + _START_LATE_PEERS
+    return _replace_if_found(tree, _NODE, _START, indent(script.replace("\\", "\\\\"), r"\g<1>") + r"\g<0>")
 
 
 @define_patch(

@@ -528,7 +528,7 @@ def _dials_directly(node: SimulatedNode, other: SimulatedNode) -> bool:
         node.site is other.site and node.pod["metadata"]["namespace"] == other.pod["metadata"]["namespace"]
     )
     return is_same_namespace and any(
-        PEERS_VARIABLE in word for word in node.pod["spec"]["containers"][0].get("args", ())
+        f"{PEERS_VARIABLE}=/tmp/static-nodes.json" in word for word in node.pod["spec"]["containers"][0].get("args", ())
     )
 
 

@@ -1,0 +1,71 @@
+# shellcheck shell=sh
+# If Besu cannot resolve a static peer at startup, it forgets the name and dials 127.0.0.1 forever [besu: EnodeURLImpl.java].
+# So Besu starts without such peers, and gets each one through its admin API when the name resolves.
+#   all_peers     the file with the node's static peers
+#   live_peers    the mounted ConfigMap, which no longer lists a peer that has left
+#   admin_ports   the local ports that may serve the admin API
+# shellcheck disable=SC2154
+
+has_hostname() { echo "$1" | grep -q '@[0-9.-]*[A-Za-z][A-Za-z0-9.-]*:'; }
+is_listed() { grep -qF "${1%%@*}" "$live_peers"; }
+list_peers() { grep -o 'enode://[^"]*' "$all_peers"; }
+
+is_resolvable() {
+  host=${1#*@}
+  timeout 15 getent ahosts "${host%%:*}" >/dev/null
+}
+
+# Prints the result, true or false. Besu's image has no HTTP client.
+call_admin() { # method, enode
+  request=$(printf '{"jsonrpc":"2.0","id":1,"method":"%s","params":["%s"]}' "$1" "$2")
+  for port in $admin_ports; do
+    # shellcheck disable=SC2016
+    timeout 30 bash -c 'exec 3<>"/dev/tcp/127.0.0.1/$0" &&
+      printf "POST / HTTP/1.0\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: ${#1}\r\n\r\n%s" "$1" >&3 &&
+      cat <&3' "$port" "$request" 2>/dev/null | grep -Eo '"result" *: *(true|false)' | grep -Eo 'true|false' && return
+  done
+  return 1
+}
+
+# Prints whether the peer was new to Besu. Fails if the peer leaves the network first.
+add_peer() {
+  while is_listed "$1"; do
+    is_resolvable "$1" && call_admin admin_addPeer "$1" && return
+    sleep 3
+  done
+  return 1
+}
+
+# DNS may have failed between our lookup and Besu's. Java remembers a failure for 10 s, so the peer is added twice.
+confirm_peer() {
+  for _ in 1 2; do
+    sleep 15
+    is_new=$(add_peer "$1") || return
+    [ "$is_new" = true ] || continue
+    # Besu dials one address per key, so the entry for 127.0.0.1 must go. Only another unresolvable name matches it.
+    call_admin admin_removePeer "${1%%@*}@unresolved.invalid.:${1##*:}" >/dev/null
+  done
+}
+
+print_resolvable_peers() {
+  for enode in $(list_peers); do
+    if ! has_hostname "$enode" || is_resolvable "$enode"; then echo "\"$enode\""; fi &
+  done | paste -sd , - | sed 's/.*/[&]/'
+}
+
+add_late_peers() { # the file that Besu started with
+  for enode in $(list_peers); do
+    has_hostname "$enode" || continue
+    {
+      if ! grep -qF "$enode" "$1"; then
+        echo "Starting without the peer ${enode#*@}. It will be added when its name resolves."
+        add_peer "$enode" >/dev/null && echo "Added the peer ${enode#*@}."
+      fi
+      confirm_peer "$enode"
+      # The mounted list can be two minutes out of date, so the peer may have left just before it was added.
+      sleep 120
+      is_listed "$enode" || call_admin admin_removePeer "$enode" >/dev/null
+    } &
+  done
+  wait
+}
