@@ -61,6 +61,9 @@ _STREAM_LIFETIME = "24h"
 _LONGER_STREAMS = Correction(
     "gateway-streams", "Any change to an Ingress closes all connections through the gateway ten minutes later."
 )
+START_WITHOUT_ADDRESS = Correction(
+    "gateway-startup", "The gateway does not start until its load balancer has an address.", is_offered=False
+)
 
 behaviours: dict[str, ChartBehaviour] = {
     HAPROXY.name: describe_pods(
@@ -103,12 +106,27 @@ def _plan_installation(network: Network, cluster: Cluster, exposed: Sequence[End
     release = mark_correction(
         _LONGER_STREAMS, release, replace(release, values={**release.values, "controller": controller})
     )
+    release = mark_correction(START_WITHOUT_ADDRESS, release, _stop_publishing_service(release))
     release = finish_step(release, manifests(release), behaviours[HAPROXY.name])
     return (
         namespace,
         release,
         *plan_address_and_dns(network, cluster, exposed, SERVICE, release.id, is_traffic_local=True),
     )
+
+
+def _stop_publishing_service(release: ReleaseStep) -> ReleaseStep:
+    """Make the controller leave the status of Ingresses empty, instead of copying its Service's address there.
+
+    With ``--publish-service``, it exits until the Service has an address, and the k3s load balancer assigns none until
+    a pod is ready. DNS records don't need that status, because external-dns creates them from the Service.
+    """
+    controller = release.values["controller"]
+    if not controller["publishService"]["enabled"]:
+        return release
+    arguments = {**controller["extraArgs"], "update-status": "false"}
+    controller = {**controller, "publishService": {"enabled": False}, "extraArgs": arguments}
+    return replace(release, values={**release.values, "controller": controller})
 
 
 def _describe_earlier_form(release: ReleaseStep, new_keys: Container[str], correction: str = "") -> EarlierForm:
@@ -151,7 +169,7 @@ def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoi
             "kind": "DaemonSet",
             **(_WITHOUT_ROOT if network.has_current_defaults else {"image": {"tag": IMAGE_TAG}}),
             # Without this, the controller writes the node addresses into every Ingress, and external-dns creates
-            # records for them. With it, the controller won't start until the Service has a load balancer address.
+            # records for them. `_stop_publishing_service` replaces it in new gateways.
             "publishService": {"enabled": cluster.gateway_address is None},
             # Configuration snippets in annotations would give the controller's permissions to anyone who can edit an
             # Ingress.

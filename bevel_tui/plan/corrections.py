@@ -13,6 +13,7 @@ from typing import Any
 
 from bevel_tui.platforms.common.pod_policy import LONG_RUNNING
 from bevel_tui.platforms.patch_catalogue import find_patch
+from bevel_tui.records.corrections import mark_revision
 from bevel_tui.records.steps import Correction, ReleaseStep
 
 #: revision numbers by patch or correction name
@@ -57,7 +58,7 @@ def list_missing_corrections(step: ReleaseStep, stored: Revisions) -> tuple[Corr
     if not takes_corrections(step):
         return ()
     marked = (change.correction for change in step.corrections if change.has_effect)
-    corrections = (*_list_revised_patches(step), *marked)
+    corrections = (*_list_revised_patches(step), *(one for one in marked if one.is_offered))
     return tuple(dict.fromkeys(one for one in corrections if stored.get(one.name, 0) < one.revision))
 
 
@@ -93,6 +94,13 @@ def revert_missing_corrections(step: ReleaseStep, stored: Revisions) -> ReleaseS
         patches = tuple(name for name in patches if name not in change.added_patches)
     kept = tuple(change for change in step.corrections if change.correction.name in stored)
     return replace(step, values=values, patches=patches, corrections=kept)
+
+
+def require_correction(step: ReleaseStep, correction: Correction) -> ReleaseStep:
+    """Return a copy of the step that counts as changed for as long as the installed release lacks `correction`."""
+    other_changes = tuple(change for change in step.corrections if change.correction != correction)
+    unmarked = replace(step, corrections=other_changes, earlier=())
+    return mark_revision(unmarked, replace(correction, is_offered=True))
 
 
 def _revert_change(current: object, before: object, after: object) -> Any:

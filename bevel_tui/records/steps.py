@@ -355,6 +355,8 @@ class Correction:
     reason: str
     revision: int = 1
     is_security: bool = False
+    #: False if a release that already works gains nothing from the correction
+    is_offered: bool = True
 
 
 @dataclass(frozen=True, slots=True)

@@ -78,12 +78,13 @@ def test_haproxy_opens_only_what_is_used(ports: tuple[int, ...], expected: list[
 def test_haproxy_tells_the_address_of_its_service() -> None:
     """Otherwise every Ingress would name the nodes, and an external-dns of the user's would make records of them."""
     haproxy = release(planned(network_of("haproxy"), [endpoint("h.east.example.com", 443)]), "haproxy")
-    assert haproxy.values["controller"]["publishService"] == {"enabled": True}
+    assert haproxy.values["controller"]["publishService"] == {"enabled": False}
+    assert haproxy.values["controller"]["extraArgs"]["update-status"] == "false"
 
 
 def test_haproxy_takes_no_snippets_from_annotations() -> None:
     haproxy = release(planned(network_of("haproxy"), [endpoint("h.east.example.com", 443)]), "haproxy")
-    assert haproxy.values["controller"]["extraArgs"] == {"disable-config-keywords": "*"}
+    assert haproxy.values["controller"]["extraArgs"]["disable-config-keywords"] == "*"
     previous, before = haproxy.earlier
     assert "image" not in previous.values["controller"] and not previous.correction, "a running gateway stays as it is"
     assert "extraArgs" not in before.values["controller"] and before.correction

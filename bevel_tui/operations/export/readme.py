@@ -10,6 +10,7 @@ from bevel_tui.operations.export.manual_steps import find_holds, list_manual_han
 from bevel_tui.operations.export.releases import ExportPlan, ExportTarget, list_values_to_fill_in, release_folder
 from bevel_tui.platforms.registry import node_keys
 from bevel_tui.records.gateways.node_ports import describe_forwarding
+from bevel_tui.records.objects import JsonView
 from bevel_tui.records.steps import AddressStep, DnsStep, HandoffStep, KeysStep
 from bevel_tui.records.text.shell import kubectl
 
@@ -46,6 +47,19 @@ In this folder, run:
     helmfile sync
 """,
 }
+_INGRESS_HEALTH = """\
+## Ingress health
+
+The gateway does not write its address into Ingresses, so Argo CD would wait for them forever. Before you sync, add this health
+check to the `data` of the ConfigMap argocd-cm. Ingresses of other classes still need an address.
+
+    resource.customizations.health.networking.k8s.io_Ingress: |
+      local balancer = obj.status and obj.status.loadBalancer
+      if obj.spec.ingressClassName == "haproxy" or (balancer and balancer.ingress) then
+        return {status = "Healthy"}
+      end
+      return {status = "Progressing"}
+"""
 
 
 def render_readme(export_plan: ExportPlan, target: ExportTarget) -> str:
@@ -64,6 +78,7 @@ def render_readme(export_plan: ExportPlan, target: ExportTarget) -> str:
         "dependencies and patches. Files from other releases are added during the deployment. "
         "The exported files contain no secrets.\n",
         _REQUIREMENTS[engine],
+        *_explain_ingress_health(export_plan, target),
         *_explain_gateways(export_plan, target),
         *_explain_forwarding(export_plan),
         *_explain_records(export_plan),
@@ -78,6 +93,13 @@ def render_readme(export_plan: ExportPlan, target: ExportTarget) -> str:
         "    bevel-tui check --preset FILE\n",
     ]
     return "\n".join(parts)
+
+
+def _explain_ingress_health(export_plan: ExportPlan, target: ExportTarget) -> list[str]:
+    """Return the README section that keeps Argo CD from waiting for an address that the gateway never publishes."""
+    gateways = [JsonView(step.values) for step in export_plan.gateways]
+    has_no_status = any(values.text("controller", "extraArgs", "update-status") == "false" for values in gateways)
+    return [_INGRESS_HEALTH] if has_no_status and target.engine == "argocd" else []
 
 
 def _explain_gateways(export_plan: ExportPlan, target: ExportTarget) -> list[str]:

@@ -23,6 +23,7 @@ from bevel_tui.plan.decide import (
 )
 from bevel_tui.plan.decide.cluster_rules import list_wrong_clusters
 from bevel_tui.plan.decide.final_plan import plan_command
+from bevel_tui.plan.decide.gateway_startup import correct_stuck_gateways
 from bevel_tui.plan.decide.listener_names import name_listeners
 from bevel_tui.plan.decide.move_rules import check_moves
 from bevel_tui.plan.decide.node_ports import compare_shared_gateways
@@ -51,6 +52,8 @@ def decide(network: Network, running: ObservedState, command: Command) -> Propos
     """
     if command.plan is None:
         proposal = _merge_shared_gateways(plan_command(network, running, command))
+        if command.goal.runs_preset:
+            proposal = correct_stuck_gateways(proposal)
     else:
         proposal = Proposal(command=command, running=running, network=network, plan=command.plan)
     goal = command.goal

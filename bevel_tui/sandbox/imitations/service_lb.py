@@ -38,6 +38,14 @@ class ServiceLb(Controller):
         labels = Pod(pod).labels
         if _NAME in labels:
             self._add((labels[_NAMESPACE], labels[_NAME]))
+        for service in map(KubeService, self.view.all("Service", Pod(pod).namespace)):
+            if service.type == "LoadBalancer":
+                self._add((service.namespace, service.name))
+
+    def _list_endpoint_machines(self, service: KubeService) -> set[str]:
+        pods = map(Pod, self.view.all("Pod", service.namespace))
+        selected = [pod for pod in pods if service.selector.items() <= pod.labels.items()]
+        return {pod.pod_spec.node_name for pod in selected if pod.is_ready}
 
     async def reconcile(self, key: Key) -> None:
         """Create or delete the DaemonSet of one Service, and publish its addresses."""
@@ -53,6 +61,9 @@ class ServiceLb(Controller):
             ports = [port.number("port") for port in service.ports]
             await self.writer.create(build_host_port_daemon(name, "rancher/klipper-lb:v0.4.13", ports, labels))
         pods = [pod for pod in self.view.read_all("Pod", "kube-system") if labels.items() <= pod.labels.items()]
+        if service.spec.text("externalTrafficPolicy") == "Local":
+            machines = self._list_endpoint_machines(service)
+            pods = [pod for pod in pods if pod.spec.text("nodeName") in machines]
         nodes = [self.view.read("Node", None, pod.spec.text("nodeName")) for pod in pods]
         entries = [entry for node in nodes for entry in node.status.parts("addresses")]
         addresses = sorted(entry.text("address") for entry in entries if entry.text("type") == "ExternalIP")

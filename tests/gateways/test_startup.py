@@ -1,0 +1,73 @@
+"""HAProxy Ingress starts without an address. Of the gateways that an older version installed, only stuck ones change."""
+
+import asyncio
+import contextlib
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.clusters.kube.client import KubeClient
+from bevel_tui.gateways import haproxy
+from bevel_tui.records.corrections import mark_correction
+from bevel_tui.records.steps import ObjectRef
+from tests.sandbox.test_imitations import make_options, start, write_network
+from tests.virtual import play
+
+pytestmark = pytest.mark.sandbox
+
+
+@contextlib.contextmanager
+def plan_like_older_version():
+    def mark_earlier_corrections(correction, before, after):
+        return before if correction == haproxy.START_WITHOUT_ADDRESS else mark_correction(correction, before, after)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(haproxy, "mark_correction", mark_earlier_corrections)
+        yield
+
+
+@contextlib.asynccontextmanager
+async def start_k3s_without_traefik(folder):
+    async with start(folder, ["k3s"], "east") as sandbox:
+        async with await KubeClient.connect("east", str(sandbox.kubeconfig)) as client:
+            await client.delete(ObjectRef("v1", "Service", "traefik", "kube-system"))
+        view = sandbox.runtime.world.sites["east"].view
+        await view.until(["Pod"], lambda: not view.all("Pod", "kube-system") or None)
+        yield sandbox
+
+
+async def deploy(network, sandbox):
+    options = api.RunOptions(kubeconfig=str(sandbox.kubeconfig), journal=False, timeout=300)
+    async with asyncio.timeout(1000):
+        *_, finished = [event async for event in api.deploy(network, options)]
+    return finished.outcome
+
+
+def list_gateway_pods(sandbox):
+    return [pod["metadata"]["uid"] for pod in sandbox.runtime.world.sites["east"].view.all("Pod", haproxy.NAMESPACE)]
+
+
+def test_the_next_deployment_fixes_a_gateway_that_is_stuck_on_k3s(tmp_path):
+    async def run():
+        async with start_k3s_without_traefik(tmp_path) as sandbox:
+            with plan_like_older_version():
+                assert await deploy(write_network(tmp_path, "east"), sandbox) != "ok"
+            network = write_network(tmp_path, "east")
+            assert await deploy(network, sandbox) == "ok"
+            assert not await api.changes(network, make_options(sandbox))
+
+    play(run())
+
+
+def test_a_working_gateway_keeps_its_pods_when_a_new_node_needs_a_port(tmp_path):
+    async def run():
+        async with start(tmp_path, [], "east") as sandbox:
+            with plan_like_older_version():
+                assert await deploy(write_network(tmp_path, "east"), sandbox) == "ok"
+            pods = list_gateway_pods(sandbox)
+            preset = tmp_path / "yard.yaml"
+            preset.write_text(preset.read_text().replace("validators: 1", "validators: 1\n    members: 2"))
+            assert await deploy(api.load(str(preset)), sandbox) == "ok"
+            assert pods and list_gateway_pods(sandbox) == pods
+
+    play(run())
