@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.fabric.images import BEVEL_CA, BEVEL_TOOLS
+from bevel_tui.platforms.fabric.msp import SECRET_PARTS
 from bevel_tui.platforms.fabric.patch_names import NO_GRPC_WEB, OPERATIONS_ROUTE, PEER_WAIT
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.pod_behaviour import ChartFile
@@ -25,14 +26,6 @@ CHAINCODE_JOBS = (
     "fabric-chaincode-commit",
     "fabric-chaincode-invoke",
     "fabric-external-chaincode-install",
-)
-#: the keys of the admin MSP Secret, and the file names that the peer command expects for them
-ADMIN_MSP = (
-    ("admincerts", "admin.crt"),
-    ("cacerts", "ca.crt"),
-    ("keystore", "server.key"),
-    ("signcerts", "server.crt"),
-    ("tlscacerts", "tlsca.crt"),
 )
 #: the first line of Jobs that connect to a peer, added by the `peer_wait` patch
 PEER_WAIT_LINE = "for i in $(seq 60); do peer channel list 2>&1 | grep -q 'failed to connect' || break; sleep 1; done"
@@ -146,7 +139,7 @@ def list_admin_msp_items(folder: str = "") -> list[MutableObject]:
 
     `folder` must end with a slash.
     """
-    return [{"key": key, "path": f"{folder}{key}/{file}"} for key, file in ADMIN_MSP]
+    return [{"key": part.folder, "path": f"{folder}{part.folder}/{part.file}"} for part in SECRET_PARTS]
 
 
 def format_invoke_arguments(arguments: Iterable[str] | None) -> str:

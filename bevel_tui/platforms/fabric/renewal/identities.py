@@ -22,6 +22,7 @@ from bevel_tui.platforms.common.renewal.renewal_records import (
     subject_values,
 )
 from bevel_tui.platforms.fabric.chart_facts import CA_CERTS
+from bevel_tui.platforms.fabric.msp import SECRET_PARTS
 from bevel_tui.records.objects import KubeObject, MutableObject
 from bevel_tui.records.renewal import Role
 
@@ -32,7 +33,7 @@ _KINDS = {
     "-tls": (("servercrt", "serverkey", "tls"), ("clientcrt", "clientkey", "tls")),
 }
 #: the fields that hold the CA's certificate in node and user Secrets
-_AUTHORITIES = ("cacerts", "tlscacerts", "cacrt")
+_AUTHORITIES = (*(part.folder for part in SECRET_PARTS if part.is_authority), "cacrt")
 #: maps the OU in an issued certificate to a role (hyperledger/fabric-ca: lib/serverenroll.go, setRequestOUs)
 _ROLES: Mapping[str, Role] = {"admin": "administrator", "client": "user", "orderer": "orderer", "peer": "peer"}
 #: administrators and users come first, because requests to orderers need a valid administrator certificate

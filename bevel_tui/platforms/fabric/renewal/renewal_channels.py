@@ -12,7 +12,7 @@ from collections.abc import Iterable
 
 from bevel_tui.platforms.common.renewal.renewal_records import BEFORE, LISTS_KEY, REVOCATIONS, CertificateChange
 from bevel_tui.platforms.common.renewal.script_job import PULL_SECONDS, ScriptJob
-from bevel_tui.platforms.fabric.chart_facts import ADMIN_MSP
+from bevel_tui.platforms.fabric.chart_facts import list_admin_msp_items
 from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
@@ -59,7 +59,7 @@ def build_ledger_job(network: Network, organization: Organization, change: Certi
     nodes = [*view.of_role(organization, "peer"), *view.of_role(organization, "orderer")]
     trust = {"name": view.orderer_ca_map(organization, nodes[0].name), "items": [{"key": "cacert", "path": "ca.crt"}]}
     old_keys = {"signcerts": "signcerts" + BEFORE} if change.signed_before else {}
-    items = [{"key": old_keys.get(key, key), "path": f"{key}/{file}"} for key, file in ADMIN_MSP]
+    items = [{**item, "key": old_keys.get(item["key"], item["key"])} for item in list_admin_msp_items()]
     jq_filter = (
         f'{_DEFINITIONS}(.. | objects | select(.name? == $msp and has("root_certs"))) |= ({CHANGES[change.kind]})'
     )

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import find_organization
+from bevel_tui.platforms.fabric.msp import SECRET_PARTS
 from bevel_tui.platforms.fabric.names import CONSORTIUM, channels
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import Channel
@@ -15,7 +16,7 @@ from bevel_tui.records.network import Organization
 from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseStep, Step
 
 #: keys in another organization's admin-msp that the genesis Job reads; keystore and signcerts are not copied
-PUBLIC_MSP = ("admincerts", "cacerts", "tlscacerts")
+PUBLIC_MSP = tuple(part.folder for part in SECRET_PARTS if part.field)
 #: keys in another organization's <orderer>-tls that the genesis Job reads; serverkey is not copied
 PUBLIC_TLS = ("cacrt", "servercrt")
 SYSCHANNEL = "syschannel-genesis"

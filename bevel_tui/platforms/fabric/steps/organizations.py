@@ -16,6 +16,7 @@ from bevel_tui.platforms.fabric.chart_facts import CA_CERTS, ORDERER_TLS, TOOLS_
 from bevel_tui.platforms.fabric.exposure import password_names
 from bevel_tui.platforms.fabric.exposure.password_steps import plan_secrets, restrict_pods
 from bevel_tui.platforms.fabric.images import chart_version, has_upstream_nodes
+from bevel_tui.platforms.fabric.msp import SECRET_PARTS
 from bevel_tui.platforms.fabric.names import CONSORTIUM, chaincodes, fabric_roles, releases
 from bevel_tui.platforms.fabric.patches import table
 from bevel_tui.platforms.fabric.settings import FabricUser
@@ -27,7 +28,7 @@ from bevel_tui.records.steps import HandoffStep, ObjectRef, Produced, ReleaseSte
 #: By default, the charts poll for a node's certificates ten or twenty times, 15 s apart, and the first attempt is
 #: always too early.
 CERTIFICATE_WAIT = {"retries": 300, "sleepTimeAfterError": 1}
-MSP_KEYS = ("admincerts", "cacerts", "keystore", "signcerts", "tlscacerts")
+MSP_KEYS = tuple(part.folder for part in SECRET_PARTS)
 _ORDERER_CA_FILE = "files/orderer.crt"
 
 
