@@ -62,8 +62,3 @@ class Msp:
     def summarize(self) -> dict[str, str]:
         """Return the fingerprints by field, for comparisons that ignore order and line endings."""
         return {part.field: " ".join(self.list_fingerprints(part)) for part in CHANNEL_PARTS}
-
-    def bundle_tls_authorities(self) -> str:
-        """Return the CA certificates that a client needs to verify the organization's servers."""
-        certificates = (*self.files[MspPart.TLS_ROOTS], *self.files[MspPart.TLS_INTERMEDIATES])
-        return "".join(f"{pem.decode(errors='replace').strip()}\n" for pem in certificates)

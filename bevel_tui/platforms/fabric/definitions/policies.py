@@ -7,11 +7,20 @@ therefore check policies in advance. This module does no I/O.
 from __future__ import annotations
 
 import re
-from collections.abc import Container, Iterator
+from collections.abc import Collection, Container, Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
 
 ROLES = ("member", "peer", "admin", "client", "orderer")
+#: the Application group's policies in a new channel [fabric-genesis/files/configtx_2_5.tpl]
+DEFAULT_POLICIES = {
+    "Admins": "MAJORITY Admins",
+    "Endorsement": "MAJORITY Endorsement",
+    "LifecycleEndorsement": "MAJORITY Endorsement",
+}
+#: roles and ImplicitMeta rules in the order of their numbers [fabric-protos: msp/msp_principal.proto, common/policies.proto]
+NUMBERED_ROLES = ("member", "admin", "client", "peer", "orderer")
+IMPLICIT_RULES = ("ANY", "ALL", "MAJORITY")
 #: the roles that an endorsing peer's certificate satisfies
 _PEER_ROLES = ("member", "peer")
 _OPERATORS = ("AND", "And", "and", "OR", "Or", "or", "OutOf", "OUTOF", "outof")
@@ -25,9 +34,9 @@ class Principal(NamedTuple):
     msp: str
     role: str
 
-    def is_satisfied_by(self, msps: Container[str]) -> bool:
-        """Return whether a peer of one of the given organizations matches this principal."""
-        return self.msp in msps and can_endorse(self)
+    def is_satisfied_by(self, msps: Container[str], roles: Container[str] = _PEER_ROLES) -> bool:
+        """Return whether an identity of one of the given organizations, by default a peer, matches this principal."""
+        return self.msp in msps and self.role in roles
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,14 +54,36 @@ class Policy:
             else:
                 yield from part.list_principals()
 
-    def is_satisfied_by(self, msps: Container[str]) -> bool:
+    def is_satisfied_by(self, msps: Container[str], roles: Container[str] = _PEER_ROLES) -> bool:
         """Return whether the given organizations can satisfy the policy, assuming that each has enough peers."""
-        return len([part for part in self.parts if part.is_satisfied_by(msps)]) >= self.needed
+        return len([part for part in self.parts if part.is_satisfied_by(msps, roles)]) >= self.needed
 
 
 def can_endorse(principal: Principal) -> bool:
     """Return whether a peer can have the principal's role."""
     return principal.role in _PEER_ROLES
+
+
+def is_channel_policy_met(
+    text: str, signers: Collection[str], members: Collection[str], *, as_admins: bool = False
+) -> bool:
+    """Return whether the peers or administrators of `signers` satisfy a policy of a channel with these `members`.
+
+    Both are MSP IDs. `text` is a signature policy, or an ImplicitMeta policy such as ``MAJORITY Admins``.
+    """
+    valid_signers = set(signers).intersection(members)
+    needed = {"ANY": 1, "ALL": len(members), "MAJORITY": len(members) // 2 + 1}.get(text.partition(" ")[0])
+    if needed is not None:
+        return len(valid_signers) >= needed
+    return parse_policy(text).is_satisfied_by(valid_signers, ("member", "admin") if as_admins else _PEER_ROLES)
+
+
+def list_named_msps(text: str | None) -> set[str]:
+    """Return the MSP IDs in a signature policy. Any other text has none."""
+    try:
+        return {principal.msp for principal in parse_policy(text or "").list_principals()}
+    except ValueError:
+        return set()
 
 
 def parse_policy(text: str) -> Policy:

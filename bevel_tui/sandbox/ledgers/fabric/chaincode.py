@@ -231,10 +231,23 @@ async def approve(context: PodContext) -> None:
             f"'ApproveChaincodeDefinitionForMyOrg': requested sequence is {definition.sequence}, but new definition must "
             f"be sequence {expected}\nChaincode approve failed."
         )
+    _require_collection_members(context, channel, definition)
     approvals[member] = definition
     write_definition(context, channel, "ApproveChaincodeDefinitionForMyOrg", name, definition, [peer])
     holders |= own_peers & channel.peers
     context.log("Chaincode approve was successful.")
+
+
+def _require_collection_members(
+    context: PodContext, channel: SimulatedChannel, definition: SimulatedDefinition
+) -> None:
+    for collection in json.loads(definition.collections or "[]"):
+        for principal in parse_policy(collection["policy"]).list_principals():
+            if principal.msp not in channel.members:
+                raise context.fail(
+                    f"Error: proposal failed with status: 500 - collection-name: {collection['name']} -- "
+                    f"collection member '{principal.msp}' is not part of the channel"
+                )
 
 
 def _is_in_same_namespace(context: PodContext, node: RunningNode) -> bool:
@@ -259,7 +272,7 @@ async def _connect_endorsers(context: PodContext) -> list[tuple[str, str]]:
 
 
 async def commit(context: PodContext) -> None:
-    """Simulate commitchaincode, which requires a majority of the channel's organizations to approve the definition."""
+    """Simulate commitchaincode, which requires the approvals of the channel's LifecycleEndorsement policy."""
     name = context.env.get("CHAINCODE_NAME", "")
     peer = await _connect_own_peer(context)
     channel = _find_channel(context, peer)
@@ -280,7 +293,7 @@ async def commit(context: PodContext) -> None:
                 f"'CommitChaincodeDefinition': chaincode definition not agreed to by this org ({member})"
             )
     await _connect_orderer(context)
-    if len(endorsers) * 2 <= len(channel.members):
+    if not channel.allows("LifecycleEndorsement", [member for member, _ in endorsers]):
         raise context.fail("Error: transaction invalidated with status (ENDORSEMENT_POLICY_FAILURE)")
     channel.committed[name] = definition
     write_definition(context, channel, "CommitChaincodeDefinition", name, definition, [peer for _, peer in endorsers])
@@ -324,11 +337,11 @@ async def invoke(context: PodContext) -> None:
 def is_endorsed(channel: SimulatedChannel, definition: SimulatedDefinition, members: Sequence[str]) -> bool:
     """Return whether endorsements from the MSPs in `members` satisfy a chaincode's policy.
 
-    A chaincode without its own policy uses the channel's default, which requires a majority.
+    A chaincode without its own policy uses the channel's Endorsement policy.
     """
     if definition.policy:
         return parse_policy(definition.policy).is_satisfied_by(members)
-    return len(channel.members.keys() & members) * 2 > len(channel.members)
+    return channel.allows("Endorsement", members)
 
 
 def _read_arguments(context: PodContext) -> list[str]:

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import hashlib
 from collections import Counter, defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
+from bevel_tui.platforms.fabric.definitions.policies import DEFAULT_POLICIES, is_channel_policy_met
+from bevel_tui.platforms.fabric.msp import Msp
 from bevel_tui.sandbox.clock import timestamp
 
 
@@ -61,6 +63,10 @@ class SimulatedChannel:
     administrators: dict[str, set[str]] = field(default_factory=dict)
     #: Revocation lists (Base64-encoded PEM) by MSP.
     revocations: dict[str, set[str]] = field(default_factory=dict)
+    #: The MSPs of outside organizations, by ID.
+    partners: dict[str, Msp] = field(default_factory=dict)
+    #: The Application group's policies, written as in configtx.yaml.
+    policies: dict[str, str] = field(default_factory=lambda: dict(DEFAULT_POLICIES))
     sequence: int = 0
     #: The batch settings changed by updates, keyed by their names in the configuration.
     batch: dict[str, Any] = field(default_factory=dict)
@@ -107,6 +113,10 @@ class SimulatedChannel:
         """
         known = self.authority_keys.get(member)
         return not known or known == digest(authority)
+
+    def allows(self, policy: str, signers: Collection[str]) -> bool:
+        """Return whether the MSPs in `signers` satisfy one of the `policies`."""
+        return is_channel_policy_met(self.policies[policy], signers, self.members, as_admins=policy == "Admins")
 
     def choose_leader(self, connected_consenters: Sequence[str]) -> str | None:
         """Return the Raft leader among the connected consenters, or None if they are not a majority."""
