@@ -76,6 +76,7 @@ def command(
     if form == ALERT_RULES:
         write_alert_rules(network, _require_folder(output), force=force)
         return
+    _refuse_partners(network)
     _require_domains(network)
     _compare_with_clusters()
     if form == "network-yaml":
@@ -94,6 +95,16 @@ def _require_folder(output: Path | None) -> Path:
     if output is None:
         raise click.UsageError("--to is missing: specify a folder.")
     return output
+
+
+def _refuse_partners(network: Network) -> None:
+    from bevel_tui.network.stop_rule import make_sentence
+    from bevel_tui.platforms.registry import platform
+
+    effects = platform(network.platform.type).list_partner_effects(network, "export")
+    if effects:
+        remedy = "Manage this network with `bevel-tui deploy`."
+        raise BevelError(Code.USAGE, make_sentence(effects[0].reason), remedy=remedy)
 
 
 def _refuse_adopted_organizations(network: Network) -> None:

@@ -7,7 +7,8 @@ from typing import TYPE_CHECKING
 
 from bevel_tui import api
 from bevel_tui.diagnosis.certificate_list import format_day
-from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes
+from bevel_tui.network.stop_rule import list_pauses, list_stoppable_nodes, make_sentence
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.renewal import Renewal
 from bevel_tui.records.steps import HandoffStep
 from bevel_tui.views.state_labels import Line
@@ -59,7 +60,9 @@ def list_next_steps(network: Network, renewed: Sequence[Renewal]) -> list[str]:
         sentences.append("Next, send the new CA certificate to the other operators: bevel-tui handoff export --help")
     elif _list_shared_secrets(network) & {renewal.name for renewal in renewed if renewal.role == "tls"}:
         sentences.append("Next, send the new certificates to the other operators: bevel-tui handoff export --help")
-    return sentences
+    owners = {renewal.organization for renewal in renewed if renewal.role == "ca"}
+    effects = platform(network.platform.type).list_partner_effects(network, "renew")
+    return sentences + [make_sentence(effect.reason) for effect in effects if effect.subject in owners]
 
 
 def _list_shared_secrets(network: Network) -> set[str]:

@@ -65,7 +65,9 @@ def list_tables(draft: Draft) -> tuple[ListTable, ...]:
 def list_platform_tables(platform_name: str) -> tuple[ListTable, ...]:
     """Return the tables for a platform, starting with the organizations."""
     nodes: YamlPath = ("organizations", 0, role_field(platform_name))
-    paths: list[YamlPath] = [("platform", name) for name in platform(platform_name).settings_not_asked]
+    kind = platform(platform_name)
+    names = [name for name in kind.settings_not_asked if name not in kind.settings_without_table]
+    paths: list[YamlPath] = [("platform", name) for name in names]
     paths += [(*nodes, key) for key in schema.at(nodes)[0].part("properties")]
     return (ORGANIZATIONS, *(ListTable(path) for path in paths if schema.at((*path, 0, "name"))))
 

@@ -179,7 +179,9 @@ def _plan_new_network(proposal: Proposal) -> Proposal:
     # a new network is only replanned if other networks use its ports, or if its platform plans from the recorded state
     is_changed = any(taken_ports.values()) or new_record.ledger is not None
     plan = command.planner(proposal.network, new_record) if is_changed else proposal.plan
-    return replace(proposal, plan=plan, new_record=new_record, effects=tuple(list_rpc_effects(None, proposal.network)))
+    partner_effects = platform(proposal.network.platform.type).list_partner_effects(proposal.network, "create")
+    effects = (*list_rpc_effects(None, proposal.network), *partner_effects)
+    return replace(proposal, plan=plan, new_record=new_record, effects=effects)
 
 
 def _plan_existing_network(proposal: Proposal, recorded_state: RecordedState) -> Proposal:
@@ -222,14 +224,16 @@ def _add_ledger_lists(
 
     If the ledger does not respond, add a notice to the proposal instead.
     """
-    if recorded_state.is_complete and proposal.network == recorded_state.applied:
+    partners = platform(recorded_state.founding.platform.type).partners()
+    is_compared = partners is not None and partners.is_ledger_compared(recorded_state)
+    if recorded_state.is_complete and proposal.network == recorded_state.applied and not is_compared:
         return proposal, recorded_state
     effects = list_effects(recorded_state, proposal.network)
     moved = list_moved(effects)
     if not _keeps_ledger(effects):
         return proposal, recorded_state
     needs_lists = any(map(is_rule_change, effects)) or needs_ledger_lists(recorded_state, proposal.network, moved)
-    if not needs_lists:
+    if not (needs_lists or is_compared):
         return proposal, recorded_state
     try:
         listed = find_ledger_lists(proposal.running, recorded_state, replace(proposal.plan, steps=former_steps))
@@ -286,6 +290,10 @@ def _list_effects(proposal: Proposal, recorded_state: RecordedState) -> tuple[Ef
     )
     if proposal.command.goal.runs_preset and _keeps_ledger(effects):
         effects = check_rule_changes(effects, recorded_state)
+    if starts_new_ledger(effects) and GENESIS in proposal.command.allowed:
+        former = recorded_state.applied
+        effects += platform(former.platform.type).list_partner_effects(former, "purge")
+        effects += platform(proposal.network.platform.type).list_partner_effects(proposal.network, "create")
     closed_state = recorded_state.with_exposure(_list_closing(proposal), "closed")
     return (*effects, *list_unapplied_changes(closed_state, proposal.network, effects, proposal.command.planner))
 

@@ -27,6 +27,7 @@ from bevel_tui.platforms.common.membership import QUORUM, QUORUM_LOST, Member, M
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import LedgerNode
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, make_effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.steps import Step
@@ -80,7 +81,16 @@ def warn_about_stopped_services(proposal: Proposal) -> list[Effect]:
 
 
 def list_departure_effects(proposal: Proposal) -> list[Effect]:
-    """Return the effects on the remaining organizations when this operator's organizations are stopped or purged."""
+    """Return the effects on other organizations and on partners when this operator's are stopped or purged."""
+    network = proposal.former_state.applied if proposal.former_state else proposal.network
+    effects = _list_effects_on_organizations(proposal)
+    if proposal.former_state and (effects or not proposal.command.left_alone):
+        kind = platform(network.platform.type)
+        effects += kind.list_partner_effects(network, "purge" if proposal.command.purge else "stop")
+    return effects
+
+
+def _list_effects_on_organizations(proposal: Proposal) -> list[Effect]:
     recorded_state = proposal.former_state or proposal.new_state  # without records, the preset is all that is known
     if recorded_state is None:
         return []

@@ -50,7 +50,11 @@ Part = Literal[
     "ledger_reader",
     "contracts",
     "sources",
+    "partners",
+    "tool_files",
 ]
+#: what happens to a network that has partners; ``renew`` means that CA certificates were renewed
+Occasion = Literal["create", "stop", "purge", "restore", "renew", "export"]
 
 #: (an earlier release that the step depends on, the condition that an intermediate step waited for) -> the condition
 #: that this step waits for, or None to wait until the release has finished
@@ -147,6 +151,36 @@ class MemberReader(Protocol):
 
         Raises LedgerUnreadable or BevelError on failure.
         """
+        ...
+
+
+class Partners(Protocol):
+    """The `partners` module, for members that run their nodes with other tools. All methods are pure."""
+
+    def describe_occasion(self, network: Network, occasion: Occasion) -> Iterator[Effect]:
+        """Yield what an occasion means for the partners. Any effect of an export refuses it."""
+        ...
+
+    def is_ledger_compared(self, recorded_state: PermanentFacts) -> bool:
+        """Return whether every deployment reads the ledger's member lists, even if the preset is unchanged."""
+        ...
+
+
+class ToolFiles(Protocol):
+    """The `tool_files` module, which provides files for the ledger's own tools, by path. It raises BevelError."""
+
+    async def read_identity_files(
+        self, network: Network, access: ContractAccess, identity: ClientIdentity
+    ) -> Mapping[str, str]:
+        """Return the files with which the tools act as `identity`. A private key's file name ends with ``.key``."""
+        ...
+
+    def list_partner_folders(self, network: Network) -> Collection[str]:
+        """Return the folders to write for partners."""
+        ...
+
+    async def read_partner_files(self, network: Network, access: ContractAccess, folder: str) -> Mapping[str, str]:
+        """Return the public files in one of these folders."""
         ...
 
 

@@ -32,18 +32,22 @@ if TYPE_CHECKING:
         LedgerReader,
         MemberReader,
         Members,
+        Occasion,
         Part,
+        Partners,
         PeerReader,
         Planner,
         ReleasePlanner,
         Rules,
         Sources,
+        ToolFiles,
     )
     from bevel_tui.platforms.common.naming import PortMap
     from bevel_tui.platforms.common.network_yaml.bevel_yaml import BevelYaml
     from bevel_tui.platforms.common.permanent_facts import PermanentFacts
     from bevel_tui.platforms.common.quorums import LedgerNode, Service
     from bevel_tui.platforms.common.renewal.renewal_records import RenewalModule
+    from bevel_tui.records.effects import Effect
     from bevel_tui.records.objects import PodSpec
     from bevel_tui.records.pods import PodDefaults
     from bevel_tui.records.steps import Step
@@ -138,6 +142,8 @@ class Platform(PlatformNaming):
 
     Lists with named entries get a table in a later step.
     """
+    settings_without_table: Sequence[str] = ()
+    """The lists among `settings_not_asked` that can only be edited in the preset."""
     labels: Mapping[str, str] = field(default_factory=dict)
     """Wizard labels for settings whose names are not self-explanatory."""
     derive_role_settings: Callable[[Organization], Mapping[str, str]] = lambda organization: {}
@@ -244,6 +250,19 @@ class Platform(PlatformNaming):
     def planner(self) -> Planner:
         """Return the platform's `planner` module."""
         return cast("Planner", import_once(self.modules["planner"]))
+
+    def partners(self) -> Partners | None:
+        """Return the `partners` module, if the platform has one."""
+        return cast("Partners | None", self._load_optional("partners"))
+
+    def list_partner_effects(self, network: Network, occasion: Occasion) -> tuple[Effect, ...]:
+        """Return what an occasion means for the members that use other tools."""
+        module = self.partners()
+        return () if module is None else tuple(module.describe_occasion(network, occasion))
+
+    def tool_files(self) -> ToolFiles | None:
+        """Return the `tool_files` module, if the platform has one."""
+        return cast("ToolFiles | None", self._load_optional("tool_files"))
 
     def history(self) -> History | None:
         """Return the `history` module, if the platform has one."""

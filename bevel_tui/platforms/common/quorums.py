@@ -70,6 +70,9 @@ class Service:
 
     `unknown_voters` are additional voters that the ledger lists. Their state is unknown, and `quorum` assumes that they
     are working.
+
+    `partners` are outside organizations that can endorse, and `with_partners` is the quorum if they do. Their state is
+    unknown, so `quorum` only relies on them if the service cannot work without them (`needs_partners`).
     """
 
     kind: Literal["consensus", "endorsement", "access"]
@@ -78,6 +81,13 @@ class Service:
     channel: str = ""
     contract: str = ""
     unknown_voters: tuple[str, ...] = ()
+    partners: tuple[str, ...] = ()
+    with_partners: NodeQuorum | None = None
+
+    @property
+    def needs_partners(self) -> bool:
+        """Whether the preset's nodes are not enough for the service, even if they all work."""
+        return self.quorum == self.with_partners
 
 
 def count_majority(total: int) -> int:

@@ -13,6 +13,7 @@ from dataclasses import dataclass, replace
 
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.model import Network
+from bevel_tui.network.stop_rule import make_sentence
 from bevel_tui.operations.backup.backup_file import Backup
 from bevel_tui.operations.backup.decide.backup_source import (
     find_source,
@@ -32,6 +33,7 @@ from bevel_tui.plan.observed.observed_state import Forbidden, ObservedState, app
 from bevel_tui.plan.observed.site_search import SiteSearch
 from bevel_tui.plan.observed.stored_records import NETWORK_KEY, StoredHistory
 from bevel_tui.platforms.common.organizations import namespace_of
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect, Fact
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.kubernetes.permit import Permit
@@ -70,6 +72,7 @@ def decide_restore(
         effects += _compare_records(backup, running, restore)
         duplicates, warnings = _check_source_cluster(backup, search, running)
         effects += duplicates
+        warnings += _warn_about_partners(backup)
         _check_cluster_domain(backup, running)
     return RestoreProposal(tuple(missing), loss_gate.issue_permit(effects, allowed), tuple(outdated), tuple(warnings))
 
@@ -138,6 +141,15 @@ def read_deployed_network(backup: Backup) -> Network:
 def list_namespaces(backup: Backup) -> list[str]:
     """Return the names of the namespaces in a backup."""
     return [obj.name for obj in map(KubeObject, backup.objects) if obj.kind == "Namespace"]
+
+
+def _warn_about_partners(backup: Backup) -> list[str]:
+    try:
+        network = read_deployed_network(backup)
+    except BevelError:
+        return []
+    effects = platform(network.platform.type).list_partner_effects(network, "restore")
+    return [make_sentence(effect.reason) for effect in effects]
 
 
 def _check_cluster_domain(backup: Backup, running: ObservedState) -> None:
