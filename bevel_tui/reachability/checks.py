@@ -427,7 +427,8 @@ class _ClusterChecks:
         summary = "the gateway has no address" if self.ports is not None else "the gateway's Service does not exist"
         code = "lb-no-address" if self.ports is not None else "lb-no-service"
         facts = {SERVICE_TYPE_FACT: "NodePort"} if self.remedies.uses_node_ports else {}
-        return CheckOutcome("failed", summary, evidence, self.remedies.address(), code=code, facts=facts)
+        remedy = self.remedies.address() if self.ports is not None else self.remedies.missing_service()
+        return CheckOutcome("failed", summary, evidence, remedy, code=code, facts=facts)
 
     async def _check_port(self, port: int) -> CheckOutcome:
         ports = self.ports or ()
@@ -454,7 +455,7 @@ class _ClusterChecks:
             summary = f"the CA certificate used for verification could not be read ({ref.kind} {ref.name}, key {key})"
             remedy = self.remedies.probe("trust", endpoint)
             command = self.remedies.command("trust", endpoint)
-            return CheckOutcome("failed", summary, (), remedy, code="tls-trust", command=command)
+            return CheckOutcome("skipped", summary, (), remedy, code="tls-trust", command=command)
         alpn = self.probes[endpoint.probe].alpn
         return await self._run_probe("tls-handshake", endpoint, tls.tls(target, self._trust(endpoint), alpn=alpn))
 

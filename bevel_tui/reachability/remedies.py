@@ -84,6 +84,12 @@ class Remedies:
             "(clusters[].gateway_service)."
         )
 
+    def missing_service(self) -> str:
+        """Return the remedy for a gateway whose Service does not exist."""
+        if self.gateway is not None and not self.gateway.needs:
+            return f"Ask the gateway's owner to restore Service {self.service}, or correct clusters[].existing_gateway in the preset."
+        return f"Deploy again to recreate Service {self.service}."
+
     def port(self, port: int) -> str:
         """Return the remedy for a port that is missing from the gateway's Service."""
         return f"Deploy again to add port {port} to the gateway, or check the Service's ports: {self._kubectl} get {self._service}."

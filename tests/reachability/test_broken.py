@@ -545,7 +545,7 @@ async def test_it_is_diagnosed_as_the_one_thing_that_is_wrong(world: World, name
     if hasattr(doing, "__await__"):
         await doing
     results = await world.check(one.endpoints, one.wait_timeout)
-    bad = [r for r in results if r.status in ("failed", "warning")]
+    bad = [r for r in results if r.status in ("failed", "warning") or (r.status, r.code) == ("skipped", "tls-trust")]
     assert {(r.id, r.code) for r in bad} == {(one.check, one.code)}, [(r.id, r.target, r.summary) for r in bad]
     assert len(bad) == one.many
     assert one.words in " ".join((bad[0].summary, *bad[0].evidence))

@@ -330,6 +330,8 @@ def _describes(finding: Finding, broken: BrokenLink) -> bool:
     check = broken.check
     if check is None:
         node = broken.state.node
+        if finding.code == "LEDGER-ISOLATED":
+            return locate_finding(finding) == (broken.state.cluster, "Pod", node.namespace, broken.state.pod)
         return locate_finding(finding) == (broken.state.cluster, "Ledger", node.namespace, node.release)
     if finding.kind == "Domain":
         return (finding.cluster, finding.code) == (check.cluster, choose_finding_code(check))

@@ -44,7 +44,7 @@ _CONNECTION_FAILURES = {"POD-IMG-TIMEOUT", "VLT-NET", "POD-EGRESS", "POD-CONNECT
 SEVERITY_ORDER = {"error": 0, "warning": 1, "info": 2}
 #: codes about a whole network, and codes about a broken link on a node whose objects are all healthy
 _NETWORK_CODES = frozenset({PARTITION, ROUNDS, OUTAGE})
-_LINK_CODES = frozenset({"LEDGER-CHANNEL", "LEDGER-VOTE", "LEDGER-REQUESTS"})
+_LINK_CODES = frozenset({"LEDGER-ISOLATED", "LEDGER-CHANNEL", "LEDGER-VOTE", "LEDGER-REQUESTS"})
 #: high resource usage, which is only blamed for a symptom that has no other cause
 _SHORTAGES = frozenset({AT_LIMIT, BUSY_MACHINE})
 #: how a hung process shows up in Kubernetes and in the pod's own log

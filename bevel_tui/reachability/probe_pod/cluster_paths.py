@@ -18,7 +18,7 @@ from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns_records import is_ip, normalize_addresses
 from bevel_tui.reachability.probe_pod.host_facts import describe_hosts
 from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostProbe, ProbeLog, Try
-from bevel_tui.records.checks import FORWARDED_FACT, CheckResult, split_target
+from bevel_tui.records.checks import FORWARDED_FACT, HOST_FACT, CheckResult, split_target
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
 from bevel_tui.records.text import address_names
@@ -43,6 +43,8 @@ class LocalResults:
     addresses: dict[str, tuple[str, ...]] = field(default_factory=dict)
     certificates: dict[tuple[str, int], str] = field(default_factory=dict)
     ports: dict[str, set[int]] = field(default_factory=dict)
+    #: all hosts, including those that do not resolve
+    hosts: list[str] = field(default_factory=list)
     dead: set[str] = field(default_factory=set)
     problems: list[CheckResult] = field(default_factory=list)
     #: whether the user's router or load balancer is in front of the gateway
@@ -51,6 +53,8 @@ class LocalResults:
     def add(self, result: CheckResult) -> None:
         """Record one check result from this machine."""
         self.is_forwarded |= FORWARDED_FACT in result.facts
+        if result.id == "dns-address":
+            self.hosts.append(result.target)
         if result.id == "dns-address" and result.status in ("ok", "warning"):
             self.addresses[result.target] = tuple(result.facts.get("addresses", "").split())
         if result.id == "tls-handshake" and "certificate" in result.facts:
@@ -208,7 +212,8 @@ def evaluate(
             verdict = _evaluate_path(report, to, failures_by_path, reports, local)
             if report.probe_log is not None:
                 facts = describe_hosts(cluster_questions, report.probe_log, local.ports, local.certificates)
-                verdict = replace(verdict, facts=facts)
+                untested = {HOST_FACT + host: "- - -" for host in local.hosts}
+                verdict = replace(verdict, facts=untested | facts)
             paths.append(_make_result(PATH, to, f"{report.cluster} -> {to}", report, verdict))
     return [*(_evaluate_pod(report) for report in selected_reports), *paths]
 
@@ -241,7 +246,7 @@ def _evaluate_pod(report: PodReport) -> CheckResult:
         remedy = (report.problem.remedy or None) if report.problem is not None else None
         verdict = CheckOutcome("skipped", report.skipped, evidence, remedy)
     else:
-        verdict = CheckOutcome("ok", f"a pod in {report.cluster} tested every gateway", evidence)
+        verdict = CheckOutcome("ok", f"a pod in {report.cluster} ran the tests", evidence)
     return _make_result(POD, report.cluster, target, report, verdict)
 
 
