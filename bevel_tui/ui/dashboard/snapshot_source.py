@@ -228,14 +228,13 @@ class SnapshotSource:
             cluster=first.cluster,
             namespace=first.namespace,
             network=first.network or owner or "",
-            applied_at=self._clock(),
             targets=targets,
             unrelated=frozenset(unrelated),
         )
 
     def follow_repair(self, repair: AppliedRepair, error: str = "") -> None:
         """Keep `repair_outcome` up to date for a repair that was just applied, or that failed with `error`."""
-        self._repair = replace(repair, applied_at=self._clock(), error=error)
+        self._repair = replace(repair, applied_at=self.snapshot.taken if self.snapshot else 0.0, error=error)
         self.repair_outcome = None
         self._update_repair_outcome()
         self.revision += 1
@@ -243,7 +242,7 @@ class SnapshotSource:
     def _update_repair_outcome(self) -> None:
         if self._repair is None or self.snapshot is None:
             return
-        now = self._clock()
+        now = self.snapshot.taken
         previous = self.repair_outcome
         state = self.states.get(self._repair.network)
         if state is not None and state.name == "deploying":  # the time to recover starts when the run ends

@@ -34,7 +34,7 @@ class AppliedRepair:
     cluster: str
     namespace: str | None
     network: str
-    applied_at: float
+    applied_at: float = 0.0
     targets: frozenset[str] = frozenset()
     unrelated: frozenset[str] = frozenset()
     error: str = ""
