@@ -13,7 +13,7 @@ from __future__ import annotations
 import ipaddress
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Annotated, Any, Final, Literal, Self, TypeVar
+from typing import Annotated, Any, ClassVar, Final, Literal, Self, TypeVar
 
 from pydantic import (
     AfterValidator,
@@ -47,6 +47,18 @@ class PlatformSettings(Model):
     """Base class for a preset's `platform` section. `type` selects the platform."""
 
     type: str
+
+    #: the settings that do not apply if `joins_chain` is true
+    unused_when_joining: ClassVar[tuple[str, ...]] = ()
+
+    @property
+    def joins_chain(self) -> bool:
+        """Whether the nodes follow a chain that others created and run."""
+        return False
+
+    def list_external_nodes(self) -> list[tuple[str, str, int]]:
+        """Return the name, host and p2p port of each node that a partner runs with other tools."""
+        return []
 
     def read_version(self) -> str:
         """Return the node version, or an empty string if the platform has no version setting."""
