@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import base64
 import itertools
-from collections.abc import Callable, Container, Iterable
+from collections.abc import Callable, Container
 from dataclasses import dataclass
 from functools import partial
 
@@ -24,6 +24,7 @@ from bevel_tui.protobuf import encode, read_bytes, read_fields, read_text
 from bevel_tui.reachability.protocols.grpc_call import GrpcError, Status
 from bevel_tui.sandbox.ledgers.fabric import blocks
 from bevel_tui.sandbox.ledgers.fabric.chaincode import find_launch_problem, is_endorsed
+from bevel_tui.sandbox.ledgers.fabric.config_messages import encode_config, encode_definitions
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, SimulatedDefinition, digest
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import add_block, describe_call, identify_node, make_creator
 from bevel_tui.sandbox.workloads.connections import ADDRESS, are_separated, can_connect
@@ -107,7 +108,7 @@ def _find_peers(
         is_hung = world.active_faults.is_hung(node.site.name, node.pod, blocks.COUCHDB_PORT)
         if is_hung or (targets and msp not in targets):
             continue
-        problem = _find_lookup_error(world, component, node) or _simulate_call(world, call, peer, node)
+        problem = _find_connection_error(world, component, node) or _simulate_call(world, call, peer, node)
         if problem:
             failures.append(encode((1, node.pod["metadata"]["name"]), (2, msp), (3, problem)))
         else:
@@ -115,14 +116,20 @@ def _find_peers(
     return dict(sorted(peers.items(), key=lambda item: (item[0] != read_text(call.creator, 1), item[0]))), failures
 
 
-def _find_lookup_error(world: World, component: Component, node: blocks.RunningNode) -> str:
-    """Return the gRPC error if `component` cannot resolve the hostname of another organization's peer."""
+def _find_connection_error(world: World, component: Component, node: blocks.RunningNode) -> str:
+    """Return the gRPC error if `component` cannot resolve or connect to the address of another organization's peer."""
     settings = world.ledger(Ledgers).settings.get(node.pod["metadata"]["uid"], {})
-    host = settings.get("CORE_PEER_GOSSIP_EXTERNALENDPOINT", "").partition(":")[0]
-    is_partner = node.pod["metadata"]["namespace"] != component.pod["metadata"]["namespace"]
-    if not is_partner or InClusterFaults(component.site).names(host) != []:
+    host, _, port = settings.get("CORE_PEER_GOSSIP_EXTERNALENDPOINT", "").partition(":")
+    if node.pod["metadata"]["namespace"] == component.pod["metadata"]["namespace"]:
         return ""
-    return f'{_NO_CONNECTION} desc = "transport: Error while dialing: dial tcp: lookup {host} on {ADDRESS}:53: no such host"'
+    error = f'{_NO_CONNECTION} desc = "transport: Error while dialing: dial tcp'
+    if InClusterFaults(component.site).names(host) == []:
+        return f'{error}: lookup {host} on {ADDRESS}:53: no such host"'
+    addresses = sorted(world.names.addresses(host)) if port else []
+    route = world.tcp_route
+    if route and addresses and not any(route(address, int(port), host) for address in addresses):
+        return f'{error} {addresses[0]}:{port}: connect: connection refused"'
+    return ""
 
 
 def _simulate_call(world: World, call: _Call, peer: str, node: blocks.RunningNode) -> str:
@@ -153,38 +160,15 @@ def _build_endorsement_error(failures: list[bytes], status: Status = Status.ABOR
     return GrpcError(status, message, encode((1, status), (2, message), *details))
 
 
-def _encode_config(world: World, channel: SimulatedChannel) -> bytes:
-    """Encode a channel's organizations and consenters as a Config message."""
-
-    def encode_organizations(ids: Iterable[str]) -> list[tuple[int, bytes]]:
-        values = {msp: encode((1, "MSP"), (2, encode((2, encode((2, encode((1, msp)))))))) for msp in ids}
-        return [(2, encode((1, msp), (2, encode((3, value))))) for msp, value in values.items()]
-
-    consenters = []
-    for address, key in channel.consenters.items():
-        host, _, port = address.rpartition(":")
-        certificate = world.ledger(Ledgers).certificates.get(key, b"")
-        consenters.append((1, encode((1, host), (2, int(port)), (3, certificate), (4, certificate))))
-    consensus = encode((1, "ConsensusType"), (2, encode((2, encode((1, "etcdraft"), (2, encode(*consenters)))))))
-    ordering = (msp for msp in channel.block["orderer"] if msp not in channel.removed_orderer_msps)
-    groups = {
-        "Application": encode(*encode_organizations(channel.members)),
-        "Orderer": encode(*encode_organizations(ordering), (3, consensus)),
-    }
-    channel_group = encode(*((2, encode((1, name), (2, group))) for name, group in groups.items()))
-    return encode((1, channel.sequence), (2, channel_group))
-
-
 def _encode_response(world: World, call: _Call) -> bytes:
     """Encode the Response message for a call. Only system chaincodes return a payload."""
     payload = b""
     if (call.chaincode, call.arguments[:1]) == ("qscc", [b"GetChainInfo"]):
         payload = encode((1, call.channel.height))
     elif (call.chaincode, call.arguments[:1]) == ("cscc", [b"GetChannelConfig"]):
-        payload = _encode_config(world, call.channel)
+        payload = encode_config(world, call.channel)
     elif (call.chaincode, call.arguments[:1]) == ("_lifecycle", [b"QueryChaincodeDefinitions"]):
-        for name, definition in call.channel.committed.items():
-            payload += encode((1, encode((1, name), (2, definition.sequence), (3, definition.version))))
+        payload = encode_definitions(call.channel)
     return encode((1, 200), (3, payload))
 
 
