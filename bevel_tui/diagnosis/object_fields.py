@@ -249,6 +249,16 @@ def has_balancer_address(service: KubeService) -> bool:
     return service.type == "LoadBalancer" and has_address(service)
 
 
+def list_stopped_name_servers(cluster: ClusterSnapshot) -> list[Workload]:
+    """Return the Deployments of cluster DNS that have no available pod."""
+    stopped = []
+    for deployment in filter(is_name_server, cluster.of("Deployment")):
+        is_down = deployment.condition("Available").is_false and not has_available_pod(deployment)
+        if is_down or deployment.replicas == 0:  # a Deployment with 0 replicas still reports itself as available
+            stopped.append(deployment)
+    return stopped
+
+
 def is_name_server(deployment: Workload) -> bool:
     """Return whether a Deployment runs the cluster's DNS server."""
     return deployment.namespace == "kube-system" and deployment.labels.get("k8s-app") == "kube-dns"

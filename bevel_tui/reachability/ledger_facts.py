@@ -12,6 +12,9 @@ from bevel_tui.records.snapshot import LedgerMetrics
 
 #: a blank node identity, for callers that already know which node a reading belongs to
 UNNAMED = LedgerMetrics("", "", "")
+#: facts with the start of a node's public key, and the same for its peers (in the result of ``ledger-peers``)
+NODE = "node"
+PEERS = "peers"
 #: facts with two readings of a peer's "channel:length", and the time of each reading on this machine's clock
 _FIRST = "first-heights"
 _LAST = "last-heights"

@@ -54,7 +54,7 @@ CASES = {
     "Besu in a partition": (BESU, besu_pages(each(2, 2), each(35, 35)), {}, "no", ["east-west"]),
     "Besu without blocks": (BESU, besu_pages(each(5, 5), each(300, 300)), {}, "no", []),
     "GoQuorum with a quorum": (("quorum", ("bank", "east", 4, 0)), None, {"lost": ["bank/validator-1"]}, "yes", []),
-    "GoQuorum without": (("quorum", ("bank", "east", 4, 0)), None, {"lost": ["bank/validator-1", "bank/validator-2"]}, "no", []),
+    "GoQuorum whose kubelet is silent": (("quorum", ("bank", "east", 4, 0)), None, {"lost": ["bank/validator-1", "bank/validator-2"]}, "unknown", []),
 }  # fmt: skip
 
 
@@ -65,7 +65,7 @@ def test_the_verdict_follows_from_pods_and_metrics(name):
 
 
 def test_a_lost_node_names_the_outage_and_the_chaincode():
-    diagnosis = diagnose(take(describe(*TWO), fabric_pages(each(2, 2), each(3)), lost=["carrier/cc-assets"]))
+    diagnosis = diagnose(take(describe(*TWO), CUT, lost=["carrier/peer0", "carrier/cc-assets"]))
     (outage,) = (finding for finding in diagnosis.findings if finding.code == "LEDGER-OUTAGE")
     assert [finding.code for finding in diagnosis.chain(outage)] == ["LEDGER-OUTAGE", "NODE-NOTREADY"]
     assert "chaincode assets" in outage.cause

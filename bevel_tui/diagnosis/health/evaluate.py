@@ -14,9 +14,10 @@ from bevel_tui.diagnosis.health.partitions import (
     describe_split,
     find_unreached,
     has_recent_block,
+    is_connected_to_all,
     list_peer_reports,
 )
-from bevel_tui.diagnosis.health.paths import LOCAL_LINKS, PathEvaluator, list_other_ledgers
+from bevel_tui.diagnosis.health.paths import PathEvaluator, list_ledger_failures, list_other_ledgers
 from bevel_tui.diagnosis.health.quorum_health import YES, ServiceEvaluator, describe_unqueried
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState, list_node_states, read_shape
 from bevel_tui.diagnosis.relations.network_presence import is_run_active, is_stopped
@@ -30,6 +31,8 @@ WORKS = "ledger-works"
 TRANSACTION = "ledger-transaction"
 #: the key in a check's facts that holds the name of its network
 NETWORK_FACT = "network"
+#: the key that holds the original status of a result that is shown as skipped, because it may be out of date
+EARLIER_STATUS_FACT = "earlier-status"
 #: the request steps that complete the submission of a transaction
 _SUBMISSION_STEPS = frozenset({"ordering", "pool"})
 #: the roles of nodes that exist to serve clients
@@ -67,7 +70,9 @@ def evaluate_cluster_links(snapshot: Snapshot) -> dict[tuple[str, str], str]:
             reports = list_peer_reports(health.nodes, channel)
             if count_seen(reports) == len(reports):  # a higher count would include nodes in unknown clusters
                 current = (report for report in reports if has_recent_block(shape, report))
-                clusters = {report.source.cluster for report in current if count_seen([report]) == len(reports)}
+                clusters = {
+                    report.source.cluster for report in current if is_connected_to_all(report, reports, health.nodes)
+                }
                 working.update(permutations(clusters, 2))
         unconfirmed.update(_list_unconfirmed_links(health))
     return dict.fromkeys(working - unconfirmed, "ok") | dict.fromkeys(broken, "failed")
@@ -143,11 +148,13 @@ def _evaluate_paths(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShap
     if health.packet_losses and has_intermittent_relays(health.nodes):
         unreached = frozenset()  # the link is lossy rather than cut, so a lost request proves nothing
     if not list_other_ledgers(snapshot):  # nodes of different ledgers reject each other even if the link works
-        health = add_splits(health, shape, unreached)
+        health = add_splits(snapshot, health, shape, unreached)
     evaluator = ServiceEvaluator(snapshot, shape, health, unreached)
     services = [(service, evaluator.evaluate_service(service)) for service in evaluator.list_services()]
     entries = _list_entry_nodes(evaluator, shape)
     organizations = {name: _evaluate_organization(evaluator, services, own, links) for name, own in entries.items()}
+    for name, own in entries.items():
+        organizations[name] = min(organizations[name], _evaluate_ledger_checks(snapshot, own), key=rank_availability)
     health = replace(health, organizations=organizations)
     failures = [(service, verdict) for service, verdict in services if verdict.answer == "no"]
     if failures:
@@ -184,11 +191,11 @@ def _report_all_blocked(health: Health, *, has_failed_relay: bool) -> Health:
     `has_failed_relay` means that requests that a node forwarded to another organization got no response. This shows
     that the broken links also affect the nodes, not just this machine.
     """
-    links = {broken.link for broken in health.broken_links if not broken.is_unconfirmed}
-    if links - {"requests"} and has_failed_relay:
+    links = [broken for broken in health.broken_links if not broken.is_unconfirmed]
+    if any(broken.link != "requests" for broken in links) and has_failed_relay:
         return replace(health, answer="no", reason=_describe_fault(health))
     reason = health.organizations[health.blocked[0]].reason
-    if links and links <= LOCAL_LINKS:
+    if links and all(broken.may_be_local for broken in links):
         return replace(health, answer="unknown", reason=f"no node is reachable from this machine: {reason}")
     return replace(health, answer="no", reason=reason)
 
@@ -246,6 +253,14 @@ def _evaluate_organization(
             if broken.link == "requests" and broken.state.node.organization == organization:
                 verdicts.append(Availability("unknown" if broken.is_unconfirmed else "no", broken.reason))
     return min(*verdicts, _evaluate_entry_nodes(entries, links), YES, key=rank_availability)
+
+
+def _evaluate_ledger_checks(snapshot: Snapshot, entries: Sequence[NodeState]) -> Availability:
+    """Return "unknown" if a check failed on each of an organization's nodes, which their metrics may show only later."""
+    failures = [list_ledger_failures(snapshot, state) for state in entries]
+    if not all(failures):
+        return YES
+    return Availability("unknown", f"a check of {entries[0].node} failed ({failures[0][0].summary})")
 
 
 def _has_successful_requests(entries: Sequence[NodeState], links: Sequence[BrokenLink]) -> bool:
@@ -313,9 +328,9 @@ def _apply_checks(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape,
     A test transaction is the strongest evidence. On platforms whose nodes cannot be queried, a failed ledger check
     turns "yes" into "unknown".
     """
-    if health.answer == "no":
-        return health
     sent = {check.status: check for check in snapshot.checks if check.id == TRANSACTION}
+    if health.answer == "no":
+        return replace(health, reason=f"{health.reason}; the test transaction failed") if "failed" in sent else health
     if "failed" in sent:
         return replace(health, answer="no", reason=f"the test transaction failed: {sent['failed'].summary}")
     if "ok" in sent:

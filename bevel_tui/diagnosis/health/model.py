@@ -22,15 +22,16 @@ from bevel_tui.records.text.enumerations import join_names
 Answer = Literal["yes", "no", "unknown"]
 #: The links from the client to the ledger. The less obvious ones:
 #: - ``requests``: client requests fail on a node that otherwise works.
+#: - ``peers``: the node has no peers, although other nodes do.
 #: - ``blocks``: the node is not receiving new blocks.
 #: - ``download``: the node is still syncing old blocks, which needs no repair.
 #: - ``vote``: a voter follows the others but does not vote.
 Link = Literal[
     "name", "load balancer", "gateway", "route", "Service", "pod", "program",
-    "requests", "chaincode", "channel", "blocks", "download", "vote",
+    "requests", "chaincode", "channel", "peers", "blocks", "download", "vote",
 ]  # fmt: skip
 #: links that, when broken, keep a running node from counting towards a service's quorum
-DISABLING = frozenset[Link]({"chaincode", "channel", "vote"})
+DISABLING = frozenset[Link]({"chaincode", "channel", "vote", "peers"})
 #: describes a node that responds on a forwarded port but not through its gateway
 UNREACHED_POD = "is responding, but its gateway cannot connect to it"
 #: minimum number of transactions behind a nonce gap that is worth a note; a few always arrive out of order
@@ -67,6 +68,11 @@ class BrokenLink:
     is_refusal: bool = False
     host: str = ""
     check: CheckResult | None = field(default=None, repr=False)
+
+    @property
+    def may_be_local(self) -> bool:
+        """Whether the link may be broken only from this machine, for example if it is outside a private network."""
+        return self.check is not None and self.link in {"name", "load balancer"} and self.check.category != "gateway"
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,6 +112,7 @@ class Health:
     - `failed_nodes`: the failed nodes that these services need.
     - `cuts`: the directions in which clusters cannot connect.
     - `unreached`: pairs of organizations whose nodes cannot connect, although nothing else on that path is broken.
+    - `dns_failures`: the clusters whose nodes have lost contact and cannot resolve names.
     - `stuck_pools`: the nodes whose transactions are not included in blocks, because a link that appears to work is
       dropping their messages.
     - `packet_losses`: the directions in which connections between clusters keep retransmitting.
@@ -128,6 +135,7 @@ class Health:
     failed_nodes: tuple[NodeState, ...] = ()
     cuts: frozenset[Direction] = frozenset()
     unreached: frozenset[Partners] = frozenset()
+    dns_failures: tuple[str, ...] = ()
     stuck_pools: tuple[NodeState, ...] = field(default=(), repr=False)
     packet_losses: tuple[PacketLoss, ...] = ()
     is_consensus_down: bool = False
@@ -175,10 +183,10 @@ class Health:
     def has_certain_fault(self) -> bool:
         """Whether there is a confirmed fault.
 
-        A failed check does not count, because the problem may only affect connections from this machine.
+        A link that may be broken only from this machine does not count.
         """
-        has_broken_node = any(
-            not one.is_unconfirmed and one.check is None and one.link != "download" for one in self.broken_links
+        has_broken_node = any(state.has_silent_kubelet for state in self.nodes) or any(
+            not (one.is_unconfirmed or one.may_be_local or one.link == "download") for one in self.broken_links
         )
         return bool(self.stopped or self.is_split or self.stuck_pools or self.packet_losses or has_broken_node)
 

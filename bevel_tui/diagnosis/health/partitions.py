@@ -3,7 +3,7 @@
 Metrics show how many peers a node has, but not which ones. A cluster therefore counts as cut off only if two conditions
 hold: there are running nodes in other clusters, and the peer counts in this cluster are low enough to be explained by
 local nodes alone. A high count proves no connection, because it includes peers outside the preset. A forwarded request
-does, because it is addressed to one organization.
+does, because it is addressed to one organization, and so does a list of the peers' keys.
 
 Gossip uses a connection in both directions regardless of which side opened it, so peer counts do not reveal a cut in
 only one direction. Such a cut shows up in the requests that peers forward to other organizations, or as peers that fall
@@ -19,6 +19,7 @@ from typing import NamedTuple
 
 from bevel_tui.diagnosis.health.model import BrokenLink, Direction, Health, Partners
 from bevel_tui.diagnosis.messages.failed_connections import find_stage
+from bevel_tui.diagnosis.object_fields import list_stopped_name_servers
 from bevel_tui.diagnosis.relations.ledger_nodes import LedgerShape, NodeState
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.reachability.channel_health import LATENESS
@@ -54,8 +55,20 @@ def list_peer_reports(states: Sequence[NodeState], channel: str) -> list[NodeRep
 
 
 def count_seen(reports: Sequence[NodeReport]) -> int:
-    """Return the largest number of nodes that any of the reporting nodes sees, including itself."""
-    return max(((report.figures.peers or 0) + 1 for report in reports), default=0)
+    """Return the largest number of nodes that any of the reporting nodes sees, including itself.
+
+    Peers whose keys show that they are outside the preset are not counted.
+    """
+    return max(((figures.peers or 0) - (source.outside_peers or 0) + 1 for source, figures in reports), default=0)
+
+
+def is_connected_to_all(report: NodeReport, reports: Sequence[NodeReport], states: Sequence[NodeState]) -> bool:
+    """Return whether a node is known to be connected to all other reporting nodes.
+
+    The answer is False if a node that does not report could take the place of a missing one in the count.
+    """
+    has_unseen_nodes = not report.figures.channel and any(state.state == "unseen" for state in states)
+    return not has_unseen_nodes and count_seen([report]) == len(reports)
 
 
 def list_unconfirmed_partners(reports: Sequence[NodeReport]) -> set[str]:
@@ -93,10 +106,10 @@ def list_suspect_pools(states: Sequence[NodeState]) -> list[NodeState]:
         return []
     if all(count_seen([report]) >= len(reports) for report in reports):
         return []
-    return [report.source for report in reports if report.figures.waiting]
+    return [report.source for report in reports if report.figures.waiting and report.figures.peers]
 
 
-def add_splits(health: Health, shape: LedgerShape, unreached: frozenset[Partners]) -> Health:
+def add_splits(snapshot: Snapshot, health: Health, shape: LedgerShape, unreached: frozenset[Partners]) -> Health:
     """Return a copy of `health` that records which clusters and organizations cannot connect to each other.
 
     A pair in `unreached` is skipped if the target organization is also unreachable from this machine, because that
@@ -106,15 +119,41 @@ def add_splits(health: Health, shape: LedgerShape, unreached: frozenset[Partners
     links = health.broken_links
     unexplained = frozenset(partners for partners in unreached if partners[1] not in _list_obstructed(links))
     cuts = _find_unreached_clusters(states, unexplained)
+    isolated = [broken.state for broken in links if broken.link == "peers"]
+    witnesses = [state for state in states if state not in isolated or _may_be_cut_off(snapshot, state)]
     for service in shape.services:
         if service.kind == "consensus":
             pairs = (
-                *_find_cuts_between_peers(shape, states, service.channel),
+                *_find_cuts_between_peers(shape, witnesses, isolated, service.channel),
                 *_find_cuts_between_voters(states, service),
             )
             cuts.update((source, target) for pair in pairs for source, target in permutations(pair, 2))
             cuts.update(_find_one_way_cuts(states, links, service.channel))
-    return replace(health, cuts=frozenset(cuts), unreached=unexplained)
+    sources = {source for source, _ in (*cuts, *unexplained)}
+    senders = [state for state in states if {state.cluster, state.node.organization} & sources]
+    dns_failures = {state.cluster for state in (*senders, *isolated) if _has_dns_failure(snapshot, state)}
+    return replace(health, cuts=frozenset(cuts), unreached=unexplained, dns_failures=tuple(sorted(dns_failures)))
+
+
+def _may_be_cut_off(snapshot: Snapshot, isolated: NodeState) -> bool:
+    """Return whether a node without peers is evidence of a partition.
+
+    One that has not been connected since it started may be at fault itself, unless a probe pod cannot connect either.
+    """
+    failures = (check for check in snapshot.checks if (check.id, check.status) == ("cluster-path", "failed"))
+    return isolated.has_received_block or any(one.vantage == isolated.cluster != one.cluster for one in failures)
+
+
+def _has_dns_failure(snapshot: Snapshot, state: NodeState) -> bool:
+    cluster = snapshot.cluster(state.cluster)
+    if cluster is not None and list_stopped_name_servers(cluster):
+        return True
+    return any(read.state == "silent" and find_stage(read.detail) == "name" for read in state.relayed)
+
+
+def describe_dns_failures(health: Health) -> str:
+    """Return a clause about the failing DNS lookups that keep nodes from connecting, or "" if there are none."""
+    return f"DNS lookups are failing in {join_names(health.dns_failures, most=3)}" if health.dns_failures else ""
 
 
 def _list_obstructed(links: Sequence[BrokenLink]) -> set[str]:
@@ -166,6 +205,8 @@ def describe_split(health: Health) -> str:
 
     For validators, the clause only states that they are not connected, because a peer count does not show why.
     """
+    if health.dns_failures:
+        return describe_dns_failures(health)
     clusters = sorted({cluster for cut in health.cuts for cluster in cut})
     if len(clusters) == 2 and any(state.node.role == "validator" for state in health.nodes):
         return f"the nodes in {join_names(clusters)} are not connected to each other"
@@ -213,13 +254,15 @@ def _collect_nodes(reports: Iterable[NodeReport]) -> set[LedgerNode]:
     return {report.source.node for report in reports}
 
 
-def _find_cuts_between_peers(shape: LedgerShape, states: Sequence[NodeState], channel: str) -> Iterator[Direction]:
+def _find_cuts_between_peers(
+    shape: LedgerShape, states: Sequence[NodeState], isolated: Sequence[NodeState], channel: str
+) -> Iterator[Direction]:
     reports = list_peer_reports(states, channel)
     others = _list_members(shape, states, channel)
     period = shape.metrics.block_period if shape.metrics else 0.0
     for cluster, local in group_by_cluster(reports).items():
         # a node does not have to be connected to all others, so recent blocks outweigh a low peer count
-        if period and any(has_recent_block(shape, report) for report in local):
+        if period and any(has_recent_block(shape, report) for report in local if report.source not in isolated):
             continue
         for missed in list_missed(local, [other for other in others if other.cluster != cluster]):
             yield cluster, missed.cluster

@@ -35,8 +35,8 @@ _FAILURES = {
     "dns-resolves": "the hostname of {node} does not resolve",
     "dns-zone": "the DNS zone for {node} is not working",
 }
-#: links that may be broken only from this machine, for example if it is outside a private network
-LOCAL_LINKS = frozenset[Link]({"name", "load balancer"})
+#: the code of a TLS check that could not run, because it had no usable CA certificate
+_UNVERIFIED = "tls-trust"
 
 
 class PathEvaluator:
@@ -49,6 +49,7 @@ class PathEvaluator:
         self._states = health.nodes
         self._channels = health.channels
         failures = [c for c in snapshot.checks if c.status == "failed" and c.vantage == "here" and c.id in _LINKS]
+        failures = [check for check in failures if check.code != _UNVERIFIED]
         self._failures = sorted(failures, key=lambda check: list(_LINKS).index(check.id))
         request_timeout = shape.metrics.choose_request_timeout(shape.network.probe.timeout) if shape.metrics else 0.0
         self._requests = RequestEvaluator(snapshot, health.nodes, request_timeout)
@@ -60,6 +61,9 @@ class PathEvaluator:
                 yield BrokenLink(
                     "program" if state.unresponsive_processes else "pod", state, describe_failures([state])
                 )
+            elif state.has_silent_kubelet:
+                reason = f"the state of {state.node} is unknown, because its kubelet is not reporting"
+                yield BrokenLink("pod", state, reason, is_unconfirmed=True)
             elif self._shape.metrics is not None and state.state != "absent":
                 link = self._find_link(state)
                 if link:
@@ -68,6 +72,7 @@ class PathEvaluator:
     def _find_link(self, state: NodeState) -> BrokenLink | None:
         finders = [
             self._find_unlisted_key,
+            self._find_isolation,
             self._find_lag,
             self._find_failed_check,
             self._find_down_gateway,
@@ -120,12 +125,25 @@ class PathEvaluator:
                 )
         return None
 
+    def _find_isolation(self, state: NodeState) -> BrokenLink | None:
+        """Detect a node that has no peers while other nodes do, and therefore cannot pass on its clients' transactions."""
+        figures = state.find_figures("")
+        if figures is None or figures.peers or list_other_ledgers(self._snapshot):
+            return None
+        is_alone = figures.peers == 0 and state.settled <= figures.asked
+        if not is_alone and not self._has_failed(state, "ledger-no-peers"):
+            return None
+        if any(one.kind == "consensus" and one.quorum.is_met({state.node}) for one in self._shape.services):
+            return None  # the only validator needs no peers
+        connected = tuple(other for other in self._states if any(one.peers for one in other.figures))
+        return BrokenLink("peers", state, f"{state.node} has no peers", far_ends=connected) if connected else None
+
     def _find_lag(self, state: NodeState) -> BrokenLink | None:
         tolerated = self._shape.metrics.tolerated_lag if self._shape.metrics else None
         for figures in state.figures:
             lag = self._channels[figures.channel].find_lag(figures)
             missing_blocks = lag.blocks if lag and lag.is_stuck else 0
-            if self._has_halted(state):
+            if self._has_failed(state, "ledger-halted"):  # a syncing node would receive blocks continuously
                 missing_blocks = lag.blocks if lag else self._count_missing_blocks(figures)
             if missing_blocks and state.settled <= figures.asked:
                 return BrokenLink("blocks", state, _describe_stuck_node(self._snapshot, state, missing_blocks))
@@ -140,13 +158,8 @@ class PathEvaluator:
         gap = max((other.height or 0 for other in others), default=0) - (figures.height or 0)
         return gap if gap > 1 and figures.height is not None else 0
 
-    def _has_halted(self, state: NodeState) -> bool:
-        """Return whether a check timed out waiting for the node's next block.
-
-        This tells a stuck node from a syncing one, which receives blocks continuously.
-        """
-        halted = (check for check in self._snapshot.checks if (check.code, check.status) == ("ledger-halted", "failed"))
-        return any(split_target(check.target)[0] in state.hosts for check in halted)
+    def _has_failed(self, state: NodeState, code: str) -> bool:
+        return any(check.code == code for check in list_ledger_failures(self._snapshot, state))
 
     def _find_failed_check(self, state: NodeState) -> BrokenLink | None:
         for check, endpoint in product(self._failures, list_client_endpoints(self._shape, state)):
@@ -172,6 +185,13 @@ class PathEvaluator:
             if pods and not any(pod.is_ready for pod in pods):
                 return BrokenLink("gateway", state, f"the gateway in {endpoint.cluster} is down", host=endpoint.host)
         return None
+
+
+def list_ledger_failures(snapshot: Snapshot, state: NodeState) -> list[CheckResult]:
+    """Return the failed checks of a node's peers and blocks."""
+    failures = (check for check in snapshot.checks if check.status == "failed")
+    own = (check for check in failures if split_target(check.target)[0] in state.hosts)
+    return [check for check in own if check.code in {"ledger-no-peers", "ledger-halted"}]
 
 
 def list_gateway_pods(snapshot: Snapshot, endpoint: PlannedEndpoint) -> tuple[Pod, ...]:

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Container, Mapping, Sequence
+from dataclasses import replace
 
 from bevel_tui.diagnosis.health.model import (
     DISABLING,
@@ -23,6 +24,7 @@ from bevel_tui.diagnosis.health.partitions import (
     NodeReport,
     count_seen,
     describe_cuts,
+    describe_dns_failures,
     describe_unreached,
     group_by_cluster,
     list_missed,
@@ -55,6 +57,8 @@ class ServiceEvaluator:
         self._states = states
         self._channels = health.channels
         self._cuts = health.cuts
+        self._dns_failure = describe_dns_failures(health)
+        self._obstacles = [link for link in health.broken_links if link.host]
         self._links = [link for link in health.broken_links if link.link in DISABLING]
         self.stuck_pools = tuple(filter(self._has_stuck_pool, list_suspect_pools(states)))
         self._by_node = {state.node: state for state in states}
@@ -85,6 +89,19 @@ class ServiceEvaluator:
 
     def evaluate_service(self, service: Service) -> Availability:
         """Evaluate whether a service works for at least one organization."""
+        verdict = self._evaluate_own_nodes(service)
+        possible = self._list_possible(service)
+        if service.with_partners is None or not service.with_partners.is_met(possible):
+            return verdict
+        if not service.quorum.is_met(possible) or (service.needs_partners and verdict.answer != "no"):
+            partners = join_names(service.partners, most=3)
+            return Availability("unknown", f"{service.name} depends on {partners}, whose peers bevel-tui cannot check")
+        return verdict
+
+    def _list_possible(self, service: Service) -> set[LedgerNode]:
+        return self._possible - self._list_disabled(service).keys()
+
+    def _evaluate_own_nodes(self, service: Service) -> Availability:
         disabled = self._list_disabled(service)
         suspected = self._list_disabled(service, is_unconfirmed=True)
         if not service.quorum.is_met(self._possible - disabled.keys()):
@@ -149,13 +166,15 @@ class ServiceEvaluator:
 
         The answer is "yes" if it does not need the service.
         """
+        if service.with_partners is not None and not service.quorum.is_met(self._list_possible(service)):
+            service = replace(service, quorum=service.with_partners)
         if not self._is_used_by(service, organization):
             return YES
         reachable = self._list_reachable(cluster) - self._list_disabled(service).keys()
         own_cuts = [cut for cut in self._cuts if cluster in cut]
         consensus = service if service.kind == "consensus" else self._consensus.get(service.channel, service)
         if own_cuts and not (service.quorum.is_met(reachable) and consensus.quorum.is_met(reachable)):
-            return Availability("no", describe_cuts(own_cuts))
+            return Availability("no", self._dns_failure or describe_cuts(own_cuts))
         return (
             YES if service.kind == "consensus" else self._evaluate_partners(service, organization, cluster, reachable)
         )
@@ -176,8 +195,25 @@ class ServiceEvaluator:
         unreached = [partners for partners in self._unreached if partners[0] == organization]
         reachable = {node for node in reachable if (organization, node.organization) not in unreached}
         if unreached and not service.quorum.is_met(reachable):
-            return Availability("no", describe_unreached(unreached))
-        return self._evaluate_gossip(service, organization, cluster, reachable)
+            return Availability("no", self._dns_failure or describe_unreached(unreached))
+        verdict = self._evaluate_gossip(service, organization, cluster, reachable)
+        if verdict.answer == "yes" and not service.quorum.is_met(reachable - self._list_obstructed(organization)):
+            return Availability("unknown", f"{organization} may be unable to connect to enough endorsers")
+        return verdict
+
+    def _list_obstructed(self, sender: str) -> set[LedgerNode]:
+        """Return the nodes of other organizations to which the `sender` may be unable to open a connection.
+
+        A forwarded read may have used an old connection, so it only outweighs a failure that could be this machine's.
+        """
+        reads = [read for state in self._states if state.node.organization == sender for read in state.relayed]
+        reached = {read.partner for read in reads if read.state == "answers"}
+        obstructed = set()
+        for link in self._obstacles:
+            owner = link.state.node.organization
+            if owner != sender and not (link.may_be_local and owner in reached):
+                obstructed.add(link.state.node)
+        return obstructed
 
     def _evaluate_gossip(
         self, service: Service, organization: str, cluster: str, reachable: set[LedgerNode]
@@ -251,7 +287,7 @@ class ServiceEvaluator:
     def _list_peers(self, service: Service) -> list[NodeState]:
         """Return the peers on a contract's channel that might be working."""
         peers = {report.source.node: report.source for report in list_peer_reports(self._states, service.channel)}
-        possible = self._possible - self._list_disabled(service).keys()
+        possible = self._list_possible(service)
         peers |= {s.node: s for s in self.list_states(service) if s.node.role == "peer" and s.node in possible}
         return list(peers.values())
 
@@ -283,7 +319,7 @@ class ServiceEvaluator:
                 return YES
             return self._report_unknown(service, self._ready, self._describe_unknown_voters(service))
         if not any(service.quorum.is_met(self._list_reachable(voter.cluster)) for voter in self.list_states(service)):
-            return Availability("no", describe_cuts(self._cuts))
+            return Availability("no", self._dns_failure or describe_cuts(self._cuts))
         if not self._is_ordering(service):
             return self._evaluate_stalled_consensus(service)
         return Availability("unknown", describe_stuck_pools(self.stuck_pools)) if self.stuck_pools else YES
@@ -408,6 +444,8 @@ def _describe_unknown(states: Sequence[NodeState], channel: str) -> str:
 def describe_unqueried(states: Sequence[NodeState]) -> str:
     """Return a clause about nodes that could not be queried, including the first reason."""
     reason = next((one.detail for state in states for one in state.answers if one.state == "unasked"), "")
+    if all(state.has_silent_kubelet for state in states):
+        reason = "the kubelet is not reporting"
     clause = f"{join_node_names(states)} could not be queried"
     return f"{clause} ({reason})" if reason else clause
 

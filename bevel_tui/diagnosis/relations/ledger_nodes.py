@@ -2,17 +2,17 @@
 
 A node is working if it responds. A node with an unresponsive process is ``down`` even if its pod is ready, unless only
 clients need that process. A node that could not be observed is ``unseen``, which the health evaluation treats as
-neither ready nor down.
+neither ready nor down. Containers keep running without a kubelet, so their nodes are ``unseen`` until others miss them.
 """
 
 from __future__ import annotations
 
-from collections.abc import Container, Iterator
+from collections.abc import Container, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import Literal
 
-from bevel_tui.diagnosis.object_fields import workload_of
+from bevel_tui.diagnosis.object_fields import list_claim_names, workload_of
 from bevel_tui.network.load import parse_stored
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.platforms.common.node_metrics import NodeMetrics, Program
@@ -20,7 +20,7 @@ from bevel_tui.platforms.common.pod_roles import MANAGER_PREFIX
 from bevel_tui.platforms.common.quorums import LedgerNode, Service
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.channel_health import LATENESS
-from bevel_tui.reachability.ledger_facts import read_facts
+from bevel_tui.reachability.ledger_facts import NODE, PEERS, read_facts
 from bevel_tui.records.checks import split_target
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.network import Network
@@ -42,6 +42,10 @@ _DISCOVERY_SECONDS = 60.0
 _SIMULATED_DISCOVERY_SECONDS = 2.0
 #: minimum number of seconds between a container's start and a loss of readiness, because a restart changes both at once
 _RESTART_MARGIN = 10.0
+#: maximum number of seconds by which a StatefulSet creates a claim before its pod
+_CREATION_MARGIN = 2.0
+#: the codes of checks that found consensus to have stopped
+_HALT_CODES = frozenset({"ledger-halted", "ledger-no-quorum", "ledger-no-leader"})
 #: ``absent``: not installed yet
 State = Literal["ready", "down", "absent", "unseen"]
 
@@ -76,6 +80,9 @@ class NodeState:
     - `settled`: when the node should have discovered its peers, on this machine's clock.
     - `unasked`: the `programs` in a ready pod for which there is no known response.
     - `relayed`: other organizations' responses to a request that this node forwarded.
+    - `is_first_start`: the running containers started with empty volumes.
+    - `has_silent_kubelet`: the node is ``unseen`` because its kubelet has stopped reporting.
+    - `outside_peers`: how many of its peers are outside the preset, or None if their keys could not be compared.
     """
 
     node: LedgerNode
@@ -92,6 +99,9 @@ class NodeState:
     relayed: tuple[ProcessQueryResult, ...] = ()
     ready_since: float = 0.0
     endpoints: tuple[PlannedEndpoint, ...] = ()
+    is_first_start: bool = False
+    has_silent_kubelet: bool = False
+    outside_peers: int | None = None
 
     @property
     def hosts(self) -> set[str]:
@@ -123,6 +133,13 @@ class NodeState:
     def has_any_response(self) -> bool:
         """Whether any process in the pod has responded, which shows that its machine is running."""
         return any(answer.state == "answers" for answer in self.answers)
+
+    @property
+    def has_received_block(self) -> bool:
+        """Whether the node is known to have received a block since it started."""
+        if self.is_first_start:
+            return any(figures.height for figures in self.figures)
+        return any(one.block_age is not None and one.asked - one.block_age > self.ready_since for one in self.figures)
 
     @property
     def is_unreachable(self) -> bool:
@@ -180,7 +197,60 @@ def list_node_states(snapshot: Snapshot, network: NetworkFacts) -> list[NodeStat
         if state.state == "ready":
             state = replace(state, unasked=tuple(_list_unqueried(state, answering_hosts)))
         states.append(state)
-    return states
+    return _count_outside_peers(snapshot, _mark_silent_kubelets(snapshot, shape, states))
+
+
+def _mark_silent_kubelets(snapshot: Snapshot, shape: LedgerShape, states: list[NodeState]) -> list[NodeState]:
+    """Mark the nodes on a machine that is not reporting as unseen, unless there is evidence that it is down."""
+    if any(check.status == "failed" and check.code in _HALT_CODES for check in snapshot.checks):
+        return states
+    by_machine: dict[tuple[str, str], list[NodeState]] = {}
+    for state in states:
+        cluster = snapshot.cluster(state.cluster)
+        if cluster is None or state.state != "down":
+            continue
+        for pod in index_pods(cluster).get(state.workloads[0], ()) if state.workloads else ():
+            if pod.phase == "Running" and is_on_dead_machine(cluster, pod):
+                by_machine.setdefault((state.cluster, pod.pod_spec.node_name), []).append(state)
+    unseen: set[LedgerNode] = set()
+    for neighbours in by_machine.values():
+        if not any(_is_missed(shape, state, states) for state in neighbours):
+            unseen.update(state.node for state in neighbours)
+    return [replace(one, state="unseen", has_silent_kubelet=True) if one.node in unseen else one for one in states]
+
+
+def _is_missed(shape: LedgerShape, state: NodeState, states: Sequence[NodeState]) -> bool:
+    """Return whether a request to a node was lost, or the nodes that should be connected to it see only each other."""
+    node = state.node
+    reads = [read for other in states for read in other.relayed if read.partner == node.organization]
+    if state.unresponsive_processes or any(read.state == "silent" for read in reads):
+        return True
+    if node.role == "chaincode":
+        own_counts = (one for other in states if other.node.organization == node.organization for one in other.requests)
+        return any(counts.step == "chaincode" and counts.recent_failed for counts in own_counts)
+    if shape.metrics is None or node.role not in shape.metrics.roles:
+        return False
+    for channel in shape.metrics.list_channels(node) or ("",):
+        witnesses = [other for other in states if not channel or other.node.role == node.role]
+        readings = list(filter(None, (other.find_figures(channel) for other in witnesses)))
+        if readings and all((one.peers or 0) < len(readings) or shape.is_overdue(one.block_age) for one in readings):
+            return True
+    return False
+
+
+def _count_outside_peers(snapshot: Snapshot, states: list[NodeState]) -> list[NodeState]:
+    """Fill in `outside_peers`, provided that checks have read the key of every node that may be running."""
+    keys = {split_target(check.target)[0]: check.facts[NODE] for check in snapshot.checks if NODE in check.facts}
+    if any(state.state in {"ready", "unseen"} and state.hosts.isdisjoint(keys) for state in states):
+        return states
+    lists = {split_target(check.target)[0]: check.facts[PEERS] for check in snapshot.checks if PEERS in check.facts}
+    counted = []
+    for state in states:
+        peer_keys = {key for host in state.hosts for key in lists.get(host, "").split()}
+        # the list can be older than the metrics
+        is_current = any(figures.peers == len(peer_keys) for figures in state.figures)
+        counted.append(replace(state, outside_peers=len(peer_keys - {*keys.values()})) if is_current else state)
+    return counted
 
 
 def _find_settled_time(shape: LedgerShape, state: NodeState, cluster: ClusterSnapshot | None, last_job: float) -> float:
@@ -232,12 +302,22 @@ def _read_pods(
     if all(ready_pods):
         pod = ready_pods[0][0]
         ready_since = snapshot.taken - _measure_age(cluster, pod.condition("Ready").changed_at)
-        return _add_pod(replace(unseen, state="ready", workloads=workloads, ready_since=ready_since), pod, metrics)
+        ready = replace(unseen, state="ready", workloads=workloads, ready_since=ready_since)
+        return _add_pod(replace(ready, is_first_start=_is_first_start(cluster, pod)), pod, metrics)
     for pod in pods.get(workloads[0], ()):
         if _has_lost_readiness(cluster, pod):
             return _add_pod(replace(unseen, state="down", workloads=workloads), pod, metrics)
     state = _classify_missing_pod(cluster, unseen.node.namespace, step)
     return unseen if state == "unseen" else replace(unseen, state=state, workloads=workloads)
+
+
+def _is_first_start(cluster: ClusterSnapshot, pod: Pod) -> bool:
+    """Return whether a pod has never restarted, and was created together with its volume claims."""
+    claims = [cluster.find("PersistentVolumeClaim", pod.namespace, name) for name in list_claim_names(pod)]
+    if not claims or any(status.restarts for status in pod.statuses):
+        return False
+    earliest = (pod.meta.time("creationTimestamp") or cluster.now) - _CREATION_MARGIN
+    return all(claim is not None and (claim.meta.time("creationTimestamp") or 0.0) >= earliest for claim in claims)
 
 
 def _list_workloads(step: SnapshotStep) -> tuple[str, ...]:

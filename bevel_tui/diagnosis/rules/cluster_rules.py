@@ -11,9 +11,9 @@ from bevel_tui.diagnosis.knowledge.advice import load_advice
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.messages.kubernetes_messages import explain, extract_core_message
-from bevel_tui.diagnosis.object_fields import age, has_available_pod, is_name_server, list_objects
+from bevel_tui.diagnosis.object_fields import age, list_objects, list_stopped_name_servers
 from bevel_tui.records.findings import Facts, Finding, Severity
-from bevel_tui.records.objects import JsonView, KubeObject, ObjectCondition, ObjectReference
+from bevel_tui.records.objects import JsonView, KubeObject, ObjectCondition, ObjectReference, Workload
 from bevel_tui.records.snapshot import ClusterSnapshot
 
 WEBHOOK_KINDS = ("ValidatingWebhookConfiguration", "MutatingWebhookConfiguration")
@@ -320,15 +320,23 @@ def _count_ready_endpoints(snapshot: ClusterSnapshot) -> Counter[tuple[str | Non
 
 def report_stopped_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[Finding]:
     """Report CLUSTER-DNS if a Deployment labelled ``k8s-app=kube-dns`` in kube-system has no available pods."""
-    for deployment in filter(is_name_server, snapshot.of("Deployment")):
-        available = deployment.condition("Available")
-        is_stopped = deployment.replicas == 0  # a Deployment with 0 replicas still reports itself as available
-        down = available.is_false and age(snapshot, available.changed_at) >= _DNS_GRACE_SECONDS
-        if is_stopped or (down and not has_available_pod(deployment)):
-            yield locate(snapshot, "Deployment", deployment).report(
-                "CLUSTER-DNS",
-                f"The DNS server in cluster {snapshot.cluster} is not running.",
-                "Check its pods.",
-                command=kubectl("kube-system", "get pods -l k8s-app=kube-dns"),
-                evidence=("replicas: 0",) if is_stopped else (_quote_condition(available),),
-            )
+    for deployment in list_stopped_name_servers(snapshot):
+        has_lasted = age(snapshot, deployment.condition("Available").changed_at) >= _DNS_GRACE_SECONDS
+        if has_lasted or deployment.replicas == 0:
+            yield report_name_server(snapshot, deployment)
+
+
+def report_name_server(snapshot: ClusterSnapshot, deployment: Workload) -> Finding:
+    """Return the CLUSTER-DNS finding for a DNS server that is not running."""
+    evidence = _quote_condition(deployment.condition("Available"))
+    remedy = "Check its pods."
+    if deployment.replicas == 0:
+        evidence = "replicas: 0"
+        remedy = f"Deployment {deployment.name} was scaled to 0. Ask the cluster's owner to scale it up."
+    return locate(snapshot, "Deployment", deployment).report(
+        "CLUSTER-DNS",
+        f"The DNS server in cluster {snapshot.cluster} is not running.",
+        remedy,
+        command=kubectl("kube-system", "get pods -l k8s-app=kube-dns"),
+        evidence=(evidence,),
+    )

@@ -11,10 +11,11 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
 
-from bevel_tui.platforms.ethereum.probes import NODE, PEERS, PEERS_REQUEST, is_majority, mesh
+from bevel_tui.platforms.ethereum.probes import PEERS_REQUEST, is_majority, mesh
 from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, CONTAINER
 from bevel_tui.platforms.ethereum.tessera import tessera_peers_check
 from bevel_tui.platforms.ethereum.tessera.tessera_peers_check import evaluate
+from bevel_tui.reachability.ledger_facts import NODE, PEERS
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import HostProbe
 from bevel_tui.records.checks import CheckResult

@@ -22,16 +22,13 @@ from typing import NamedTuple
 from bevel_tui.platforms.ethereum.signing import decode_validators
 from bevel_tui.reachability.channel_health import LATENESS
 from bevel_tui.reachability.ledger_agreement import list_protocol_results
-from bevel_tui.reachability.ledger_facts import UNNAMED, write_chain_facts
+from bevel_tui.reachability.ledger_facts import NODE, PEERS, UNNAMED, write_chain_facts
 from bevel_tui.reachability.protocols.http import as_json, http, quote_response, raise_for_gateway_error
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
 
 MESH = "ledger-mesh"
-#: fact keys in the `protocol` and `ledger-peers` results: a node's own ID and its peers' IDs (see `node_id`)
-NODE = "node"
-PEERS = "peers"
 #: the maximum number of peers of a Besu node (besu-node, p2p.maxPeers); GoQuorum allows 50
 MAX_PEERS = 25
 PEERS_REQUEST = '{"jsonrpc":"2.0","id":1,"method":"admin_peers","params":[]}'

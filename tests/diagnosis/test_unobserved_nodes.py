@@ -1,0 +1,145 @@
+"""An outage needs a test that failed, and a partition needs more evidence than one node without peers."""
+
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links, evaluate_health
+from bevel_tui.reachability.check_kind import category_of
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.snapshot import ProcessQueryResult
+from bevel_tui.views.network_state import evaluate_networks
+from tests.diagnosis.ledger_snapshots import (
+    BESU,
+    CUT,
+    HEALTHY,
+    JUST_NOW,
+    TWO,
+    besu_pages,
+    describe,
+    each,
+    evaluate,
+    take,
+)
+
+LONE_MEMBER = ("besu", ("bank", "east", 4, 0), ("fund", "west", 0, 1))
+FIVE_MINUTES_AGO = "2027-01-15T07:55:00Z"
+PEER = "peer0.carrier-net.west.example.test"
+MEMBER = "http://member-fund-1rpc.west.example.test"
+
+
+def read_health(snapshot):
+    return evaluate_health(snapshot, snapshot.networks[0])
+
+
+def read_state(snapshot):
+    (state,) = evaluate_networks(snapshot, diagnose(snapshot)).values()
+    return state.name
+
+
+def add_failure(snapshot, id, target, code, cluster="west", **fields):
+    fields |= {"category": category_of(id), "cluster": cluster, "status": "failed", "summary": "failed"}
+    return replace(snapshot, checks=(CheckResult(id=id, target=target, code=code, **fields),))
+
+
+def add_read(snapshot, state):
+    names = (snapshot.networks[0].name, "maker", "peer0", "peer")
+    return replace(snapshot, answers=(*snapshot.answers, ProcessQueryResult(*names, state, "", "None/0", "carrier")))
+
+
+def take_isolated_member(block_age):
+    return take(describe(*LONE_MEMBER), besu_pages(each(3, 0), each(3, block_age)), since=FIVE_MINUTES_AGO)
+
+
+@pytest.mark.parametrize(
+    ("pages", "read", "state"),
+    [(HEALTHY, "answers", "degraded"), (HEALTHY, "silent", "down"), (CUT, "unasked", "down")],
+)
+def test_a_peer_without_a_kubelet_is_down_only_if_the_others_miss_it(pages, read, state):
+    snapshot = add_read(take(describe(*TWO), pages, lost=["carrier/peer0", "carrier/cc-assets"]), read)
+    assert read_state(snapshot) == state
+    assert diagnose(snapshot).roots[0].code == "NODE-NOTREADY"
+
+
+@pytest.mark.parametrize(("peers", "block_age", "answer"), [(5, 3, "yes"), (5, 300, "no"), (3, 3, "no")])
+def test_validators_without_a_kubelet_count_while_they_create_blocks(peers, block_age, answer):
+    pages = besu_pages(each(peers, peers), each(block_age, block_age))
+    snapshot = take(describe(*BESU), pages, lost=["bank/validator-1", "bank/validator-2"])
+    assert evaluate(snapshot) == (answer, [])
+
+
+def test_a_halted_chain_confirms_a_lost_machine_on_a_ledger_without_metrics():
+    snapshot = take(describe("quorum", ("bank", "east", 4, 0)), None, lost=["bank/validator-1", "bank/validator-2"])
+    assert read_state(snapshot) == "degraded"
+    assert read_state(add_failure(snapshot, "ledger-grows", "node", "ledger-halted", "east")) == "down"
+
+
+@pytest.mark.parametrize(
+    ("id", "code", "read", "answer", "blocked"),
+    [
+        ("tls-handshake", "tls-trust", "answers", "yes", ()),
+        ("tls-handshake", "tls-closed", "answers", "unknown", ("carrier",)),
+        ("tls-handshake", "tls-closed", "silent", "no", ("maker", "carrier")),
+        ("dns-resolves", "dns-no-record", "answers", "yes", ("carrier",)),
+    ],
+)
+def test_an_organization_can_commit_only_if_it_reaches_its_endorsers(id, code, read, answer, blocked):
+    health = read_health(add_failure(add_read(take(describe(*TWO), HEALTHY), read), id, PEER, code))
+    assert (health.answer, health.blocked) == (answer, blocked)
+
+
+def test_a_node_that_never_had_peers_is_restarted():
+    snapshot = take_isolated_member(block_age=400)
+    first = diagnose(snapshot).roots[0]
+    assert (first.code, first.name, first.effect) == ("LEDGER-ISOLATED", "besu-node-member-fund-1-0", "restarts")
+    assert evaluate(snapshot) == ("yes", [])
+    assert read_health(snapshot).blocked == ("fund",)
+
+
+def test_lost_peers_or_a_failed_probe_pod_show_a_partition():
+    probed = add_failure(
+        take_isolated_member(400), "cluster-path", "west -> east", "path-inside", "east", vantage="west"
+    )
+    assert evaluate(take_isolated_member(100)) == evaluate(probed) == ("yes", ["east-west"])
+
+
+@pytest.mark.parametrize(("peers", "code", "answer"), [(0, "ledger-no-peers", "no"), (4, "ledger-halted", "unknown")])
+def test_a_failed_ledger_check_names_the_organization(peers, code, answer):
+    snapshot = take(describe(*LONE_MEMBER), besu_pages(each(4, peers), each(3, 3)), since=JUST_NOW)
+    health = read_health(add_failure(snapshot, "ledger-peers", MEMBER, code))
+    assert {name: one.answer for name, one in health.organizations.items()} == {"bank": "yes", "fund": answer}
+
+
+@pytest.mark.parametrize(("pages", "codes"), [(CUT, ["CLUSTER-DNS"]), (HEALTHY, [])])
+def test_cluster_dns_has_no_grace_period_once_nodes_lose_contact(pages, codes):
+    snapshot = take(describe(*TWO), pages)
+    east, west = snapshot.clusters
+    server = {
+        "kind": "Deployment",
+        "metadata": {"name": "coredns", "namespace": "kube-system", "labels": {"k8s-app": "kube-dns"}},
+        "spec": {"replicas": 1},
+        "status": {"conditions": [{"type": "Available", "status": "False", "lastTransitionTime": JUST_NOW}]},
+    }
+    objects = {**west.objects, "Deployment": (*west.objects["Deployment"], server)}
+    snapshot = replace(snapshot, clusters=(east, replace(west, objects=objects)))
+    assert [root.code for root in diagnose(snapshot).roots] == codes
+    assert read_health(snapshot).reason == ("DNS lookups are failing in west" if codes else "")
+
+
+def test_keys_reveal_a_partition_that_outside_peers_hide():
+    snapshot = take(describe(*BESU), besu_pages(each(5, 5), each(300, 300)))
+    nodes = read_health(snapshot).nodes
+    checks = []
+    for state in nodes:
+        neighbours = [str(one.node) for one in nodes if one.cluster == state.cluster and one is not state]
+        facts = {"node": str(state.node), "peers": " ".join([*neighbours, "a", "b", "c"])}
+        place = {"cluster": state.cluster, "target": min(state.hosts)}
+        checks.append(CheckResult(id="ledger-peers", status="ok", summary="", facts=facts, **place))
+    assert evaluate(snapshot) == ("no", [])
+    assert evaluate(replace(snapshot, checks=tuple(checks))) == ("no", ["east-west"])
+
+
+def test_a_count_confirms_no_link_if_it_may_include_an_unobserved_node():
+    network = describe(*BESU, ("shop", "north", 0, 1))
+    assert evaluate_cluster_links(take(network, besu_pages(each(5, 5), each(3, 3)), hidden=["north"])) == {}
