@@ -53,6 +53,12 @@ def choose_ledger_state(line: CheckResult) -> str:
     return {"no": "failed", "unknown": "unknown"}.get(answer or "", line.status)
 
 
+def read_outcome(result: CheckResult) -> CheckStatus:
+    """Return a result's status, except that a Ledger line with an unknown answer has not passed."""
+    is_unknown = result.status != "failed" and result.facts.get("answer") == "unknown"
+    return "skipped" if is_unknown else result.status
+
+
 def ledgers(results: Iterable[CheckResult]) -> tuple[CheckResult, ...]:
     """Like `ledger`, but return one result for each network. Each result's target is the network's name."""
     return tuple({result.target: result for result in results if result.id == "ledger-works"}.values())
@@ -71,12 +77,18 @@ def cells(results: Iterable[CheckResult]) -> dict[str, dict[str, CheckStatus]]:
     states: dict[str, dict[str, CheckStatus]] = {}
     here: dict[str, CheckStatus] = {}
     order: list[str] = []
+    unconnected: set[str] = set()
     for result in results:
         order.append(result.cluster)
         if result.id == CELL:
             states.setdefault(result.vantage, {})[result.cluster] = result.status
         elif result.vantage == "here" and result.id in _CONNECTION_CHECKS:
             here[result.cluster] = min(here.get(result.cluster, "skipped"), result.status, key=_BY_SEVERITY.index)
+            if (result.id, result.status) == ("tcp-connect", "skipped"):
+                unconnected.add(result.cluster)
+    for cluster in unconnected:
+        if here[cluster] == "ok":  # a DNS record alone does not show that the gateway can be reached
+            here[cluster] = "skipped"
     order = [*dict.fromkeys([*order, *states, *(to for row in states.values() for to in row)])]
     rows = {
         name: dict(sorted(states[name].items(), key=lambda cell: order.index(cell[0])))

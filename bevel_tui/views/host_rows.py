@@ -10,8 +10,10 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import takewhile
+from typing import get_args
 
 from bevel_tui.reachability.ledger_facts import read_facts
+from bevel_tui.reachability.protocols.streams import FailureKind
 from bevel_tui.records.checks import HOST_FACT, CheckResult, split_target
 from bevel_tui.records.snapshot import LedgerMetrics
 from bevel_tui.views.checks import CELL, about, place
@@ -23,6 +25,7 @@ UNUSED = ""
 STAGES = ("DNS", "TCP", "TLS", "Route")
 #: shown in a pod's row for a hostname that fails behind the gateway
 GATEWAY_ONLY = "only the gateway was tested"
+_NOT_TESTED = "not tested"
 _WORST_FIRST = ("failed", "warning", PENDING, "ok", "skipped")
 _DNS = ("dns-resolves", "dns-address")
 _STAGE_CHECKS = (_DNS, ("tcp-connect",), ("tls-handshake",), ("route-object", "route-backend", "route-certificate", "route-address"))  # fmt: skip
@@ -33,6 +36,7 @@ _PASSED_ANSWERS = {"ws": "accepts WebSocket", "wss": "accepts WebSocket", "http"
 _SHORT_ANSWERS = {
     "dns-no-record": "no DNS record",
     "dns-missing": "no DNS record",
+    "dns-timeout": "resolver not responding",
     "dns-unanswered": "no result from the pod",
     "dns-wrong-address": "wrong address in DNS",
     "dns-only-inside": "resolves only in pods",
@@ -93,6 +97,25 @@ class HostRow:
     def problem(self) -> CheckResult | None:
         """The first check that failed or warned on the path to the host, if any."""
         return _find_problem(self.checks) if is_bad(self.state) else None
+
+    @property
+    def outcome(self) -> str:
+        """Whether the host was reached, as a check status, or `UNUSED` if the host is internal to its cluster.
+
+        A warning does not tell, because the failures of another operator's hosts are also reported as warnings.
+        """
+        if self.state == "skipped" and not any(self.stages):
+            return UNUSED
+        if self.state != "warning":
+            return self.state
+        connections = [check for check in self.checks if check.id in ("tcp-connect", "tls-handshake", "protocol")]
+        if any(check.status == "skipped" and check.code for check in connections):
+            return "skipped"  # the code says why the check could not run
+        return "failed" if any(map(_is_unreached, connections)) else "ok"
+
+
+def _is_unreached(check: CheckResult) -> bool:
+    return check.status == "skipped" or (check.code or "").partition("-")[2] in get_args(FailureKind)
 
 
 def is_bad(state: str) -> bool:
@@ -281,6 +304,8 @@ def _build_pod_row(path: CheckResult, host: str, words: Sequence[str]) -> HostRo
     The pod only opens connections and compares certificates. It does not send requests to nodes in other clusters.
     """
     stages = [{"ok": "ok", "-": UNUSED}.get(word, "failed") for word in (*words, "-")]
+    if not any(stages):
+        return HostRow(path.cluster, host, "skipped", _NOT_TESTED, (*["skipped"] * len(words), UNUSED), checks=(path,))
     if stages[2]:
         answer = "certificate matches"
     elif stages[1]:
@@ -289,7 +314,7 @@ def _build_pod_row(path: CheckResult, host: str, words: Sequence[str]) -> HostRo
         answer = "name resolves"
     row = HostRow(path.cluster, host, "ok", answer, tuple(stages), checks=(path,))
     if "failed" not in stages:
-        return row
+        return row if any(stages[1:]) else replace(row, state="skipped")
     first = stages.index("failed")
     answer = _SHORT_ANSWERS.get(f"{STAGES[first].lower()}-{words[first]}", words[first])
     later = [*["skipped"] * (len(words) - first - 1), UNUSED]

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from itertools import groupby
+from itertools import chain, groupby
 from typing import NamedTuple
 
 from bevel_tui.records.checks import CheckResult, split_target
@@ -18,6 +18,7 @@ from bevel_tui.views.checks import cells, place
 from bevel_tui.views.host_rows import GATEWAY_ONLY, HERE, PENDING, STAGES, HostRow, is_bad
 from bevel_tui.views.problems import draw_problem, from_check
 from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style
+from bevel_tui.views.tally import Tally, count_outcomes
 from bevel_tui.views.text_width import Canvas, draw_headline, wrap
 
 RowsByOrigin = Mapping[str, Sequence[HostRow]]
@@ -54,49 +55,68 @@ def name_origin(origin: str) -> str:
     return "this machine" if origin == HERE else origin
 
 
-def evaluate_origin(rows: Iterable[HostRow]) -> str:
+def evaluate_origin(rows: Sequence[HostRow]) -> str:
     """Return the overall reachability state for one origin's rows, ignoring exposure and ledger warnings."""
     warned = ("exposure", "ledger")
-    return host_rows.find_worst_state(
+    state = host_rows.find_worst_state(
         "ok" if row.problem is not None and row.state == "warning" and row.problem.category in warned else row.state
         for row in rows
     )
+    if state != "ok":
+        return state
+    tally = count_hostnames(rows)
+    return "warning" if tally.failed else tally.state
+
+
+def count_hostnames(*origins: Iterable[HostRow]) -> Tally:
+    """Count the hostnames in the origins' rows. A hostname has passed if one origin reached it and none failed to."""
+    outcomes: dict[tuple[str, ...], list[str]] = {}
+    for row in chain(*origins):
+        if row.host and row.outcome:
+            outcomes.setdefault(row.key, []).append(row.outcome)
+    return count_outcomes(map(host_rows.find_worst_state, outcomes.values()))
 
 
 def summarize_reachability(rows_by_origin: RowsByOrigin, *, is_running: bool = False) -> tuple[str, str]:
     """Return a state and a sentence that summarize whether the hostnames are reachable."""
-    rows = [row for own_rows in rows_by_origin.values() for row in own_rows]
-    names = _collect_host_keys(rows)
-    reached = _collect_host_keys(rows, "ok", "warning")
-    failed_names = _collect_host_keys(rows, "failed")
-    if failed_names:
-        return "failed", _describe_failure(rows_by_origin, f"{len(failed_names)} of {plural(len(names), 'hostname')}")
-    failed_checks = sum(row.state == "failed" for row in rows)
-    if failed_checks:
-        start = f"{plural(len(reached), 'hostname')} can be reached, but " if reached else ""
-        return "failed", f"{start}{plural(failed_checks, 'check')} failed"
+    rows = list(chain(*rows_by_origin.values()))
+    names = len({row.key for row in rows if row.host})
+    tally = count_hostnames(rows)
+    untested = f"; {tally.untested} not tested" if tally.untested and not is_running else ""
+    failures = [row for row in rows if row.state == "failed"]
+    if any(row.host for row in failures):
+        return "failed", _describe_failure(rows_by_origin, f"{tally.failed} of {plural(names, 'hostname')}") + untested
+    if failures:
+        start = f"{plural(tally.passed, 'hostname')} can be reached, but " if tally.passed else ""
+        return "failed", f"{start}{plural(len(failures), 'check')} failed{untested}"
     if is_running and not names:
         return "running", "Checks have not started yet"
     if is_running:
-        return "running", f"Checking: {len(reached)} of {plural(len(names), 'hostname')} reached so far"
-    return _describe_success(rows_by_origin, len(reached), len(names))
-
-
-def _collect_host_keys(rows: Iterable[HostRow], *states: str) -> set[tuple[str, ...]]:
-    """Return the keys of the hostnames that are in one of `states`, or of all hostnames if no states are given."""
-    return {row.key for row in rows if row.host and (row.state in states or not states)}
-
-
-def _describe_success(rows_by_origin: RowsByOrigin, reached: int, names: int) -> tuple[str, str]:
-    if not names:
-        return "skipped", "No hostnames were checked"
-    if not reached:
+        return "running", f"Checking: {tally.passed} of {plural(names, 'hostname')} reached so far"
+    if tally.failed:
+        return "warning", f"{tally.failed} of {plural(names, 'hostname')} cannot be reached{untested}"
+    if tally.passed:
+        return tally.state, _describe_success(rows_by_origin, tally.passed, names) + untested
+    if names and not tally.untested:
         return "skipped", "No hostname can be checked from outside its cluster"
+    return "skipped", "No hostnames were checked"
+
+
+def _describe_success(rows_by_origin: RowsByOrigin, reached: int, names: int) -> str:
+    """Describe the hostnames that were reached, naming only the origins that reached all of them."""
     count = f"{reached} of {names} hostnames" if reached != names else f"All {names} hostnames"
-    origins = _name_origins(
-        [origin for origin, rows in rows_by_origin.items() if _collect_host_keys(rows, "ok", "warning")]
-    )
-    return "ok", f"{count if names > 1 else 'The hostname'} can be reached from {origins}"
+    sentence = f"{count if names > 1 else 'The hostname'} can be reached"
+    passed = {origin: count_hostnames(rows).passed for origin, rows in rows_by_origin.items()}
+    complete = [origin for origin in passed if passed[origin] == reached]
+    partial = [origin for origin in passed if 0 < passed[origin] < reached]
+    untested = [origin for origin in passed if not passed[origin] and rows_by_origin[origin]]
+    if complete:
+        sentence += f" from {_name_origins(complete)}"
+    if partial:
+        sentence += f"; partly tested from {_name_origins(partial)}"
+    if untested:
+        sentence += f"; not tested from {_name_origins(untested)}"
+    return sentence
 
 
 def _describe_failure(rows_by_origin: RowsByOrigin, count: str) -> str:
@@ -129,12 +149,14 @@ def draw_reachability_summary(rows_by_origin: RowsByOrigin, canvas: Canvas) -> l
 def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas, *, is_brief: bool = False) -> Span:
     """Draw an origin's state symbol and name.
 
-    Unless `is_brief` is true, add a note if its pods only tested gateways.
+    Unless `is_brief` is true, add a note about what it did not test.
     """
     state = evaluate_origin(rows)
     state = _SHOWN_AS.get(state, state)
-    is_partial = state == "ok" and any(row.answer == GATEWAY_ONLY for row in rows)
-    scope = " (gateways only)" if is_partial and not is_brief else ""
+    scope = ""
+    if state == "unknown" and not is_brief:
+        has_gateways = any(row.answer == GATEWAY_ONLY for row in rows)
+        scope = " (gateways only)" if has_gateways else f" ({count_hostnames(rows).untested} not tested)"
     return (f"{glyph(state, unicode=canvas.unicode)} {name_origin(origin)}{scope}", style(state))
 
 
@@ -268,7 +290,7 @@ def explain_row(row: HostRow, origin: str, canvas: Canvas) -> list[Line]:
     elif origin != HERE:
         steps = [words for words, state in zip(_POD_STEPS, row.stages, strict=False) if state == "ok"]
         title = row.host
-        text = f"A pod in {origin} {join_names(steps)}."
+        text = f"A pod in {origin} {join_names(steps)}." if steps else f"There is no current result from {origin}."
     else:
         title, text = _describe_answers(row)
     return [*wrap(canvas, sign, (title, "bold")), *wrap(canvas, "  ", text)]

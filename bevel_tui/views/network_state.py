@@ -7,15 +7,22 @@ tells the user what to do next. It does not affect exit codes, which are based o
 from __future__ import annotations
 
 from collections.abc import Container, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
-from bevel_tui.diagnosis.health.evaluate import evaluate_health
+from bevel_tui.diagnosis.health.evaluate import EARLIER_STATUS_FACT, evaluate_health
 from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.diagnosis.health.model import Health
+from bevel_tui.diagnosis.refused_deployments import list_deploy_refusals
 from bevel_tui.diagnosis.relations.ledger_nodes import read_shape
-from bevel_tui.diagnosis.relations.network_presence import is_installed, is_run_active, is_stopped, may_be_deployed
-from bevel_tui.diagnosis.rules.helm import has_claims, list_refusals
+from bevel_tui.diagnosis.relations.network_presence import (
+    is_installed,
+    is_run_active,
+    is_stopped,
+    list_observed_steps,
+    may_be_deployed,
+)
+from bevel_tui.diagnosis.rules.helm import has_claims
 from bevel_tui.plan.observed.stored_records import OWED
 from bevel_tui.records.network_record import HOME, inventory_name
 from bevel_tui.records.text.enumerations import join_names
@@ -83,12 +90,13 @@ _APPEARANCES: dict[StateName, _Appearance] = {
 @dataclass(frozen=True, slots=True)
 class NetworkState:
     """A network's overall state. `sentence` is short and has no full stop; `reason` is a clause to append after a
-    colon.
+    colon. `has_waiting_run` means that a run continues by itself once the user has acted.
     """
 
     name: StateName
     sentence: str
     reason: str = ""
+    has_waiting_run: bool = False
 
     @property
     def word(self) -> str:
@@ -103,7 +111,7 @@ class NetworkState:
     @property
     def action(self) -> NextAction:
         """The action that the user should take next."""
-        return _APPEARANCES[self.name].action
+        return WATCH if self.has_waiting_run else _APPEARANCES[self.name].action
 
     @property
     def text(self) -> str:
@@ -163,7 +171,8 @@ def list_unfinished(states: Mapping[str, NetworkState]) -> list[str]:
 def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bool, was_seen: bool) -> NetworkState:
     network = snapshot.networks[0]
     if is_run_active(snapshot, network.name):
-        return _DEPLOYING
+        domains = _list_manual_domains(network, _list_clusters_awaiting_dns(snapshot, network))
+        return replace(_describe_awaited_records(domains), has_waiting_run=True) if domains else _DEPLOYING
     if is_stopped(snapshot, network):
         return _STOPPED
     if not may_be_deployed(snapshot, network):
@@ -172,7 +181,7 @@ def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bo
     has_pending_releases = _has_pending_releases(snapshot, diagnosis, health)
     was_cut_short = _was_cut_short(snapshot, network)
     if has_pending_releases or was_cut_short:
-        domains = _list_missing_domains(network, diagnosis)
+        domains = _list_manual_domains(network, {one.cluster for one in diagnosis.findings if one.code == "DNS-RECORD"})
         if domains:
             return _describe_awaited_records(domains)
     if has_pending_releases:
@@ -192,7 +201,7 @@ def _describe_unfinished(health: Health) -> NetworkState:
 
 
 def _was_cut_short(snapshot: Snapshot, network: NetworkFacts) -> bool:
-    """Return whether the last run started to change the network but stopped before its final checks."""
+    """Return whether the last run started to change the network but has not finished its final checks."""
     inventories = (cluster.find("ConfigMap", HOME, inventory_name(network.name)) for cluster in snapshot.clusters)
     return any(inventory is not None and OWED in inventory.annotations for inventory in inventories)
 
@@ -236,12 +245,33 @@ def _describe_awaited_records(domains: Sequence[str]) -> NetworkState:
     return NetworkState("waiting", f"The deployment needs DNS records for {join_names(sorted(set(domains)), most=3)}")
 
 
-def _list_missing_domains(network: NetworkFacts, diagnosis: Diagnosis) -> list[str]:
-    """Return the domains whose records are missing and have to be created manually."""
+def _list_clusters_awaiting_dns(snapshot: Snapshot, network: NetworkFacts) -> set[str]:
+    """Return the clusters whose DNS records are holding up the current run.
+
+    A name that does not resolve here may be in a private zone, so it only counts until the run gets past its DNS step.
+    """
+    if not _was_cut_short(snapshot, network):
+        return set()
+    installed = {step.id for _, cluster, step in list_observed_steps(snapshot) if is_installed(cluster, step)}
+    finished = _find_needed(network, installed)
+    pending = set()
+    for step in network.steps:
+        if any(need.endswith("/dns") and need not in finished for need in step.needs):
+            pending.add(step.cluster)
+    clusters = set()
+    for check in snapshot.checks:
+        has_failed = check.category == "dns" and check.facts.get(EARLIER_STATUS_FACT, check.status) == "failed"
+        if has_failed and (check.cluster in pending or check.id == "dns-address"):
+            clusters.add(check.cluster)
+    return clusters
+
+
+def _list_manual_domains(network: NetworkFacts, clusters: set[str]) -> list[str]:
+    """Return the domains of those `clusters` whose records have to be created manually."""
     shape = read_shape(network.document)
     if shape is None:
         return []
-    missing = {network.domains.get(finding.cluster) for finding in diagnosis.findings if finding.code == "DNS-RECORD"}
+    missing = {network.domains.get(cluster) for cluster in clusters}
     manual = [cluster for cluster in shape.network.clusters if shape.network.dns_mode(cluster) == "manual"]
     return [cluster.domain for cluster in manual if cluster.domain and cluster.domain in missing]
 
@@ -252,7 +282,11 @@ def _has_pending_releases(snapshot: Snapshot, diagnosis: Diagnosis, health: Heal
     Releases that were installed and later removed do not count, because that is a fault.
     """
     reports = [finding for finding in diagnosis.findings if finding.code == "HELM-MISSING"]
-    if not reports or any(map(is_lost_organization, reports)) or list_refusals(snapshot, snapshot.networks[0]):
+    if (
+        not reports
+        or any(map(is_lost_organization, reports))
+        or list_deploy_refusals(snapshot, snapshot.networks[0].name)
+    ):
         return False
     if {state.state for state in health.nodes if state.node.managed} == {"absent"}:
         return True

@@ -20,6 +20,7 @@ from bevel_tui.records.snapshot import ClusterSnapshot, LedgerMetrics, NetworkFa
 from bevel_tui.views import object_health
 from bevel_tui.views.one_network import find_network_name
 from bevel_tui.views.state_labels import plural
+from bevel_tui.views.tally import Tally, count_outcomes
 
 State = Literal["ok", "waiting", "warning", "failed", "unknown", "absent", "stopped"]
 
@@ -66,7 +67,8 @@ class OrganizationRow:
 class ClusterRow:
     """A cluster's row in the overview.
 
-    `nodes` is (ready, total); `dns`, `reach` and `matrix` count checks as (passed, total).
+    `nodes` is (ready, total); `dns`, `reach` and `matrix` count checks as (passed, tested). `untested` counts the
+    connections and TLS handshakes that were skipped.
     """
 
     cluster: str
@@ -81,6 +83,7 @@ class ClusterRow:
     reach: tuple[int, int]
     matrix: tuple[int, int]
     organizations: tuple[OrganizationRow, ...]
+    untested: int = 0
 
 
 @dataclass(frozen=True, slots=True)
@@ -205,6 +208,7 @@ def _build_cluster_row(
         _count_passed(snapshot, cluster, {"gateway", "connection", "tls", "ledger", "objects"}),
         _count_passed(snapshot, cluster, {"clusters"}),
         tuple(rows),
+        _count_checks(snapshot, cluster, {"connection", "tls"}).untested,
     )
 
 
@@ -259,9 +263,10 @@ def _count_scaled_to_zero(cluster: ClusterSnapshot, place: OverviewPlace) -> int
 
 
 def _count_pods(cluster: ClusterSnapshot, place: OverviewPlace) -> tuple[int, int]:
-    """Return (ready, total) for the long-running pods, ignoring those that belong to Jobs."""
+    """Return (ready, total) for the long-running pods, ignoring those that belong to Jobs or were evicted."""
     pods = [pod for pod in cluster.of("Pod") if pod.namespace in place.namespaces]
     pods = [pod for pod in pods if all(owner.kind != "Job" for owner in pod.owners)]
+    pods = [pod for pod in pods if pod.phase not in {"Succeeded", "Failed"}]
     return sum(pod.is_ready for pod in pods), len(pods)
 
 
@@ -309,7 +314,11 @@ def _list_gateway_addresses(snapshot: Snapshot, cluster: ClusterSnapshot) -> tup
     return tuple(addresses)
 
 
-def _count_passed(snapshot: Snapshot, cluster: ClusterSnapshot, categories: set[str]) -> tuple[int, int]:
+def _count_checks(snapshot: Snapshot, cluster: ClusterSnapshot, categories: set[str]) -> Tally:
     checks = [c for c in snapshot.checks if c.cluster == cluster.cluster and c.category in categories]
-    statuses = [check.status for check in checks if check.status != "skipped"]
-    return len(statuses) - statuses.count("failed"), len(statuses)
+    return count_outcomes(check.status for check in checks)
+
+
+def _count_passed(snapshot: Snapshot, cluster: ClusterSnapshot, categories: set[str]) -> tuple[int, int]:
+    tally = _count_checks(snapshot, cluster, categories)
+    return tally.passed, tally.passed + tally.failed

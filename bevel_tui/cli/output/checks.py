@@ -219,6 +219,7 @@ def to_json(
         "network": network,
         "simulated": list(simulated),
         "counts": {state: counts[state] for state in _ORDER},
+        "hostnames": host_table.count_hostnames(*list_rows_by_origin(results).values())._asdict(),
         "exit_code": int(verdict(results)) if exit_code is None else exit_code,
         "results": [result.model_dump(mode="json") for result in ordered(results)],
         "matrix": cells(results),

@@ -7,9 +7,10 @@ from dataclasses import replace
 from xml.etree import ElementTree
 
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.views.checks import about, ordered
+from bevel_tui.views.checks import about, ordered, read_outcome
 from bevel_tui.views.problems import format_problem, from_check
 from bevel_tui.views.state_labels import clean
+from bevel_tui.views.tally import count_outcomes
 
 
 def to_junit(results: Sequence[CheckResult], *, network: str) -> str:
@@ -27,12 +28,12 @@ def to_junit(results: Sequence[CheckResult], *, network: str) -> str:
 
 
 def _count_results(results: Sequence[CheckResult]) -> dict[str, str]:
-    states = [result.status for result in results]
+    tally = count_outcomes(map(read_outcome, results))
     return {
-        "tests": str(len(states)),
-        "failures": str(states.count("failed")),
+        "tests": str(len(results)),
+        "failures": str(tally.failed),
         "errors": "0",
-        "skipped": str(states.count("skipped")),
+        "skipped": str(tally.untested),
         "time": f"{sum(result.duration for result in results):.3f}",
     }
 
@@ -50,7 +51,7 @@ def _add_case(suite: ElementTree.Element, result: CheckResult) -> None:
     body = "\n".join(map(clean, format_problem(problem, evidence=True).splitlines()))
     if result.status == "failed":
         ElementTree.SubElement(case, "failure", type=result.code or result.id, message=clean(about(result))).text = body
-    elif result.status == "skipped":
+    elif read_outcome(result) == "skipped":
         ElementTree.SubElement(case, "skipped", message=clean(result.summary))
     elif result.status == "warning":
         ElementTree.SubElement(case, "system-out").text = f"warning: {body}"

@@ -127,7 +127,9 @@ def _describe_ledger(view: RunView, printer: TextStream) -> list[str]:
 
 def _describe_names(view: RunView, printer: TextStream) -> list[str]:
     state, sentence = summarize_reachability(list_rows_by_origin(view.checks))
-    return [f"{glyph(state, unicode=printer.unicode)} {sentence[:1].lower()}{sentence[1:]}"] if state == "ok" else []
+    if state in ("failed", "skipped"):  # failures are listed as problems
+        return []
+    return [f"{glyph(state, unicode=printer.unicode)} {sentence[:1].lower()}{sentence[1:]}"]
 
 
 def _describe_simulation(view: RunView) -> list[str]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from bevel_tui.diagnosis.health.evaluate import NETWORK_FACT
+from bevel_tui.diagnosis.health.evaluate import EARLIER_STATUS_FACT, NETWORK_FACT
 from bevel_tui.diagnosis.rules.reachability import is_outdated
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import Snapshot
@@ -73,4 +73,4 @@ def _tag_with_network(result: CheckResult, network: str) -> CheckResult:
 def _skip_result(result: CheckResult, reason: str) -> CheckResult:
     evidence = (result.summary, *result.evidence)
     changed = {"status": "skipped", "summary": reason, "evidence": evidence, "remedy": None, "command": None}
-    return result.model_copy(update=changed)
+    return result.model_copy(update={**changed, "facts": {**result.facts, EARLIER_STATUS_FACT: result.status}})

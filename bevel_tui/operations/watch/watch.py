@@ -158,9 +158,11 @@ class Watching:
             self._probers.append(asyncio.create_task(self._compare_forever()))
         if self.wanted.probe is not None:
             from bevel_tui.operations.watch.checks import probe_forever, query_nodes_forever
+            from bevel_tui.operations.watch.deploy_refusals import follow_deploy_refusals
 
             self._probers.append(asyncio.create_task(probe_forever(self, self.wanted.probe)))
             self._probers.append(asyncio.create_task(query_nodes_forever(self)))
+            self._probers.append(asyncio.create_task(follow_deploy_refusals(self)))
         for task in self._probers:
             task.add_done_callback(report_task_failure)
 

@@ -88,6 +88,8 @@ def _summarize_reachability(cluster: ClusterRow) -> str:
     failed = sum(pair[1] - pair[0] for pair in check_counts)
     if failed:
         return f"{plural(failed, 'check')} failed"
+    if cluster.untested:
+        return f"{cluster.untested} not tested"
     return "reachable" if cluster.reach[1] else ""
 
 

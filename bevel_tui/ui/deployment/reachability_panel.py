@@ -96,6 +96,12 @@ class ReachabilityPanel(Lines):
             self.rows_by_origin = list_rows_by_origin(checks, is_running=is_running, planned=planned)
             self._draw()
 
+    def show_clusters(self) -> None:
+        """Switch to the results from a cluster, preferring one that has a failure."""
+        clusters = [origin for origin in self.rows_by_origin if origin != HERE]
+        if clusters:
+            self._show_origin(min(clusters, key=lambda origin: not self._has_failure(origin)))
+
     def toggle_problems(self) -> None:
         """Toggle between showing all rows and only rows with problems."""
         self._only_problems = not self._only_problems

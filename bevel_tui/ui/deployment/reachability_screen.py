@@ -32,7 +32,7 @@ from bevel_tui.views.text_width import Canvas, draw_headline, wrap
 
 _REDRAW_EVERY = 0.2
 _COPY = Binding("y", "copy", "Copy", id="reach.copy", tooltip="Copy endpoints, calls or suggested commands")
-_BADGES = {"ok": "Reachable", "running": "Running", "failed": "Failed"}
+_BADGES = {"ok": "Reachable", "unknown": "Partly tested", "running": "Running", "failed": "Failed"}
 #: Badges by whether the ledger accepts transactions. The dashboard uses the same words for the same fault.
 _FAULT_BADGES = {"yes": ("warning", "Degraded"), "no": ("failed", "Down")}
 

@@ -25,6 +25,7 @@ from bevel_tui.views.time_formats import format_age
 
 #: the label for each kind of broken link; all other links are on the network path to the node
 _LINK_LABELS = {
+    "peers": "isolated",
     "blocks": "behind",
     "download": "behind",
     "vote": "no vote",

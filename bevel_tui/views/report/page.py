@@ -14,6 +14,7 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.views.problems import format_problem
 from bevel_tui.views.report.markdown import OUTCOMES, describe_domain, name_source
 from bevel_tui.views.state_labels import clean, plural, word
+from bevel_tui.views.tally import count_outcomes
 from bevel_tui.views.time_formats import duration
 
 _STYLE = """
@@ -110,14 +111,15 @@ def _render_totals(report: JsonView) -> str:
     steps = report["timeline"]
     counts = report["counts"]
     finished_steps = counts.get("ok", 0) + counts.get("unchanged", 0)
-    checks = [check for check in report["checks"] if check["status"] != "skipped"]
-    passed_count = sum(check["status"] != "failed" for check in checks)
+    tally = count_outcomes(check["status"] for check in report["checks"])
     releases = sum(len(o["releases"]) for cluster in report["clusters"] for o in cluster["organizations"])
     facts = [
         (f"{finished_steps} of {len(steps)}", "steps done"),
         (str(releases), "releases"),
         (str(len(report["clusters"])), "clusters"),
-        (f"{passed_count} of {len(checks)}", "checks passed") if checks else ("", ""),
+        (f"{tally.passed} of {sum(tally)}" if any(tally) else "", "checks passed"),
+        (str(tally.failed or ""), "failed"),
+        (str(tally.untested or ""), "not tested"),
     ]
     cells = "".join(f"<div><b>{escape_text(number)}</b>{name}</div>" for number, name in facts if number)
     return f'<div class="numbers">{cells}</div>'
