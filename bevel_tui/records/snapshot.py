@@ -374,6 +374,8 @@ class LedgerMetrics:
     longest_interval: float = 0.0
     is_unlisted: bool = False
     gapped: int = 0
+    #: the highest block of the node or any of its peers
+    best_height: int | None = None
 
 
 #: the stages at which a node processes a client's transaction

@@ -48,6 +48,8 @@ def choose_ledger_state(line: CheckResult) -> str:
     The state is based on the result's ``answer`` fact, because `status` is meant for the exit code.
     """
     answer = line.facts.get("answer")
+    if line.facts.get("joined") == "syncing":
+        return "warning"
     if answer == "yes":
         return "ok" if line.status == "ok" else "warning"
     return {"no": "failed", "unknown": "unknown"}.get(answer or "", line.status)

@@ -141,10 +141,19 @@ _ASKING = NetworkState("asking", "Querying the nodes")
 _DEPLOYING = NetworkState("deploying", "A bevel-tui run is changing the network")
 _UNFINISHED = NetworkState("unfinished", "The deployment is incomplete")
 _UNFINISHED_CHANGE = NetworkState("unfinished", "The network is deployed, but its last change is incomplete")
-#: the clusters do not record whether it was a first deployment or a change
-_UNFINISHED_SERVING = NetworkState("unfinished", "Ledger accepts transactions, but the last deployment is incomplete")
 _STOPPED = NetworkState("stopped", "Nothing is deployed, but the ledger data is retained")
 _REMOVED = NetworkState("removed", "The network and its data were deleted")
+#: what a ledger does, by `Health.answer`; on a partner's chain, our nodes only show whether they follow it
+_OWN_LEDGER = {
+    "yes": "accepts transactions",
+    "no": "is not accepting transactions",
+    "unknown": "might not accept transactions",
+}
+_JOINED_LEDGER = {
+    "yes": "follows the chain",
+    "no": "is not following the chain",
+    "unknown": "might not follow the chain",
+}
 
 
 def evaluate_networks(
@@ -188,15 +197,16 @@ def _evaluate_network(snapshot: Snapshot, diagnosis: Diagnosis, *, is_asking: bo
         return _describe_unfinished(health)
     state = _evaluate_deployed(snapshot, diagnosis, health, is_asking=is_asking)
     # a fault takes priority, because its cause would also stop the next run
-    return _UNFINISHED_SERVING if was_cut_short and state.name == "running" else state
+    return _describe_unfinished(health) if was_cut_short and state.name == "running" else state
 
 
 def _describe_unfinished(health: Health) -> NetworkState:
     if health.answer != "yes":
         return _UNFINISHED
-    if not health.blocked:
-        return _UNFINISHED_SERVING
-    reason = f"the ledger accepts transactions, but not from {join_names(health.blocked, most=3)}"
+    works = (_JOINED_LEDGER if health.is_joined else _OWN_LEDGER)["yes"]
+    if not health.blocked:  # the clusters do not record whether it was a first deployment or a change
+        return NetworkState("unfinished", f"Ledger {works}, but the last deployment is incomplete")
+    reason = f"the ledger {works}, but not from {join_names(health.blocked, most=3)}"
     return NetworkState("unfinished", "The last deployment is incomplete", reason)
 
 
@@ -346,17 +356,19 @@ def _evaluate_ledger(line: CheckResult | None, reason: str, *, has_errors: bool)
 
     If the ledger works but there are errors, the state is "degraded".
     """
-    answer = line.facts.get("answer") if line is not None else None
+    facts = line.facts if line is not None else {}
+    if facts.get("joined") == "syncing":
+        return NetworkState("degraded", "Ledger is syncing", reason)
+    answer = facts.get("answer", "unknown")
+    wording = _JOINED_LEDGER if "joined" in facts else _OWN_LEDGER
+    sentence = f"Ledger {wording[answer]}"
     if answer == "no":
-        return NetworkState("down", "Ledger is not accepting transactions", reason)
-    if line is not None and "impaired" in line.facts:
-        return NetworkState("degraded", "Ledger might not accept transactions", reason)
+        return NetworkState("down", sentence, reason)
     if line is None or answer != "yes":
-        return NetworkState("unknown", "Ledger might not accept transactions", reason)
-    blocked = line.facts.get("not-from", "").split()
+        return NetworkState("degraded" if "impaired" in facts else "unknown", sentence, reason)
+    blocked = facts.get("not-from", "").split()
     if blocked:
-        names = join_names(blocked, most=3)
-        return NetworkState("degraded", f"Ledger accepts transactions, but not from {names}", reason)
+        return NetworkState("degraded", f"{sentence}, but not from {join_names(blocked, most=3)}", reason)
     if has_errors or line.status != "ok":
-        return NetworkState("degraded", f"Ledger accepts transactions, but {reason or 'has a problem'}")
-    return NetworkState("running", "Ledger accepts transactions")
+        return NetworkState("degraded", f"{sentence}, but {reason or 'has a problem'}")
+    return NetworkState("running", sentence)

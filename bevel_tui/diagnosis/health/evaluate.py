@@ -103,7 +103,7 @@ def _evaluate_network(snapshot: Snapshot, network: NetworkFacts) -> Health:
         return Health("unknown", "the snapshot has no information about the nodes")
     readings = (figures for state in states for figures in state.figures)
     channels = evaluate_channels(readings, shape.metrics.longest_pause if shape.metrics else 0.0)
-    base = Health("yes", "", states, channels=channels)
+    base = Health("yes", "", states, channels=channels, is_joined=shape.network.platform.joins_chain)
     if is_stopped(snapshot, network):
         return replace(base, answer="no", reason="the network is stopped (its data is retained)")
     is_changing = is_run_active(snapshot, network.name)
@@ -147,7 +147,8 @@ def _evaluate_paths(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShap
     health = replace(health, packet_losses=tuple(find_packet_losses(snapshot, network, health)))
     if health.packet_losses and has_intermittent_relays(health.nodes):
         unreached = frozenset()  # the link is lossy rather than cut, so a lost request proves nothing
-    if not list_other_ledgers(snapshot):  # nodes of different ledgers reject each other even if the link works
+    # Nodes of different ledgers reject each other even if the link works, and those on a joined chain don't need it.
+    if not list_other_ledgers(snapshot) and not health.is_joined:
         health = add_splits(snapshot, health, shape, unreached)
     evaluator = ServiceEvaluator(snapshot, shape, health, unreached)
     services = [(service, evaluator.evaluate_service(service)) for service in evaluator.list_services()]
@@ -331,6 +332,8 @@ def _apply_checks(snapshot: Snapshot, network: NetworkFacts, shape: LedgerShape,
     sent = {check.status: check for check in snapshot.checks if check.id == TRANSACTION}
     if health.answer == "no":
         return replace(health, reason=f"{health.reason}; the test transaction failed") if "failed" in sent else health
+    if sent.keys() & {"ok", "failed"}:
+        health = replace(health, is_joined=False)
     if "failed" in sent:
         return replace(health, answer="no", reason=f"the test transaction failed: {sent['failed'].summary}")
     if "ok" in sent:

@@ -7,6 +7,7 @@ Views choose their symbol from the ``answer`` fact.
 
 from __future__ import annotations
 
+from bevel_tui.diagnosis.health import joined_chain
 from bevel_tui.diagnosis.health.evaluate import WORKS, evaluate_health
 from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.diagnosis.health.request_errors import CHECK_CHAINCODE
@@ -23,6 +24,7 @@ def list_ledger_lines(snapshot: Snapshot) -> list[CheckResult]:
 
     - ``answer``: yes, no or unknown.
     - ``not-from``: the organizations that cannot send transactions, if others can.
+    - ``joined``: set if the answer is about following a partner's chain; ``syncing`` if nodes only have to catch up.
     - ``note``: `Health.note`, if there is one.
     - ``impaired``: set if the answer is unknown but a fault is certain.
     """
@@ -35,6 +37,8 @@ def _build_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
     facts = {**total.facts, "answer": health.answer}
     if health.answer == "yes" and health.blocked:
         facts["not-from"] = " ".join(health.blocked)
+    if health.is_joined:
+        facts["joined"] = "syncing" if health.broken_links and not health.is_impaired else "yes"
     if health.note:
         facts["note"] = health.note
     if health.answer == "unknown" and health.has_certain_fault:
@@ -64,7 +68,7 @@ def _build_summary(health: Health, total: CheckResult) -> str:
     if health.answer == "yes" and not health.reason and total.status != "ok":
         return f"{health.sentence}, but {total.summary}"
     is_explained = health.reason and health.nodes  # some platforms have only checks, and no node information
-    if is_explained or not total.summary:
+    if is_explained or health.is_joined or not total.summary:
         return health.sentence
     return f"{health.sentence}; {total.summary}"
 
@@ -73,5 +77,7 @@ def _mark_failed(line: CheckResult, health: Health, network: NetworkFacts) -> Ch
     remedy = line.remedy or "To find the cause, run bevel-tui diagnose."
     if any(broken.link == "chaincode" for broken in health.broken_links):  # `diagnose` does not query chaincodes
         remedy = f"{CHECK_CHAINCODE} To list manual changes, run bevel-tui plan {network.name} --diff."
+    if health.is_joined and any(broken.link == "blocks" for broken in health.broken_links):
+        remedy = joined_chain.REMEDY
     evidence = (*dict.fromkeys(broken.error for broken in health.broken_links if broken.error), *line.evidence)
     return line.model_copy(update={"status": "failed", "code": _CODE, "remedy": remedy, "evidence": evidence})

@@ -36,6 +36,11 @@ DISABLING = frozenset[Link]({"chaincode", "channel", "vote", "peers"})
 UNREACHED_POD = "is responding, but its gateway cannot connect to it"
 #: minimum number of transactions behind a nonce gap that is worth a note; a few always arrive out of order
 _NOTABLE_GAP = 10
+_JOINED_SENTENCES = {
+    "yes": "follows the chain, but {}",
+    "no": "is not following the chain: {}",
+    "unknown": "unknown whether it follows the chain: {}",
+}
 #: (from, to): connections from the pods of one cluster to another cluster
 Direction = tuple[str, str]
 #: (from, to): connections from the nodes of one organization to those of another
@@ -144,10 +149,14 @@ class Health:
     has_grown_rounds: bool = False
     is_asking: bool = False
     is_changing: bool = False
+    #: the chain belongs to partners and no transaction was sent, so the answer is whether our nodes follow it
+    is_joined: bool = False
 
     @property
     def sentence(self) -> str:
         """The answer and its reason, worded to follow the label "Ledger"."""
+        if self.is_joined:
+            return _JOINED_SENTENCES[self.answer].format(self.reason) if self.reason else "follows the chain"
         if self.answer == "yes":
             return f"accepts transactions, but {self.reason}" if self.reason else "accepts transactions"
         if self.answer == "unknown":

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from itertools import product
 
+from bevel_tui.diagnosis.health.joined_chain import find_chain_link
 from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, Link, describe_failures
 from bevel_tui.diagnosis.health.request_errors import RequestEvaluator
 from bevel_tui.diagnosis.object_fields import find_service_pods
@@ -78,13 +79,18 @@ class PathEvaluator:
             self._find_down_gateway,
             self._requests.find_link,
         ]
-        if state.settled <= self._snapshot.taken:
+        if self._shape.network.platform.joins_chain:  # our nodes cannot be judged by comparing them with each other
+            finders = [self._find_chain_link, *finders[finders.index(self._find_failed_check) :]]
+        elif state.settled <= self._snapshot.taken:
             finders = [self._find_missing_channels, _find_missing_vote, self._find_left_channel, *finders]
         for find in finders:
             link = find(state)
             if link:
                 return link
         return None
+
+    def _find_chain_link(self, state: NodeState) -> BrokenLink | None:
+        return find_chain_link(self._snapshot, self._shape, state)
 
     def _find_unlisted_key(self, state: NodeState) -> BrokenLink | None:
         """Detect a validator whose key is not in the validator set, but only if the chain has halted.

@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Container, Mapping, Sequence
 from dataclasses import replace
 
+from bevel_tui.diagnosis.health.joined_chain import evaluate_following
 from bevel_tui.diagnosis.health.model import (
     DISABLING,
     Availability,
@@ -89,6 +90,8 @@ class ServiceEvaluator:
 
     def evaluate_service(self, service: Service) -> Availability:
         """Evaluate whether a service works for at least one organization."""
+        if self._shape.network.platform.joins_chain:
+            return evaluate_following(self._snapshot, self._shape, self._states)
         verdict = self._evaluate_own_nodes(service)
         possible = self._list_possible(service)
         if service.with_partners is None or not service.with_partners.is_met(possible):

@@ -120,7 +120,7 @@ class ReachScreen(BaseScreen):
         line = ledger(view.checks)
         state, sentence = summarize_reachability(rows_by_origin, is_running=view.finished is None)
         badge = _BADGES.get(state, "")
-        if state == "failed" and line is not None:
+        if state == "failed" and line is not None and line.facts.get("joined") != "syncing":
             state, badge = _FAULT_BADGES.get(line.facts.get("answer", ""), (state, badge))
         has_failed = any(row.state == "failed" for rows in rows_by_origin.values() for row in rows)
         lines = draw_headline(canvas, state, sentence, badge=badge) + ledger_line(line, canvas, is_explained=has_failed)
