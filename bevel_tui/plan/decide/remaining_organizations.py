@@ -16,6 +16,7 @@ from bevel_tui.network.membership import list_memberships, needs_ledger_lists
 from bevel_tui.network.model import Organization
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.destructive_changes import is_harmless
+from bevel_tui.plan.decide.joined_validators import list_lost_validators
 from bevel_tui.plan.decide.lost_keys import has_keys
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.unknown_voters import list_possible_voters, list_unread_lists
@@ -84,7 +85,7 @@ def list_departure_effects(proposal: Proposal) -> list[Effect]:
     """Return the effects on other organizations and on partners when this operator's are stopped or purged."""
     network = proposal.former_state.applied if proposal.former_state else proposal.network
     effects = _list_effects_on_organizations(proposal)
-    if proposal.former_state and (effects or not proposal.command.left_alone):
+    if proposal.former_state and (effects or network.platform.joins_chain or not proposal.command.left_alone):
         kind = platform(network.platform.type)
         effects += kind.list_partner_effects(network, "purge" if proposal.command.purge else "stop")
     return effects
@@ -94,6 +95,8 @@ def _list_effects_on_organizations(proposal: Proposal) -> list[Effect]:
     recorded_state = proposal.former_state or proposal.new_state  # without records, the preset is all that is known
     if recorded_state is None:
         return []
+    if recorded_state.applied.platform.joins_chain:
+        return list_lost_validators(proposal, recorded_state) if proposal.former_steps else []
     names = {org.name for org in recorded_state.applied.organizations}
     leaving = names.intersection(step.organization for step in select_releases(proposal.all_steps) if step.managed)
     if leaving == names:
