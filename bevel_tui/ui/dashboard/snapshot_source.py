@@ -34,6 +34,7 @@ from bevel_tui.tasks import gather_all
 from bevel_tui.ui.palette import PaletteCommand
 from bevel_tui.views import objects
 from bevel_tui.views.dashboard.changes import ChangeEntry, list_changes
+from bevel_tui.views.dashboard.link_tests import LinkTests
 from bevel_tui.views.dashboard.pod_usage import UsageHistory
 from bevel_tui.views.dashboard.repair_outcome import AppliedRepair, RepairOutcome, evaluate_repair
 from bevel_tui.views.local_findings import adapt_findings
@@ -61,8 +62,6 @@ ACTION_KINDS = {
     "rerun-checks": ("Ledger", "Rerun the checks"),
 }
 Tab = Literal["yaml", "events", "logs"]
-#: Seconds to show the results of probe pods. They are never refreshed, so an old success would be misleading.
-_POD_CHECK_LIFETIME = 300.0
 #: Seconds to keep showing that a repair worked
 _SUCCESS_LIFETIME = 60.0
 #: Seconds to follow a repair that has not worked. After that, a recovery probably has another reason.
@@ -136,8 +135,7 @@ class SnapshotSource:
         self.problem: BevelError | None = None
         self.watch: Watching | None = None
         #: Results from the probe pods that the user started
-        self._pod_checks: tuple[CheckResult, ...] = ()
-        self._pod_checks_expire = 0.0
+        self.link_tests = LinkTests(clock)
         self._checked_at: float | None = None
         self._is_probing = is_probing
         #: The networks that have existed at some point since the dashboard was opened
@@ -155,7 +153,7 @@ class SnapshotSource:
                 self.watch = watch
                 async for observed in watch.snapshots():
                     # Diagnosing a large network can take a second or two at first, so keep the UI responsive.
-                    snapshot, diagnosis = await asyncio.to_thread(self._diagnose, self._with_pod_checks(observed))
+                    snapshot, diagnosis = await asyncio.to_thread(self._diagnose, self.link_tests.add_to(observed))
                     if self._preset is not None:
                         self.has_undeployed_edits = await asyncio.to_thread(self._has_preset_changed, watch.networks())
                     self._store_snapshot(snapshot, diagnosis)
@@ -177,16 +175,11 @@ class SnapshotSource:
 
     def add_checks(self, results: Sequence[CheckResult]) -> None:
         """Show the results from probe pods until they expire or newer results replace them."""
-        self._pod_checks = tuple(results)
-        self._pod_checks_expire = self._clock() + _POD_CHECK_LIFETIME
+        self.link_tests.store(results)
         if self.snapshot is not None:
             own_checks = tuple(check for check in self.snapshot.checks if check.vantage == "here")
             snapshot = replace(self.snapshot, checks=own_checks)
-            self._store_snapshot(self._with_pod_checks(snapshot), self.diagnosis)
-
-    def _with_pod_checks(self, snapshot: Snapshot) -> Snapshot:
-        is_recent = self._pod_checks and self._clock() < self._pod_checks_expire
-        return replace(snapshot, checks=(*snapshot.checks, *self._pod_checks)) if is_recent else snapshot
+            self._store_snapshot(self.link_tests.add_to(snapshot), self.diagnosis)
 
     def _diagnose(self, snapshot: Snapshot) -> tuple[Snapshot, Diagnosis]:
         diagnosis = api.diagnose(snapshot, kubeconfig=self.kubeconfig)
