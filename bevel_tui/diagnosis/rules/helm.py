@@ -52,7 +52,7 @@ _TRANSIENT_FAILURE = LazyRegex(
 )
 _RECREATE = "Deploy again to recreate the deleted objects."
 _REPAIR_WITH_HELM = (
-    "bevel-tui did not install this release, so repair it with Helm: roll it back to a revision that worked. If there "
+    "Another tool installed this release, so repair it with Helm: roll it back to a revision that worked. If there "
     "is none, uninstall it, and install it again."
 )
 _PENDING = {"pending-install", "pending-upgrade", "pending-rollback", "uninstalling"}
@@ -198,11 +198,6 @@ def has_claims(cluster: ClusterSnapshot, step: SnapshotStep) -> bool:
     endings = tuple(f"-{key.rpartition('/')[2]}-0" for key in step.renders if key.startswith("StatefulSet/"))
     claims = cluster.of("PersistentVolumeClaim")
     return any(claim.namespace == step.namespace and claim.name.endswith(endings) for claim in claims)
-
-
-def list_refusals(snapshot: Snapshot, network: NetworkFacts) -> list[CheckResult]:
-    """Return the check results that explain why deploying the network would be refused."""
-    return list_deploy_refusals(snapshot, network.name)
 
 
 def _report_refusal(snapshot: Snapshot, network: NetworkFacts, refusal: CheckResult) -> Finding:
