@@ -9,11 +9,8 @@
 has_hostname() { echo "$1" | grep -q '@[0-9.-]*[A-Za-z][A-Za-z0-9.-]*:'; }
 is_listed() { grep -qF "${1%%@*}" "$live_peers"; }
 list_peers() { grep -o 'enode://[^"]*' "$all_peers"; }
-
-is_resolvable() {
-  host=${1#*@}
-  timeout 15 getent ahosts "${host%%:*}" >/dev/null
-}
+print_host() { echo "$1" | sed 's/.*@//; s/:.*//'; }
+is_resolvable() { timeout 15 getent ahosts "$(print_host "$1")" >/dev/null; }
 
 # Prints the result, true or false. Besu's image has no HTTP client.
 call_admin() { # method, enode
@@ -58,8 +55,8 @@ add_late_peers() { # the file that Besu started with
     has_hostname "$enode" || continue
     {
       if ! grep -qF "$enode" "$1"; then
-        echo "Starting without the peer ${enode#*@}. It will be added when its name resolves."
-        add_peer "$enode" >/dev/null && echo "Added the peer ${enode#*@}."
+        echo "Starting without the peer $(print_host "$enode"). It will be added when its name resolves."
+        add_peer "$enode" >/dev/null && echo "Added the peer $(print_host "$enode")."
       fi
       confirm_peer "$enode"
       # The mounted list can be two minutes out of date, so the peer may have left just before it was added.

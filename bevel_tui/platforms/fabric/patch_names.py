@@ -34,6 +34,7 @@ APPROVED_COLLECTIONS = "fabric-approved-collections"
 SERVER_MSP = "fabric-server-msp"
 OPAQUE_PORTS = "fabric-opaque-ports"
 MSP_IDS = "fabric-msp-ids"
+CURRENT_ORDERER_CA = "fabric-current-orderer-ca"
 
 # patches for closed organizations
 CA_PASSWORDS = "fabric-ca-passwords"

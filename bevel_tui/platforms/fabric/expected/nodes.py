@@ -190,6 +190,10 @@ def _build_peer_set(chart: FabricChart) -> MutableObject:
         manifest_builders.from_config_map(f"{release}-msp-config-volume", f"{release}-msp-config", "mspConfig"),
         shared_charts.scripts_volume(),
     ]
+    if patch_names.CURRENT_ORDERER_CA in chart.patches:
+        ca_map = orderer_ca_map(chart, release, chart.text("peer.ordererAddress"))
+        volumes.append({"name": "orderer-ca", "configMap": {"name": ca_map, "optional": True}})
+        server["volumeMounts"].append({"name": "orderer-ca", "mountPath": "/orderer-ca", "readOnly": True})
     name = untruncated_name("fabric-peernode", release)
     labels = chart.build_labels(release, "fabric", name)
     init = [chart.build_certificates_init(_WAIT, PEER_NAME=release)]

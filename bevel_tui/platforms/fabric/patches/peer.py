@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 import re
+from textwrap import indent
 
+from bevel_tui.platforms import fabric
 from bevel_tui.platforms.fabric import patch_names
+from bevel_tui.platforms.fabric.chart_facts import ORDERER_TLS
 from bevel_tui.platforms.fabric.patched_scripts import BIND_COUCHDB_LOCALLY, COUCHDB_PORT
 from bevel_tui.records.chart_files import PatchMismatchError, Tree, replace_all, replace_in_templates
 from bevel_tui.records.patches import define_patch
+from bevel_tui.records.text.shell import read_script
 
 
 def _replace_in_settings(tree: Tree, what: str, pattern: bytes, new: bytes) -> Tree:
@@ -172,3 +176,23 @@ def replace_cli_in_place(tree: Tree) -> Tree:
 def remove_grpc_log(tree: Tree) -> Tree:
     """Make gRPC log at the peer's own level instead of ``debug``. [fabric-peernode/templates/configmap.yaml]"""
     return replace_in_templates(tree, r'(FABRIC_LOGGING_SPEC: ")grpc=debug:', r"\1", what="the gRPC debug log level")
+
+
+@define_patch(patch_names.CURRENT_ORDERER_CA, "fabric-peernode", after=(patch_names.STOP_SIGNAL,))
+def trust_current_orderer_ca(tree: Tree) -> Tree:
+    """Let a new or resynced peer fetch blocks after the orderers' first CA certificate has expired.
+
+    One orderer is enough, because the peer tries all of them. [fabric-peernode/templates/node-statefulset.yaml]
+    """
+    script = read_script(fabric.__file__, "current_orderer_ca.sh")
+    script += 'trust_current_orderer_ca "{{ .Values.peer.ordererAddress }}" /orderer-ca/cacert '
+    script += "/var/hyperledger/production/ledgersData/chains/chains\n"
+    config_map = '{{ if .Files.Get "files/orderer.crt" }}{{ .Release.Name }}-{{ end }}' + ORDERER_TLS
+    mount = r"\1- {name: orderer-ca, mountPath: /orderer-ca, readOnly: true}\n\g<0>"
+    volume = rf"\1- name: orderer-ca\n\1  configMap:\n\1    name: {config_map}\n\1    optional: true\n\g<0>"
+    return replace_all(
+        tree,
+        ("the peer's start command", r"^( +)exec peer node start", indent(script, r"\g<1>") + r"\g<0>", 1),
+        ("the mount of core.yaml", r"^( +)- name: builders-config\n +mountPath:", mount, 1),
+        ("the volume of core.yaml", r"^( +)- name: builders-config\n +configMap:", volume, 1),
+    )

@@ -17,7 +17,13 @@ from bevel_tui.platforms.common.container_changes import (
 from bevel_tui.platforms.fabric import failover, images
 from bevel_tui.platforms.fabric.exposure.password_names import SET_PASSWORDS_CONTAINER
 from bevel_tui.platforms.fabric.names import read_state_database
-from bevel_tui.platforms.fabric.patch_names import NO_DOCKER, NO_GRPC_LOG, OPAQUE_PORTS, SERVER_READINESS
+from bevel_tui.platforms.fabric.patch_names import (
+    CURRENT_ORDERER_CA,
+    NO_DOCKER,
+    NO_GRPC_LOG,
+    OPAQUE_PORTS,
+    SERVER_READINESS,
+)
 from bevel_tui.platforms.fabric.steps.containers import has_grpc_web
 from bevel_tui.records.corrections import Correction, mark_correction
 from bevel_tui.records.network import Network
@@ -40,6 +46,9 @@ QUICK_FAILOVER = Correction(
 )
 RESTART_AFTER_HANG = Correction("fabric-liveness", "A peer or an orderer that hangs is never restarted.")
 ISTIO_PORTS = Correction("fabric-istio-ports", "Istio's sidecars reset TLS connections to peers and orderers.")
+RENEWED_CA = Correction(
+    "fabric-renewed-ca", "A resynced peer gets no blocks after the orderers' first CA certificate has expired."
+)
 
 _CA = "fabric-ca-server"
 _ORDERER = "fabric-orderernode"
@@ -92,7 +101,10 @@ def correct_release(network: Network, step: ReleaseStep) -> ReleaseStep:
         return step
     container = "fabric-orderer" if step.chart == _ORDERER else step.release
     step = mark_correction(RESTART_AFTER_HANG, step, correct_containers(step, {container: _WITH_LIVENESS}))
-    return mark_correction(ISTIO_PORTS, step, _add_patch(step, OPAQUE_PORTS))
+    step = mark_correction(ISTIO_PORTS, step, _add_patch(step, OPAQUE_PORTS))
+    if step.chart == _PEER:
+        step = mark_correction(RENEWED_CA, step, _add_patch(step, CURRENT_ORDERER_CA))
+    return step
 
 
 def _correct_containers(network: Network, step: ReleaseStep) -> ReleaseStep:
