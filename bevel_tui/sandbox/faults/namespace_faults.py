@@ -14,6 +14,7 @@ from typing import TypeVar
 from aiohttp import web
 
 from bevel_tui.records.objects import KubeObject, KubeService, MutableObject, Object, Pod
+from bevel_tui.records.steps import ObjectRef
 from bevel_tui.sandbox.apiserver.cluster import SimulatedCluster
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal, forbidden
 from bevel_tui.sandbox.apiserver.kinds import Kind
@@ -56,6 +57,7 @@ def _act_on_each(
 ) -> Heal:
     """Call `act` once for every object of `kind` in the matching namespaces, including objects that are created later.
 
+    A `target` of the form ``NAMESPACE/NAME`` selects single objects.
     `act` also receives a list, to which it appends the functions that undo its changes.
     """
     active_kinds = {kind}
@@ -63,11 +65,12 @@ def _act_on_each(
 
     def handle_change(change: str, _kind: str, obj: MutableObject) -> None:
         namespace_name = str(obj["metadata"].get("namespace") or obj["metadata"]["name"])
+        place = f"{namespace_name}/{obj['metadata']['name']}" if "/" in target else namespace_name
         if (
             active_kinds
             and change == "ADDED"
             and namespace_name not in _SYSTEM_NAMESPACES
-            and fnmatch.fnmatch(namespace_name, target)
+            and fnmatch.fnmatch(place, target)
         ):
             site.background_tasks.start(act(KubeObject(obj), healers))
 
@@ -151,11 +154,25 @@ async def security_constraint(site: Site, server: SimulatedCluster | None, targe
 
 
 async def webhook_denies(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Reject pods as a policy webhook would [kubernetes: apiserver admission/plugin/webhook/errors/statuserror.go]."""
+    """Reject pods with images from outside the company's registry, as a policy webhook would.
+
+    [kubernetes: apiserver admission/plugin/webhook/errors/statuserror.go]
+    """
+    if server is None:
+        raise ValueError("this fault requires a simulated API server")
     message = (
         'admission webhook "validate.kyverno.svc-fail" denied the request: images must come from registry.corp.example'
     )
-    return _reject_pods(server, target, 400, "BadRequest", message)
+
+    def plugin(kind: Kind, obj: MutableObject) -> None:
+        pod = Pod(obj)
+        if kind.resource != "pods" or not fnmatch.fnmatch(str(pod.namespace), target):
+            return
+        if not all(container.image.startswith("registry.corp.example/") for container in pod.pod_spec.all_containers):
+            raise ApiRefusal(400, message, reason="BadRequest")
+
+    server.api.plugins.append(plugin)
+    return make_undo(server.api.plugins.remove, plugin)
 
 
 async def create_refused(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
@@ -185,8 +202,12 @@ def _reject_pods(server: SimulatedCluster | None, target: str, code: int, reason
 
 async def namespace_stuck(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
     """Leave each matching namespace stuck terminating, blocked by the finalizer of a controller that no longer exists."""
+    deleted_names: set[str] = set()
 
     async def fill(namespace: KubeObject, _healers: list[Heal]) -> None:
+        if namespace.name in deleted_names:  # it was recreated after a repair
+            return
+        deleted_names.add(namespace.name)
         await site.client.create(build_object("ConfigMap", namespace.name, _NAME, {"finalizers": [FINALIZER]}))
         await site.client.delete(namespace.ref)
 
@@ -194,13 +215,24 @@ async def namespace_stuck(site: Site, server: SimulatedCluster | None, target: s
 
 
 async def claim_lost(site: Site, server: SimulatedCluster | None, target: str) -> Heal:
-    """Mark bound claims as Lost, as the persistent volume controller does when a claim's volume is deleted."""
+    """Delete the volume of each claim, and mark the claim as Lost, as the persistent volume controller does.
+
+    A claim that replaces a lost one keeps its volume.
+    """
+    lost_claims: set[ObjectRef] = set()
 
     async def lose(claim: KubeObject, _healers: list[Heal]) -> None:
+        if claim.ref in lost_claims:
+            return
+        lost_claims.add(claim.ref)
         await site.view.until(
             [claim.kind], lambda: site.view.read(claim.kind, claim.namespace, claim.name).phase == "Bound"
         )
         await site.cluster_writer.update_status(claim, phase="Lost")
+        bound_claim = site.view.read(claim.kind, claim.namespace, claim.name)
+        volume = ObjectRef("v1", "PersistentVolume", bound_claim.spec.text("volumeName"))
+        await site.client.patch(volume, {"metadata": {"finalizers": None}})
+        await site.client.delete(volume)
 
     return _act_on_each(site, target, "PersistentVolumeClaim", lose)
 

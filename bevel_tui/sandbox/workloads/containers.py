@@ -325,6 +325,9 @@ class ContainerRun:
         policies block DNS.
         """
         effect = self.world.active_faults.at("run", self.site.name, self.pod.pod)
+        is_shortage = effect is not None and (effect.fills or effect.reason == "OOMKilled")
+        if is_shortage and self is not self.pod.main[0]:  # sidecars have their own limits, and store no data
+            return None
         if effect is not None and (not self._is_volume_full(effect) or self._has_more_memory(effect)):
             return None
         if effect is None and self._find_behaviour() is not None and not resolves(self.site.view, self.pod.pod):
