@@ -120,7 +120,8 @@ class VirtualLoop(asyncio.SelectorEventLoop):
         notify_protocol = protocol.connection_lost
 
         def record_end(error: Exception | None) -> None:
-            ended.set_result(None)
+            if not ended.done():  # asyncio can report the end twice
+                ended.set_result(None)
             notify_protocol(error)
 
         # Only this callback means that the pipes are closed too. Waiting for a process that has exited returns at once.
