@@ -55,6 +55,7 @@ NOT_TYPED = {
     "RUN-FAILED",  # its command is that of HELM-MISSING
     "POD-HUNG",  # these two need a whole ledger: tests/sandbox/test_partition.py
     "LEDGER-ROUNDS",
+    "LEDGER-ISOLATED",  # its command is that of POD-HUNG
     "LEDGER-CHANNEL",  # its command is a plain deployment
 }
 #: two networks share the work, by their defaults

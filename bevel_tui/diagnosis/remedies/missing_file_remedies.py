@@ -5,7 +5,7 @@ from __future__ import annotations
 from bevel_tui.diagnosis.finding import kubectl
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.messages.quoted_message import QuotedMessage, Remedy
-from bevel_tui.diagnosis.object_fields import is_missing
+from bevel_tui.diagnosis.object_fields import is_missing, list_claim_names
 from bevel_tui.records.objects import JsonView, Pod
 from bevel_tui.records.text.shell import quoted
 
@@ -58,7 +58,7 @@ def derive_full_volume(quotation: QuotedMessage) -> Remedy | None:
     if path_match is None or path_match["path"].startswith(_KERNEL) or not any(_list_mounts(quotation.pod)):
         return None
     path, mount, volume = _find_volume(quotation)
-    if "persistentVolumeClaim" in volume:
+    if "persistentVolumeClaim" in volume or _has_full_claim(quotation):
         return None
     if path:
         location = f"{path} is on volume {mount['name']}, which is not backed by a claim."
@@ -69,6 +69,13 @@ def derive_full_volume(quotation: QuotedMessage) -> Remedy | None:
         "If the files are temporary, free up space there.",
         quotation.settings.command,
     )
+
+
+def _has_full_claim(quotation: QuotedMessage) -> bool:
+    """Return whether the kubelet reports one of the pod's claims as full. A path may lead there through a symlink."""
+    volumes = quotation.cluster.measurements.volumes
+    spaces = (volumes.get(f"{quotation.pod.namespace}/{claim}") for claim in list_claim_names(quotation.pod))
+    return any(space is not None and space.is_full for space in spaces)
 
 
 def _find_volume(quotation: QuotedMessage) -> tuple[str, JsonView, JsonView]:

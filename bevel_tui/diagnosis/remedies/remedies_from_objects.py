@@ -88,7 +88,8 @@ def derive_remedies(cluster: ClusterSnapshot, findings: Iterable[Finding]) -> It
         remedy = _derive_remedy(cluster, finding) if can_be_refined else None
         if remedy is not None:
             repairs = find_effect(finding.command) != "reads" and find_effect(remedy.command) == "reads"
-            command = finding.command if repairs else remedy.command or finding.command
+            is_wrong_disk = finding.code == "PVC-FULL"  # the full disk is not the claim that the command expands
+            command = finding.command if repairs and not is_wrong_disk else remedy.command or finding.command
             yield replace_remedy(finding, remedy.text, command)
         elif has_advice(get_advice(finding), CHART_VALUES):
             yield _add_origin_of_values(cluster, finding)

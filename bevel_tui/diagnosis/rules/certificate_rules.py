@@ -19,7 +19,7 @@ from bevel_tui.platforms.common.renewal.certificates import RenewalAdvice
 from bevel_tui.records.certificate import Certificate
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.objects import KubeEvent, KubeObject
-from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, Snapshot
+from bevel_tui.records.snapshot import CertificateFacts, ClusterSnapshot, NetworkFacts, Snapshot
 
 #: how long a new route's Secret may be missing before it is reported
 _MISSING_SECRET_GRACE_SECONDS = 120.0
@@ -27,6 +27,7 @@ _MISSING_SECRET_GRACE_SECONDS = 120.0
 _SERVER_CERTIFICATE_KEYS = frozenset({"tls.crt", "cert.pem", "server.crt"})
 #: maximum number of certificates listed in a finding
 _MAX_LISTED = 8
+_REPLACE_CERTIFICATE = RenewalAdvice("Request a new certificate, and store it in the Secret.", is_manual=True)
 #: matches a network's preset if it configures Vault
 _VAULT = LazyRegex(r"(?m)^vault:\s*$")
 
@@ -122,8 +123,19 @@ def _advise_renewal(snapshot: Snapshot, secret: ClusterItem, key: str, *, author
     network = find_namespace_owner(snapshot, secret.cluster, secret.namespace)
     rules = find_certificate_rules(network.platform)
     if rules is None:
-        return RenewalAdvice("Request a new certificate, and store it in the Secret.", is_manual=True)
-    return rules.advise_renewal(secret.name, key, authority=authority, vault=bool(_VAULT.search(network.document)))
+        return _REPLACE_CERTIFICATE
+    advice = rules.advise_renewal(secret.name, key, authority=authority, vault=bool(_VAULT.search(network.document)))
+    return _REPLACE_CERTIFICATE if not advice.is_manual and _is_foreign_secret(snapshot, network, secret) else advice
+
+
+def _is_foreign_secret(snapshot: Snapshot, network: NetworkFacts, secret: ClusterItem) -> bool:
+    """Return whether a Secret is a route's certificate that the network did not create, and `renew` would skip."""
+    cluster = snapshot.cluster(secret.cluster)
+    planned = {key for step in network.steps for key in (*step.renders, *step.produces)}
+    if cluster is None or not planned or secret.key in planned:
+        return False
+    served = {(route.namespace, name) for _, route, name, _ in _list_tls_secrets(cluster)}
+    return (secret.namespace, secret.name) in served
 
 
 #: the kinds that cert-manager uses to issue a certificate. A Certificate is named after its Secret, and the other

@@ -10,7 +10,6 @@ from itertools import combinations
 from math import inf
 
 from bevel_tui.diagnosis.finding import ClusterItem, Pending, end_sentence, kubectl, locate, may_be_created
-from bevel_tui.diagnosis.knowledge.advice import compose_advice
 from bevel_tui.diagnosis.object_fields import (
     age,
     events_about,
@@ -361,7 +360,7 @@ def report_missing_backends(snapshot: ClusterSnapshot, pending: Pending) -> Iter
                 yield locate(snapshot, kind, route).report(
                     "ING-BACKEND" if kind == "Ingress" else "GW-BACKEND",
                     f"{kind} {route.name} points to Service {name or '(no name)'} in namespace {namespace or '(none)'}, which does not exist.",
-                    compose_advice("Install the release that creates it, or correct <<chart-values>>."),
+                    "Install the release that creates the Service, or correct the route's backend.",
                     command=kubectl(namespace, "get services"),
                     blames=(f"Service/{target}",),
                 )

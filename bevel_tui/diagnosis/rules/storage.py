@@ -108,7 +108,7 @@ def _report_lost_claim(snapshot: ClusterSnapshot, claim: KubeObject, messages: l
         reason = ""
         remedy = (
             "Check whether the provider still has the disk. If so, create a new PersistentVolume for it. Otherwise, restore a backup of "
-            "the volume. Delete the claim and deploy again only if you have neither the disk nor a backup. In that case, the claim's data is lost."
+            "the volume. Delete the claim and its pod only if you have neither the disk nor a backup. In that case, the claim's data is lost."
         )
     elif (holder.namespace, holder.name) == (claim.namespace, claim.name):
         reason = f": PersistentVolume {volume.name} is bound to an earlier claim with the same name"

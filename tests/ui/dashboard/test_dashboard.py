@@ -236,6 +236,7 @@ async def test_an_action_is_asked_with_its_command_before_it_happens(monkeypatch
         await settle(pilot)
         assert [(a.kind, a.name) for a in done] == [("restart-pod", POD)]
         assert "It was deleted." in source.timeline[-1].text
+        assert source.repair_outcome.state == "waiting"
 
 
 @pytest.mark.parametrize("size", SIZES, ids=lambda size: f"{size[0]}x{size[1]}")

@@ -1,0 +1,107 @@
+"""Follow the remedies for what people break with kubectl, and check that no remedy is one that bevel-tui refuses."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.api.backup import restore_backup, take_backup
+from bevel_tui.api.repairs import is_fix, list_repairs
+from bevel_tui.diagnosis.refused_deployments import find_network_to_deploy
+from bevel_tui.diagnosis.rules.manual_changes import list_read_objects
+from bevel_tui.records.objects import Pod
+from bevel_tui.records.snapshot_file import from_tree
+from bevel_tui.sandbox.faults.inject import activate_fault
+from bevel_tui.views.objects import ScreenSubject
+from tests.deployed import with_deployed_copy
+from tests.diagnosis.fixture_files import FIXTURES, read
+from tests.remedies.user import User
+
+PEER = "fabric-peernode-peer0"
+
+
+@pytest.fixture(autouse=True)
+def use_empty_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+@with_deployed_copy("fabric-two-clusters")
+async def test_undoing_a_wrong_image_replaces_the_stuck_pod(deployed):
+    user = User(deployed, "bevel-west", "carrier-net")
+    await activate_fault(user.world, deployed.sandbox.clusters, "image-missing:*:9.9.9")
+    await user.run(f"k set image statefulset/{PEER} peer0=hyperledger/fabric-peer:9.9.9")
+    finding = await user.look(10)
+    (repair,) = list_repairs(user.snapshot, finding)
+    assert repair.title == "Undo the manual changes to carrier/peer0?"
+    await user.follow(finding)
+    await user.expect_healthy()
+
+
+@with_deployed_copy("fabric-two-clusters")
+async def test_a_deleted_gateway_service_is_restored_by_a_deployment(deployed):
+    user = User(deployed, "bevel-west", "ingress-controller")
+    await user.run("k delete service haproxy-ingress")
+    finding = await user.look(10)
+    (check,) = [one for one in user.snapshot.checks if one.code == "lb-no-service"]
+    assert check.remedy == "Deploy again to recreate Service ingress-controller/haproxy-ingress."
+    assert [repair.kind for repair in list_repairs(user.snapshot, finding)] == ["retry-release"]
+    preview = await api.preview(user.network, user.options)
+    assert [str(effect) for effect in preview.effects if effect.code == "access-widens"] == [
+        "the run restores Service ingress-controller/haproxy-ingress in west, so that clients can connect again"
+    ]
+    await user.follow(finding)
+    await user.expect_healthy()
+
+
+@with_deployed_copy("fabric-two-clusters")
+async def test_no_deployment_is_suggested_until_a_lost_key_is_restored(deployed):
+    user = User(deployed, "bevel-west", "carrier-net")
+    kubeconfig = user.options.kubeconfig
+    backups = await take_backup(user.network, kubeconfig=kubeconfig)
+    (backup,) = [one for one in backups if one.organization == "carrier"]
+    await user.run("k delete secret/peer0-tls ingress/peer0")
+    first = await user.look(65)
+    assert first.command == "bevel-tui restore FILE --key KEY-FILE --context bevel-west"
+    async with api.watch([user.network], kubeconfig=kubeconfig, probe=60) as dashboard:
+        await asyncio.sleep(5)
+        for snapshot in (user.snapshot, dashboard.now()):
+            findings = api.diagnose(snapshot).findings
+            assert {"HELM-GONE", "JOB-NO-RESULT", "LEDGER-BLOCKED"} <= {finding.code for finding in findings}
+            for finding in findings:
+                assert find_network_to_deploy(finding.command) is None
+                fixes = {repair.kind for repair in list_repairs(snapshot, finding) if is_fix(repair, finding)}
+                assert fixes <= {"put-back"}
+
+    await restore_backup(backup, "bevel-west", kubeconfig=kubeconfig)
+    finding = await user.look()
+    assert finding.command == "bevel-tui deploy fabric-two-clusters"
+    await user.follow(finding)
+    await user.expect_healthy()
+
+
+@with_deployed_copy("fabric-two-clusters")
+async def test_undoing_a_changed_config_map_restarts_the_pod_that_reads_it(deployed):
+    user = User(deployed, "bevel-west", "carrier-net")
+    pod = Pod(user.site.view.get("Pod", "carrier-net", f"{PEER}-0"))
+    name = next(name for kind, name in list_read_objects(pod) if kind == "ConfigMap" and name.startswith("peer0"))
+    await user.run(f"""k patch configmap {name} -p '{{"data":{{"ADDED":"by hand"}}}}'""")
+    await user.look(10)
+    (repair,) = list_repairs(user.snapshot, ScreenSubject("west", "ConfigMap", "carrier-net", name))
+    assert repair.pods == (pod.name,)
+    assert (await api.act(repair, kubeconfig=user.options.kubeconfig)).ok
+    await user.expect_healthy()
+    assert user.site.view.read("Pod", "carrier-net", pod.name).uid != pod.uid
+
+
+def test_a_node_that_exits_with_0_gets_the_same_remedy_without_its_log():
+    snapshot = from_tree(read(FIXTURES / "pod-crash" / "must-ended-well.yaml")["snapshot"])
+    (cluster,) = snapshot.clusters
+    assert cluster.logs
+    remedies = set()
+    for logs in ({}, dict.fromkeys(cluster.logs, ())):
+        (root,) = api.diagnose(replace(snapshot, clusters=(replace(cluster, logs=logs),))).roots
+        remedies.add((root.remedy, root.effect))
+    assert [effect for _, effect in remedies] == ["restarts"]
