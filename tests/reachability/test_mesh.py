@@ -54,7 +54,9 @@ def test_who_is_missing_is_named(nodes, wanted):
 
 
 def test_sentence_names_a_few_hosts_and_evidence_all():
-    results = node("east", "a", A, "") + [r for n in range(5) for r in node("west", f"n{n}", f"{n}" * 16, None)]
+    results = node("east", "a", A, "") + [
+        r for n in range(5) for r in node("west", f"http://n{n}rpc.west.test", f"{n}" * 16, None)
+    ]
     (found,) = mesh(results, "east")
     assert found.summary == "no connection to n0 (west), n1 (west) and 3 more"
     assert sum(line.startswith("missing") for line in found.evidence) == 5

@@ -21,12 +21,13 @@ from typing import NamedTuple
 
 from bevel_tui.platforms.ethereum.signing import decode_validators
 from bevel_tui.reachability.channel_health import LATENESS
+from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.ledger_agreement import list_protocol_results
 from bevel_tui.reachability.ledger_facts import NODE, PEERS, UNNAMED, write_chain_facts
 from bevel_tui.reachability.protocols.http import as_json, http, quote_response, raise_for_gateway_error
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
-from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.checks import CheckResult, split_target
 
 MESH = "ledger-mesh"
 #: the maximum number of peers of a Besu node (besu-node, p2p.maxPeers); GoQuorum allows 50
@@ -107,8 +108,14 @@ def is_majority(count: int, others: int) -> bool:
     return 2 * count > min(others, MAX_PEERS)
 
 
+def _name_node(node: CheckResult) -> str:
+    """Return the name in a node's RPC hostname (``NAMErpc.DOMAIN``), or its URL if it only has an IP address."""
+    host = split_target(node.target)[0]
+    return node.target if is_ip(host) else host.partition(".")[0].removesuffix("rpc")
+
+
 def _report_missing_peers(node: CheckResult, graph: _PeerGraph) -> CheckResult | None:
-    names = [f"{missed.target} ({missed.cluster})" for missed in graph.list_missing_peers(node)]
+    names = [f"{_name_node(missed)} ({missed.cluster})" for missed in graph.list_missing_peers(node)]
     others = len(graph.nodes) - 1
     if not names:
         return None
