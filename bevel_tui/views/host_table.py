@@ -18,7 +18,7 @@ from bevel_tui.views.checks import cells, place
 from bevel_tui.views.host_rows import GATEWAY_ONLY, HERE, PENDING, STAGES, HostRow, is_bad
 from bevel_tui.views.problems import draw_problem, from_check
 from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style
-from bevel_tui.views.tally import Tally, count_outcomes
+from bevel_tui.views.tally import CheckTally, count_outcomes
 from bevel_tui.views.text_width import Canvas, draw_headline, wrap
 
 RowsByOrigin = Mapping[str, Sequence[HostRow]]
@@ -68,7 +68,7 @@ def evaluate_origin(rows: Sequence[HostRow]) -> str:
     return "warning" if tally.failed else tally.state
 
 
-def count_hostnames(*origins: Iterable[HostRow]) -> Tally:
+def count_hostnames(*origins: Iterable[HostRow]) -> CheckTally:
     """Count the hostnames in the origins' rows. A hostname has passed if one origin reached it and none failed to."""
     outcomes: dict[tuple[str, ...], list[str]] = {}
     for row in chain(*origins):
@@ -156,7 +156,7 @@ def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas, *, is_brie
     scope = ""
     if state == "unknown" and not is_brief:
         has_gateways = any(row.answer == GATEWAY_ONLY for row in rows)
-        scope = " (gateways only)" if has_gateways else f" ({count_hostnames(rows).untested} not tested)"
+        scope = " (gateways only)" if has_gateways else " (partly)"
     return (f"{glyph(state, unicode=canvas.unicode)} {name_origin(origin)}{scope}", style(state))
 
 

@@ -20,7 +20,7 @@ from bevel_tui.records.snapshot import ClusterSnapshot, LedgerMetrics, NetworkFa
 from bevel_tui.views import object_health
 from bevel_tui.views.one_network import find_network_name
 from bevel_tui.views.state_labels import plural
-from bevel_tui.views.tally import Tally, count_outcomes
+from bevel_tui.views.tally import CheckTally, count_outcomes
 
 State = Literal["ok", "waiting", "warning", "failed", "unknown", "absent", "stopped"]
 
@@ -314,7 +314,7 @@ def _list_gateway_addresses(snapshot: Snapshot, cluster: ClusterSnapshot) -> tup
     return tuple(addresses)
 
 
-def _count_checks(snapshot: Snapshot, cluster: ClusterSnapshot, categories: set[str]) -> Tally:
+def _count_checks(snapshot: Snapshot, cluster: ClusterSnapshot, categories: set[str]) -> CheckTally:
     checks = [c for c in snapshot.checks if c.cluster == cluster.cluster and c.category in categories]
     return count_outcomes(check.status for check in checks)
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from typing import NamedTuple
 
 
-class Tally(NamedTuple):
+class CheckTally(NamedTuple):
     """The outcomes of a group of checks or hostnames."""
 
     passed: int = 0
@@ -24,7 +24,7 @@ class Tally(NamedTuple):
         return "unknown" if self.untested else "ok"
 
 
-def count_outcomes(statuses: Iterable[str]) -> Tally:
+def count_outcomes(statuses: Iterable[str]) -> CheckTally:
     """Count check statuses. A check with a warning has passed."""
     counts = Counter(statuses)
-    return Tally(counts["ok"] + counts["warning"], counts["failed"], counts["skipped"])
+    return CheckTally(counts["ok"] + counts["warning"], counts["failed"], counts["skipped"])

@@ -31,6 +31,11 @@ TABS = {
 }
 
 
+def _format_age(seconds: float) -> str:
+    """Round down to a multiple of 10 seconds, because each change to the text repaints the whole panel."""
+    return "just now" if seconds < 10 else f"{duration(seconds // 10 * 10)} ago"
+
+
 class OverviewTabs(TabbedBox):
     """The tabbed panel below the network map."""
 
@@ -42,6 +47,7 @@ class OverviewTabs(TabbedBox):
         self._is_chosen = False
         self._titles_by_tab = dict(TABS)
         self._usage_seen = 0
+        self._tests_seen = source.link_tests.count
 
     def compose(self) -> ComposeResult:
         with ContentSwitcher(id="tabs", initial=self.current):
@@ -59,6 +65,9 @@ class OverviewTabs(TabbedBox):
         self.query_one(ClustersTab).draw()
         self.query_one(NodesTab).draw()
         self.query_one(ReachabilityPanel).show_checks(snapshot.checks)
+        if self._tests_seen != self._source.link_tests.count:
+            self._tests_seen = self._source.link_tests.count
+            self.query_one(ReachabilityPanel).show_clusters()
         self.query_one(ChangesTab).draw()
         causes = len(group_by_cause(self._source.diagnosis.roots))
         has_failed = any(check.status == "failed" and check.id != "ledger-works" for check in snapshot.checks)
@@ -77,17 +86,10 @@ class OverviewTabs(TabbedBox):
             self.query_one(NodesTab).draw()
 
     def draw_footnote(self) -> None:
-        """Show how long ago the checks ran.
-
-        The age is rounded down to a multiple of 10 seconds, because each change to the text repaints the whole panel.
-        """
-        age = self._source.age_of_checks if self._source.has_nodes else None
-        if age is None:
-            text = ""
-        elif age < 10:
-            text = "checked just now"
-        else:
-            text = f"checked {duration(age // 10 * 10)} ago"
+        """Show how long ago the checks ran, and the probe pods if their results are still shown."""
+        source = self._source
+        ages = {"checked": source.age_of_checks, "links tested": source.link_tests.age} if source.has_nodes else {}
+        text = ", ".join(f"{label} {_format_age(age)}" for label, age in ages.items() if age is not None)
         if (self.border_subtitle or "") != text:
             self.border_subtitle = text
 
