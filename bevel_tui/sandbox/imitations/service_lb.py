@@ -40,7 +40,7 @@ class ServiceLb(Controller):
             self._add((labels[_NAMESPACE], labels[_NAME]))
         for service in map(KubeService, self.view.all("Service", Pod(pod).namespace)):
             if service.type == "LoadBalancer":
-                self._add((service.namespace, service.name))
+                self._add((str(service.namespace), service.name))
 
     def _list_endpoint_machines(self, service: KubeService) -> set[str]:
         pods = map(Pod, self.view.all("Pod", service.namespace))
