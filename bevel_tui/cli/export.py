@@ -136,7 +136,7 @@ def _keep_older_defaults(network: Network, form: str) -> Network:
             "For a new network, or one that was deployed with short names, set `platform.service_names: short`.",
             err=True,
         )
-    if network.defaults is None and has_releases:
+    if network.defaults is None and has_releases and not network.platform.joins_chain:
         click.echo(
             f"note: the export keeps the versions, pods and volumes of {BEVEL_DEFAULTS}, because the network may be running. "
             f"For a new network, add `defaults: {CURRENT_DEFAULTS}` to the preset.",
