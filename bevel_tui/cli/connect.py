@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import json
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -18,6 +20,7 @@ from bevel_tui.records.text.shell import quoted
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
+    from bevel_tui.records.contracts import ClientIdentity
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -41,6 +44,13 @@ if TYPE_CHECKING:
     metavar="ORG[/USER]",
     help="Also write the private key of this organization or user for the client program. The file is readable only by you.",
 )
+@click.option(
+    "--msp",
+    "msps",
+    multiple=True,
+    metavar="ORG[/USER]",
+    help="Also write an MSP folder with this private key, and the environment for Fabric's own tools. Can be repeated.",
+)
 @click.option("--force", is_flag=True, help="Overwrite existing files.")
 @options.kubeconfig
 def command(
@@ -48,23 +58,26 @@ def command(
     output: Path | None,
     offline: bool,
     identity: str | None,
+    msps: tuple[str, ...],
     force: bool,
     kubeconfig: str | None,
 ) -> None:
     """Write connection files for applications: Fabric connection profiles, Ethereum addresses or the Indy genesis.
 
     For ledgers with contracts, the folder also contains a client program. A private key is included only with
-    --identity. Files that contain keys or tokens are readable only by you.
+    --identity or --msp. Files that contain keys or tokens are readable only by you.
 
     \b
     Examples:
       bevel-tui connect --folder use
+      bevel-tui connect --msp carrier
       bevel-tui connect -o json
     """
     preset = options.require_preset(preset)
-    if identity is not None and (offline or options.chosen_format()):
+    if (identity is not None or msps) and (offline or options.chosen_format()):
+        option = "--msp" if msps else "--identity"
         raise click.UsageError(
-            "--identity saves a key from a cluster, so it cannot be used with --offline, -o text or -o json."
+            f"{option} saves a key from a cluster, so it cannot be used with --offline, -o text or -o json."
         )
     network = options.load_network(preset, decide=False) if offline else options.load_deployed(preset)
     if network.has_undecided_domains:
@@ -79,7 +92,7 @@ def command(
         return
     output = output or Path(f"{network.name}-connection")
     names, missing = asyncio.run(
-        write_files(network, output, kubeconfig, offline=offline, identity=identity, force=force)
+        write_files(network, output, kubeconfig, offline=offline, identity=identity, msps=msps, force=force)
     )
     addresses = list_main_addresses(api.endpoints(network))
     if addresses:
@@ -88,6 +101,9 @@ def command(
     for reason in missing:
         click.echo(f"skipped: {reason}", err=True)
     click.echo(f"Wrote to {output}: {', '.join(names)}")
+    for name in names:
+        if (output / name / "env.sh").is_file():
+            click.echo(f"Set up Fabric's tools: . {quoted(output / name / 'env.sh')}")
     if has_contracts(network) and not (offline or missing):
         click.echo(f"Run the client: cd {quoted(output)} && {find_client_command(network)}")
 
@@ -108,31 +124,50 @@ async def write_files(
     *,
     offline: bool = False,
     identity: str | None = None,
+    msps: tuple[str, ...] = (),
     force: bool = False,
 ) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """Write the connection files to a folder, and return their names and the reasons for any omissions.
+    """Write the connection files to a folder, and return its new entries and the reasons for any omissions.
 
     Raises BevelError.
     """
     from bevel_tui.operations.export import connection
     from bevel_tui.operations.export import files as folder
-    from bevel_tui.operations.ledger.contracts import read_client_files
-    from bevel_tui.records.contracts import ClientIdentity
+    from bevel_tui.operations.ledger import contracts
 
     plan = api.plan(network)
     places = () if offline else connection.find_places(network, plan)
     published_texts = await api.published(network, places, kubeconfig)
     files = connection.render_files(network, plan, published_texts.texts)
     missing = list(published_texts.missing)
+    for name in msps:
+        files |= await contracts.read_identity_files(network, _parse_identity(name), kubeconfig)
     if identity is not None:
-        organization, _, user = identity.partition("/")
-        files |= await read_client_files(network, ClientIdentity(organization, user), kubeconfig)
+        files |= await contracts.read_client_files(network, _parse_identity(identity), kubeconfig)
     elif not offline and has_contracts(network):
-        try:
-            files |= await read_client_files(network, None, kubeconfig)
-        except BevelError as error:  # the addresses are useful without access to a cluster
-            if error.code is Code.DESTRUCTIVE:  # a context points to the wrong cluster
-                raise
-            missing.append(f"client program files: {error.message}")
+        with _note_omission(missing, "client program files"):
+            files |= await contracts.read_client_files(network, None, kubeconfig)
+    for name in () if offline else contracts.list_partner_folders(network):
+        with _note_omission(missing, name):
+            files |= await contracts.read_partner_files(network, name, kubeconfig)
     folder.write_export(output, files, {}, force=force)
-    return tuple(sorted(files)), tuple(missing)
+    entries = {"".join(path.partition("/")[:2]) for path in files}
+    return tuple(sorted(entries)), tuple(missing)
+
+
+def _parse_identity(text: str) -> ClientIdentity:
+    from bevel_tui.records.contracts import ClientIdentity
+
+    organization, _, user = text.partition("/")
+    return ClientIdentity(organization, user)
+
+
+@contextmanager
+def _note_omission(missing: list[str], subject: str) -> Iterator[None]:
+    """Add a failure to `missing` instead of raising it, because the addresses are useful without access to a cluster."""
+    try:
+        yield
+    except BevelError as error:
+        if error.code is Code.DESTRUCTIVE:  # a context points to the wrong cluster
+            raise
+        missing.append(f"{subject}: {error.message}")

@@ -36,6 +36,10 @@ IDENTITY = "identity/"
 CERTIFICATE = "certificate/"
 #: `Effect.code`: a certificate gives a user permissions that the preset does not grant
 USER_STAYS = "user-stays-valid"
+#: `Effect.code`: the ledger and the records disagree about whether a partner is a member
+PARTNER_DIFFERS = "partner-differs"
+#: effects that describe the current state, so they are shown even if nothing would change
+STANDING_EFFECTS = frozenset({USER_STAYS, PARTNER_DIFFERS})
 #: `Notice.code`: the preset omits a setting, and the network keeps the value of an earlier preset
 SETTING_KEPT = "setting-kept"
 #: `Notice.code`: a removal affected only some of the network's organizations

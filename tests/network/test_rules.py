@@ -34,6 +34,7 @@ from tests.network.documents import (
     organization,
 )
 from tests.network.strategies import networks
+from tests.platforms.fabric_partner import make_entry
 
 SERVER: Json = {"name": "asset", "external": {"address": "asset.example.test:7052"}, "version": "1"}
 MIRROR = ("pods", {"mirror": "registry.example.test"})
@@ -427,7 +428,7 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
     (FABRIC, [("platform.chaincodes", [{**SERVER, "organizations": ["carrier", "carrier", "carier"]}])], {
         (E, "organization-duplicate", "platform.chaincodes[0].organizations[1]"),
         (E, "chaincode-organization", "platform.chaincodes[0].organizations[2]"),
-        (E, "chaincode-majority", "platform.chaincodes[0].organizations"),
+        (E, "unusable", "platform.chaincodes[0].organizations"),
     }),
     (FABRIC, [("platform.chaincodes", [SERVER, SERVER])], {
         (E, "chaincode-duplicate", "platform.chaincodes[1].name")
@@ -707,6 +708,8 @@ def test_every_rule_is_seen_to_find_something() -> None:
     judged.append(network(ENTERPRISE))
     stranger = {"endorsement": "OR('nobodyMSP.peer')", "collections": [{"name": "a", "organizations": ["nobody"]}]}
     judged.append(network(change(FABRIC, ("platform.chaincodes", [{**SERVER, **stranger}]))))
+    partner = [("platform.external_organizations", [make_entry("carrierMSP")]), ("platform.version", "2.2.2")]
+    judged.append(network(FABRIC, *partner, ("platform.channels", [{"name": "a", "participants": ["bank"]}])))
     silent = {rule for name in PLATFORMS for rule in list_rules(name)}
     for n in judged:
         silent -= {rule for rule in silent.intersection(list_rules(n.platform.type)) if list(rule(n))}

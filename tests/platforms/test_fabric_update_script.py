@@ -19,6 +19,7 @@ from typing import Any
 import pytest
 
 from bevel_tui.platforms.fabric.channel_update_scripts import make_script
+from tests.platforms.fabric_partner import make_certificate, make_definition
 
 RECORDED = Path(__file__).parent / "channel_update"
 pytestmark = pytest.mark.skipif(shutil.which("jq") is None, reason="jq is not installed")
@@ -60,8 +61,9 @@ class Job:
         batch: str = "",
         leaver: str = "",
         definition: str = "broker-new-data",
+        subject: str = "member",
     ) -> subprocess.CompletedProcess[str]:
-        subject = "batch" if batch else "orderer" if orderer else "group" if leaver else "member"
+        subject = "batch" if batch else "orderer" if orderer else "group" if leaver else subject
         text = make_script(makes=makes, submits=submits, joins=joins, subject=subject)
         for name in ("work", "definition", "handed", "certificate"):
             text = re.sub(rf"(?<![\w.]){re.escape('/' + name)}\b", str(self.folder / name), text)
@@ -340,3 +342,37 @@ def test_a_former_member_does_not_read_the_channel(job: Job) -> None:
     (job.folder / "handed" / "update_base64").write_text("none\n")
     done = job.run("supplychainMSP", makes=False, submits=True, joins=False)
     assert (done.returncode, (job.folder / "calls").exists()) == (0, False)
+
+
+def rename_group(job: Job, old: str, new: str) -> dict[str, Any]:
+    """Give a member's group another name than its MSP ID, and return the group."""
+    block = json.loads((RECORDED / "block.json").read_text())
+    groups = block["data"]["data"][0]["payload"]["data"]["config"]["channel_group"]["groups"]["Application"]["groups"]
+    groups[new] = groups.pop(old)
+    groups[new]["values"]["MSP"]["value"]["config"]["root_certs"] = [make_certificate("root")]
+    job.recorded = job.folder
+    (job.folder / "block.json").write_text(json.dumps(block))
+    return groups[new]
+
+
+def test_a_member_is_removed_by_its_msp_id(job: Job) -> None:
+    rename_group(job, "carrierMSP", "Carrier")
+    assert job.run("carrierMSP", makes=True, submits=False, joins=False).returncode == 0
+    wanted = json.loads((job.folder / "work" / "wanted.json").read_text())
+    assert list(wanted["channel_group"]["groups"]["Application"]["groups"]) == ["supplychainMSP"]
+
+
+@pytest.mark.parametrize(
+    ("msp", "root", "code", "is_signed"),
+    [
+        ("BankMSP", "other", 0, True),
+        ("carrierMSP", "root", 0, False),
+        ("carrierMSP", "other", 1, False),
+        ("Carrier", "other", 1, False),
+    ],
+)
+def test_a_partner_never_replaces_a_member(job: Job, msp: str, root: str, code: int, is_signed: bool) -> None:
+    rename_group(job, "carrierMSP", "Carrier")
+    (job.folder / "definition" / "bank").write_text(json.dumps(make_definition(msp, root)))
+    done = job.run(msp, makes=True, submits=False, joins=True, definition="bank", subject="partner")
+    assert (done.returncode, "signconfigtx" in job.calls, done.stderr) == (code, is_signed, "")

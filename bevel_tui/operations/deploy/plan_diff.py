@@ -47,7 +47,7 @@ from bevel_tui.plan.observed.release_records import unpacked
 from bevel_tui.plan.observed.step_questions import UnpackedRecord
 from bevel_tui.plan.step_queries import select_releases
 from bevel_tui.platforms.common.versions.version_facts import list_version_notes
-from bevel_tui.records.effects import GENESIS, SETTING_KEPT, USER_STAYS, Effect, Fact, ShownEffects, make_effect
+from bevel_tui.records.effects import GENESIS, SETTING_KEPT, STANDING_EFFECTS, Effect, Fact, ShownEffects, make_effect
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.masking import harmless_values
 from bevel_tui.records.objects import JsonView
@@ -278,7 +278,7 @@ async def preview_deployment(
         for obstacle in proposal.obstacles
         if not obstacle.is_certain
     ]
-    effects = tuple(effect for effect in (*proposal.effects, *warnings) if changes or effect.code == USER_STAYS)
+    effects = tuple(effect for effect in (*proposal.effects, *warnings) if changes or effect.code in STANDING_EFFECTS)
     return Preview(
         effects,
         tuple(changes),

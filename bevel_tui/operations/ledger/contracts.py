@@ -157,6 +157,35 @@ async def read_client_files(
         return await module.read_client_files(access.network, access, identity)
 
 
+async def read_identity_files(network: Network, identity: ClientIdentity, kubeconfig: str | None) -> Mapping[str, str]:
+    """Read the files with which the ledger's own tools act as `identity`, including its key. Raises BevelError."""
+    kind = platform(network.platform.type)
+    module = kind.tool_files()
+    files: Mapping[str, str] = {}
+    if module is not None:
+        _require_own_organization(network, identity.organization)
+        async with _open_contracts(network, kubeconfig) as access:
+            files = await module.read_identity_files(access.network, access, identity)
+    if not files:
+        raise BevelError(Code.USAGE, f"{kind.title} does not support --msp.", remedy="Omit the option.")
+    return files
+
+
+def list_partner_folders(network: Network) -> list[str]:
+    """Return the folders that `read_partner_files` can provide."""
+    module = platform(network.platform.type).tool_files()
+    return [] if module is None else list(module.list_partner_folders(network))
+
+
+async def read_partner_files(network: Network, folder: str, kubeconfig: str | None) -> Mapping[str, str]:
+    """Read the public files that a partner needs in order to join. Raises BevelError."""
+    module = platform(network.platform.type).tool_files()
+    if module is None:
+        return {}
+    async with _open_contracts(network, kubeconfig) as access:
+        return await module.read_partner_files(access.network, access, folder)
+
+
 def _find_module(network: Network, request: ContractRequest) -> Contracts:
     """Return the platform's contracts module. Raises BevelError if there is none or it does not support the request."""
     kind = platform(network.platform.type)

@@ -29,6 +29,12 @@ def _list_genesis_objects(network: Network) -> Sequence[str]:
     return [f"{channel.name}-genesis" for channel in channels(network)]
 
 
+def _list_notes(network: Network) -> Sequence[str]:
+    from bevel_tui.platforms.fabric.partners.occasions import list_plan_notes
+
+    return list_plan_notes(network)
+
+
 def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterable[Service]:
     from bevel_tui.platforms.fabric.endorsers import list_services
 
@@ -66,9 +72,11 @@ PLATFORM = Platform(
     gateway="haproxy",
     protocols=frozenset({"tls", "http"}),
     vault_ca=True,
+    list_notes=_list_notes,
     list_services=_list_services,
     proposed_nodes=lambda index, count: {"orderers": 0 if index else 3, "peers": 1},
-    settings_not_asked=("channels", "chaincodes", "service_names"),
+    settings_not_asked=("channels", "chaincodes", "external_organizations", "service_names"),
+    settings_without_table=("external_organizations",),
     new_settings=lambda network: {"version": read_current("fabric"), "service_names": "short"},
     locate_service_names=_locate_service_names,
     proposed_settings={"channels": {"batch": {"timeout": "500ms", "max_messages": 500}}},
@@ -100,6 +108,8 @@ PLATFORM = Platform(
         "member_reader": "bevel_tui.platforms.fabric.member_reader",
         "change_rules": "bevel_tui.platforms.fabric.change_rules",
         "connection": "bevel_tui.platforms.fabric.connection",
+        "partners": "bevel_tui.platforms.fabric.partners.occasions",
+        "tool_files": "bevel_tui.platforms.fabric.tool_files",
         "sources": "bevel_tui.platforms.fabric.definitions.sources",
         "contracts": "bevel_tui.platforms.fabric.contracts.calls",
         "planner": "bevel_tui.platforms.fabric.steps.planner",

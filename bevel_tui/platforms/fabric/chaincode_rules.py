@@ -21,8 +21,11 @@ KEEP_COLLECTION = (
 
 
 def check_approvers(network: Network) -> Iterator[PresetProblem]:
-    """Check that each chaincode's channels exist and that a majority of their participants approve it."""
-    participants_by_channel = {channel.name: channel.participants for channel in names.channels(network)}
+    """Check that each chaincode's channels exist and that a majority of their participants approve it.
+
+    A running channel may have other policies, so `channel_policies` decides whether a minority is enough there.
+    """
+    participants_by_channel = {one.name: names.list_all_participants(network, one) for one in names.channels(network)}
     for i, chaincode in enumerate(names.chaincodes(network)):
         path: YamlPath = ("platform", "chaincodes", i)
         channel_problems = list(_check_channels(chaincode, participants_by_channel, path))
@@ -32,12 +35,16 @@ def check_approvers(network: Network) -> Iterator[PresetProblem]:
         yield from _check_members(
             chaincode.organizations, chaincode.channels, participants_by_channel, (*path, "organizations")
         )
+        for name in names.list_partners(network):
+            if name in chaincode.organizations:
+                text = f"{name} is external, so it installs and approves chaincodes itself; remove it from this list"
+                yield error("chaincode-organization", (*path, "organizations"), text)
         for channel in chaincode.channels:
             participants = participants_by_channel[channel]
             approvers = set(chaincode.organizations).intersection(participants)
             if participants and len(approvers) * 2 <= len(participants):
                 yield error(
-                    "chaincode-majority",
+                    UNUSABLE if approvers else "chaincode-majority",
                     (*path, "organizations"),
                     f"{chaincode.name} is approved by only {len(approvers)} of the {len(participants)} participants "
                     f"in {channel}; committing it requires more than half",
@@ -78,7 +85,7 @@ def _check_members(
 
 def check_collections(network: Network) -> Iterator[PresetProblem]:
     """Check that collections have unique names and only list channel participants, as Fabric requires."""
-    participants_by_channel = {channel.name: channel.participants for channel in names.channels(network)}
+    participants_by_channel = {one.name: names.list_all_participants(network, one) for one in names.channels(network)}
     for i, chaincode in enumerate(names.chaincodes(network)):
         for j, collection in enumerate(chaincode.collections):
             path: YamlPath = ("platform", "chaincodes", i, "collections", j)
@@ -122,7 +129,9 @@ def find_policy_problems(network: Network, chaincode: Chaincode, path: YamlPath)
 
 
 def _check_policy(network: Network, policy: Policy, definition: Chaincode, path: YamlPath) -> Iterator[PresetProblem]:
-    msps = [names.find_msp_id(names.list_custom_msp_ids(network), name) for name in definition.organizations]
+    ids = names.list_custom_msp_ids(network)
+    own_msps = [names.find_msp_id(ids, name) for name in definition.organizations]
+    msps = own_msps + [names.find_msp_id(ids, name) for name in names.list_partners(network, definition.channel)]
     reasons = []
     for principal in dict.fromkeys(policy.list_principals()):
         if principal.msp not in msps:
@@ -136,6 +145,9 @@ def _check_policy(network: Network, policy: Policy, definition: Chaincode, path:
         for reason in reasons or ["it requires more signatures than it lists"]:
             yield error(UNUSABLE, path, f"no transaction can satisfy {subject}: {reason}")
         return
+    if definition.init and "collections" not in path and not policy.is_satisfied_by(own_msps):
+        text = f"{subject} needs a partner's endorsement, so bevel-tui cannot call `init`; remove it, and invoke the function later"
+        yield error("chaincode-init", path, text)
     for reason in reasons:
         yield warning("chaincode-policy", path, f"part of {subject} can never be satisfied: {reason}")
 

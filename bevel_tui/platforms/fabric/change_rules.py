@@ -21,6 +21,7 @@ from bevel_tui.platforms.fabric.channel_members import (
     name_list,
     owner_of,
 )
+from bevel_tui.platforms.fabric.channel_policies import check_chaincodes
 from bevel_tui.platforms.fabric.history import (
     ChannelHistory,
     find_manual_changes,
@@ -39,6 +40,7 @@ from bevel_tui.platforms.fabric.names import (
     list_custom_msp_ids,
     read_state_database,
 )
+from bevel_tui.platforms.fabric.partners.membership_rules import list_partner_effects
 from bevel_tui.platforms.fabric.renewal.users import list_users
 from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.records.effects import CHANNEL, GENESIS, USER, Effect, make_effect
@@ -76,6 +78,8 @@ def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Ef
             yield from _check_consortium(recorded_state, channel.name, channel.participants)
     yield from dict.fromkeys(effect for one in planner.unsigned for effect in _describe_unsigned(recorded_state, one))
     yield from _describe_channels(recorded_state, planned, wanted)
+    yield from list_partner_effects(recorded_state, planned, wanted)
+    yield from check_chaincodes(recorded_state, planned, wanted)
     if has_system_channel(wanted):
         yield from _describe_remaining_consenters(recorded_state, wanted)
     yield from _describe_batches(recorded_state, wanted)
@@ -226,16 +230,21 @@ def _describe_unsigned(recorded_state: PermanentFacts, unsigned: UnsignedUpdate)
     name = update.organization
     channel = update.channel
     required = count_majority(len(unsigned.voters))
-    if update.signers:
+    if unsigned.policy:
+        shortfall = f"your organizations do not satisfy the channel's Admins policy, {unsigned.policy}"
+    elif update.signers:
         shortfall = f"{required} of {voters} must sign, but only {', '.join(update.signers)} can"
     else:
         shortfall = f"{required} of {voters} must sign, but none of them can"
     if update.joins:
         reason = (
-            f"{update.orderer or name} cannot join: {shortfall}. The others were added manually, or left "
-            "without a channel update. Make the update manually with their signatures, or create another channel"
+            f"{update.orderer or name} cannot join: {shortfall}. The others use other tools, or left "
+            "without a channel update. Collect their signatures (docs/fabric-tools.md), or create another channel"
         )
         yield _make_refusal(channel, "too-few-signers", voters, f"with {update.orderer or name}", reason)
+    elif update.partner:
+        sentence = f"{name} cannot be removed from channel {channel}: {shortfall}. Collect the signatures by hand (docs/fabric-tools.md)"
+        yield make_effect("too-few-signers", channel, sentence, "never")
     elif name not in recorded_state.joined and recorded_state.is_complete:
         return  # the organization left in an earlier run
     elif update.orderer and f"{name}/{update.orderer}" in list_orderers(recorded_state.applied):
@@ -262,7 +271,7 @@ def _describe_channels(recorded_state: PermanentFacts, planned: ChannelHistory, 
             sentence = f"bevel-tui no longer manages channel {channel.name}; it remains on its orderers and peers"
             yield make_effect("channel-unmanaged", channel.name, sentence, "warning")
     for update in planned.updates:
-        if update.state != "done" and update.channel in names:
+        if update.state != "done" and update.channel in names and not update.partner:
             yield _describe_update(update)
 
 

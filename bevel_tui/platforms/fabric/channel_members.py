@@ -17,17 +17,24 @@ from typing import Literal
 
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.shared_names import HELM_RELEASE, shorten_name
-from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel, orderer_name
+from bevel_tui.platforms.fabric.definitions.committed import State
+from bevel_tui.platforms.fabric.definitions.policies import is_channel_policy_met
+from bevel_tui.platforms.fabric.names import (
+    channels,
+    fabric_roles,
+    find_msp_id,
+    has_system_channel,
+    list_partners,
+    orderer_name,
+)
 from bevel_tui.records.network import Network
 
 #: the participants or orderers that each channel was created with
 NamesByChannel = Mapping[str, tuple[str, ...]]
 
-#: ``planned``: the current run makes the change. ``prepared``: some of its releases exist, but the ledger is unchanged
-State = Literal["planned", "prepared", "unknown", "done"]
 #: a list in a channel's configuration. Consenters are listed by key, and the two groups list their organizations by MSP
-#: ID
-ListedPart = Literal["consenters", "Application", "Orderer"]
+#: ID. ``policies`` has the text of each Application policy, and ``chaincodes`` the MSP IDs that each definition names
+ListedPart = Literal["consenters", "Application", "Orderer", "policies", "chaincodes"]
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,6 +55,14 @@ class Update:
     replaces: Update | None = field(default=None, compare=False, repr=False)
     #: whether every signer gets the new organization's definition; False for admissions that older versions planned
     shares_definition: bool = field(default=False, compare=False)
+    #: for an external organization, its `ExternalOrganization.digest` at the time of its admission
+    partner: str = ""
+    #: Whether the Jobs do nothing if they are installed again. A partner's updates are never repeated, because the
+    #: record may be older than the channel. Unlike `state`, this changes the plan, so it is compared.
+    is_spent: bool = field(init=False, repr=False)
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "is_spent", bool(self.partner) and self.state == "done")
 
     @property
     def release(self) -> str:
@@ -70,11 +85,18 @@ class UnsignedUpdate:
 
     update: Update
     voters: tuple[str, ...]
+    #: the policy that applies instead of a majority, if any
+    policy: str = ""
 
 
 def name_list(channel: str, part: ListedPart) -> str:
-    """Return the key in `LedgerLists.members` for a channel's consenters, Application group or Orderer group."""
+    """Return the key in `LedgerLists.members` for a part of a channel's configuration."""
     return f"{channel}/{part}"
+
+
+def name_msp_list(channel: str, msp: str) -> str:
+    """Return the key in `LedgerLists.members` for a member's `Msp.summarize`."""
+    return f"{channel}/Application/{msp}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,12 +105,19 @@ class ManualChanges:
 
     added: tuple[str, ...] = ()
     removed: tuple[str, ...] = ()
+    #: the group's Admins policy, if it is no longer the default
+    policy: str = ""
 
 
 def members_of_channel(channel: str, made: NamesByChannel, updates: Iterable[Update]) -> tuple[str, ...]:
     """Return the member organizations of a channel after applying the updates."""
     changes = ((u.organization, u.joins) for u in updates if u.channel == channel and not u.orderer)
     return _apply_changes(made.get(channel, ()), changes)
+
+
+def list_admitted(channel: str, updates: Iterable[Update]) -> dict[str, str]:
+    """Return the external organizations among a channel's members, each with its `Update.partner`."""
+    return {one.organization: one.partner for one in updates if one.partner and one.joins and one.channel == channel}
 
 
 def consenters_of_channel(channel: str, made: NamesByChannel, updates: Iterable[Update]) -> tuple[str, ...]:
@@ -144,6 +173,7 @@ class UpdatePlanner:
     - `used_numbers`: the highest number of any withdrawn update, by channel. These numbers are not reused, because the
       withdrawn updates' releases may still exist.
     - `manual_changes`: changes made without bevel-tui to the organizations that can sign, keyed by `name_list`.
+    - `msp_ids`: the custom MSP IDs, including those of departed organizations.
     """
 
     def __init__(
@@ -154,7 +184,9 @@ class UpdatePlanner:
         returning: Collection[str] = (),
         used_numbers: Mapping[str, int] | None = None,
         manual_changes: Mapping[str, ManualChanges] | None = None,
+        msp_ids: Mapping[str, str] | None = None,
     ) -> None:
+        self._msp_ids = msp_ids or {}
         self._manual_changes = manual_changes or {}
         self.updates: list[Update] = []
         self.unsigned: list[UnsignedUpdate] = []
@@ -167,11 +199,33 @@ class UpdatePlanner:
         self._remaining = {organization.name: organization for organization in network.organizations}
         for update in updates:
             can_finish = all(name in self._remaining or name in leaving for name in update.signers)
+            can_finish = can_finish and not self._has_new_definition(update)
             if update.state == "prepared" or (update.state == "unknown" and not can_finish):
                 self.withdrawn.append(update)
                 self.updates += withdraw_update(update)
             else:
                 self.updates.append(update)
+
+    def _has_new_definition(self, update: Update) -> bool:
+        partner = list_partners(self._network, update.channel).get(update.organization)
+        return update.joins and partner is not None and partner.digest != update.partner
+
+    def plan_partner_removals(self, made: NamesByChannel) -> None:
+        """Plan the updates that remove external organizations. They come first, to strengthen our majority."""
+        for channel in channels(self._network):
+            wanted = list_partners(self._network, channel.name)
+            for name, digest in list_admitted(channel.name, self.updates).items():
+                if name not in wanted:
+                    update = Update(channel.name, 0, name, False, (), partner=digest)
+                    self._add(update, members_of_channel(channel.name, made, self.updates))
+
+    def plan_partner_admissions(self, made: NamesByChannel) -> None:
+        """Plan the updates that admit external organizations, also to new channels. They come last."""
+        for channel in channels(self._network):
+            for name, partner in list_partners(self._network, channel.name).items():
+                present = members_of_channel(channel.name, made, self.updates)
+                if name not in present:
+                    self._add(Update(channel.name, 0, name, True, (), partner=partner.digest), present)
 
     def plan_members(self, made: NamesByChannel) -> None:
         """Plan the updates that add and remove members of the existing channels, which are those in `made`.
@@ -183,7 +237,8 @@ class UpdatePlanner:
                 continue
             wanted = [name for name in channel.participants if name in self._remaining]
             present = members_of_channel(channel.name, made, self.updates)
-            changes = [(name, False) for name in present if name not in wanted]
+            partners = list_admitted(channel.name, self.updates)
+            changes = [(name, False) for name in present if name not in wanted and name not in partners]
             changes += [(name, True) for name in wanted if name not in present or name in self._returning]
             for name, joins in changes:
                 others = [member for member in members_of_channel(channel.name, made, self.updates) if member != name]
@@ -239,10 +294,20 @@ class UpdatePlanner:
         """
         group = name_list(update.channel, "Orderer" if update.orderer else "Application")
         changes = self._manual_changes.get(group, ManualChanges())
-        voters = [*(name for name in voters if name not in changes.removed), *changes.added]
-        update = replace(update, signers=self._choose_signers(voters))
-        if len(update.signers) < count_majority(len(voters)):
-            self.unsigned.append(UnsignedUpdate(update, tuple(voters)))
+        ids = {name: find_msp_id(self._msp_ids, name) for name in voters if name not in changes.removed}
+        added = [msp for msp in changes.added if msp not in ids.values()]
+        voters = [*ids, *added]
+        if changes.policy:
+            signers = tuple(name for name in ids if name in self._remaining or name in self._leaving)
+            signer_ids = [ids[name] for name in signers]
+            is_signed = is_channel_policy_met(changes.policy, signer_ids, [*ids.values(), *added], as_admins=True)
+        else:
+            signers = self._choose_signers(voters)
+            is_signed = len(signers) >= count_majority(len(voters))
+        update = replace(update, signers=signers)
+        is_removed_already = bool(update.partner and signers) and update.organization in changes.removed
+        if not (is_signed or is_removed_already):
+            self.unsigned.append(UnsignedUpdate(update, tuple(voters), changes.policy))
             if not update.joins or not update.signers:
                 return
         earlier = next((other for other in self.updates if other.subject == update.subject), None)

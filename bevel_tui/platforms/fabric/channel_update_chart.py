@@ -62,10 +62,18 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
     )
     labels = chart.build_labels(release, "fabric-channel-update-job", CHART)
     template = chart.build_pod(labels, keep, init=[update], volumes=volumes)
-    return shared_charts.with_placement([chart.build_job(release, template)], chart)
+    objects = [chart.build_job(release, template)]
+    if chart.text("update.partner"):
+        name = chart.text("update.definition")
+        objects.insert(0, manifest_builders.config_map(name, namespace, {name: chart.text("update.partner")}))
+    return shared_charts.with_placement(objects, chart)
 
 
 def _find_subject(chart: FabricChart) -> str:
+    if chart.on("update.spent"):
+        return "spent"
+    if chart.text("update.partner"):
+        return "partner"
     if chart.text("update.batch"):
         return "batch"
     if chart.text("update.orderer"):

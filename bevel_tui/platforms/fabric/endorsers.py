@@ -7,6 +7,7 @@ module does no I/O.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from bevel_tui.platforms.common.quorums import (
     LedgerNode,
@@ -16,13 +17,28 @@ from bevel_tui.platforms.common.quorums import (
     count_majority,
     list_access_services,
 )
-from bevel_tui.platforms.fabric.definitions.policies import Policy, Principal, can_endorse, parse_policy
-from bevel_tui.platforms.fabric.names import chaincodes, channels, split_by_channel
+from bevel_tui.platforms.fabric.definitions.policies import (
+    DEFAULT_POLICIES,
+    Policy,
+    Principal,
+    can_endorse,
+    is_channel_policy_met,
+    parse_policy,
+)
+from bevel_tui.platforms.fabric.names import (
+    chaincodes,
+    channels,
+    find_msp_id,
+    list_custom_msp_ids,
+    list_partners,
+    split_by_channel,
+)
 from bevel_tui.platforms.fabric.settings import Chaincode, Channel
 from bevel_tui.platforms.fabric.steps.release_builder import msp_id
 from bevel_tui.records.network import Network
 
 _NEVER_MET = NodeQuorum(1, ())
+_ALWAYS_MET = NodeQuorum(0, ())
 
 
 def list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[Service]:
@@ -50,13 +66,37 @@ def _build_endorsement(
         for organization in network.organizations
         if organization.name in (chaincode.organizations if chaincode else channel.participants)
     }
+    partners = list_partners(network, channel.name)
+    everyone = endorsers | {partner.definition.msp.id: _ALWAYS_MET for partner in partners.values()}
     if chaincode and chaincode.endorsement:
-        quorum = _convert_policy(parse_policy(chaincode.endorsement), endorsers)
+        policy = parse_policy(chaincode.endorsement)
+        quorum = _convert_policy(policy, endorsers)
+        with_partners = _convert_policy(policy, everyone)
     else:
-        quorum = NodeQuorum(count_majority(len(channel.participants)), tuple(endorsers.values()))
+        # a minority only runs a chaincode if the channel's policy was relaxed
+        needed = min(count_majority(len(channel.participants) + len(partners)), len(everyone))
+        quorum = NodeQuorum(needed, tuple(endorsers.values()))
+        with_partners = NodeQuorum(needed, tuple(everyone.values()))
     subject = f"chaincode {chaincode.name}" if chaincode else "endorsement"
     name = f"{subject} on channel {channel.name}"
-    return Service("endorsement", name, quorum, channel.name, chaincode.name if chaincode else "")
+    service = Service("endorsement", name, quorum, channel.name, chaincode.name if chaincode else "")
+    if not partners or quorum == with_partners:
+        return service
+    if not quorum.is_met(set(quorum.list_nodes())):
+        quorum = with_partners
+    return replace(service, quorum=quorum, partners=tuple(partners), with_partners=with_partners)
+
+
+def needs_partners(network: Network, chaincode: Chaincode) -> bool:
+    """Return whether a chaincode from `split_by_channel` cannot be endorsed without an external organization."""
+    partners = list_partners(network, chaincode.channel)
+    if not partners:
+        return False
+    ids = list_custom_msp_ids(network)
+    channel = next(one for one in channels(network) if one.name == chaincode.channel)
+    members = [find_msp_id(ids, name) for name in (*channel.participants, *partners)]
+    own = [find_msp_id(ids, name) for name in chaincode.organizations]
+    return not is_channel_policy_met(chaincode.endorsement or DEFAULT_POLICIES["Endorsement"], own, members)
 
 
 def _build_endorser(nodes: Sequence[LedgerNode], chaincode: Chaincode | None) -> NodeQuorum:

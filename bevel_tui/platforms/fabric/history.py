@@ -8,7 +8,7 @@ that is removed from the preset stays in the record, since it still exists on th
 from __future__ import annotations
 
 import json
-from collections.abc import Container, Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -17,7 +17,6 @@ from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.fabric.channel_members import (
     ManualChanges,
     NamesByChannel,
-    State,
     Update,
     UpdatePlanner,
     consenters_of_channel,
@@ -29,8 +28,9 @@ from bevel_tui.platforms.fabric.channel_members import (
     withdraw_update,
 )
 from bevel_tui.platforms.fabric.definitions import committed
-from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions
-from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_custom_msp_ids, releases_by_role
+from bevel_tui.platforms.fabric.definitions.committed import Definition, Definitions, State
+from bevel_tui.platforms.fabric.definitions.policies import DEFAULT_POLICIES
+from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_custom_msp_ids, list_partners, releases_by_role
 from bevel_tui.records.network import Network, Organization
 
 Releases = Mapping[str, Installed]
@@ -115,6 +115,8 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
     facts = read_facts(recorded_state)
     facts = _forget_channels(facts, facts.new_channels.keys() - wanted.keys())
     names = {organization.name for organization in network.organizations}
+    present = names | list_partners(network).keys()
+    msp_ids = {name: msp for name, msp in facts.msp_ids.items() if name not in present} | list_custom_msp_ids(network)
     planner = UpdatePlanner(
         network,
         _drop_departed_signers(facts.updates, names),
@@ -122,9 +124,12 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
         returning=names - list_organizations_with_keys(recorded_state),
         used_numbers=facts.used_numbers,
         manual_changes=find_manual_changes(recorded_state, network),
+        msp_ids=msp_ids,
     )
+    planner.plan_partner_removals(facts.participants)
     planner.plan_members(facts.participants)
     planner.plan_orderers(facts.consenters)
+    planner.plan_partner_admissions({**wanted, **facts.participants})
     used_numbers = dict(facts.used_numbers)
     for update in planner.withdrawn:
         used_numbers[update.channel] = max(update.number, used_numbers.get(update.channel, 0))
@@ -136,7 +141,7 @@ def plan_changes(recorded_state: PermanentFacts, network: Network) -> tuple[Chan
         committed.plan_definitions(facts.definitions, network),
         {**facts.new_channels, **new_channels},
         used_numbers,
-        msp_ids={name: msp for name, msp in facts.msp_ids.items() if name not in names} | list_custom_msp_ids(network),
+        msp_ids=msp_ids,
     )
     return ledger, planner
 
@@ -161,7 +166,17 @@ def find_manual_changes(recorded_state: PermanentFacts, network: Network) -> dic
         known_ids = own_ids | {find_msp_id(msp_ids, name) for name in (*recorded, *unsettled)}
         removed = [name for name in recorded if name not in unsettled and find_msp_id(msp_ids, name) not in listed]
         changes[group] = ManualChanges(added=tuple(sorted(listed.keys() - known_ids)), removed=tuple(removed))
+    for channel in facts.participants:
+        group = name_list(channel, "Application")
+        policy = read_policies(recorded_state, channel)["Admins"]
+        if group in changes and policy != DEFAULT_POLICIES["Admins"]:
+            changes[group] = replace(changes[group], policy=policy)
     return changes
+
+
+def read_policies(recorded_state: PermanentFacts, channel: str) -> dict[str, str]:
+    """Return a channel's Application policies. Any that the ledger has not reported have their default."""
+    return {**DEFAULT_POLICIES, **recorded_state.listed.members.get(name_list(channel, "policies"), {})}
 
 
 def _list_groups(facts: ChannelHistory) -> Iterator[tuple[str, tuple[str, ...], set[str]]]:
@@ -360,6 +375,7 @@ def to_data(ledger: ChannelHistory) -> dict[str, str]:
     """
     sequences = {place: (one.first, one.sequence) for place, one in ledger.definitions.items() if one.sequence > 1}
     shared = sorted(_list_shared_definitions(ledger.updates))
+    partners = dict(_list_partner_updates(ledger.updates))
     facts = {
         "definitions": {place: committed.dump_definition(one) for place, one in ledger.definitions.items()},
         "open_updates": {update.release: _dump_state(update) for update in ledger.updates if update.state != "done"},
@@ -367,6 +383,7 @@ def to_data(ledger: ChannelHistory) -> dict[str, str]:
         "used_numbers": ledger.used_numbers,
         **({"msp_ids": ledger.msp_ids} if ledger.msp_ids else {}),
         **({"shared_definitions": shared} if shared else {}),
+        **({"partner_updates": partners} if partners else {}),
     }
     return {
         "channels.json": _to_json(ledger.participants),
@@ -385,6 +402,14 @@ def _list_shared_definitions(updates: Iterable[Update]) -> Iterator[str]:
         yield from _list_shared_definitions(withdraw_update(update))
 
 
+def _list_partner_updates(updates: Iterable[Update]) -> Iterator[tuple[str, str]]:
+    """Yield (release, `Update.partner`) for the updates of external organizations."""
+    for update in updates:
+        if update.partner:
+            yield update.release, update.partner
+        yield from _list_partner_updates(withdraw_update(update))
+
+
 def _dump_update(update: Update) -> dict[str, object]:
     return {
         name: getattr(update, name) for name in ("channel", "number", "organization", "joins", "signers", "orderer")
@@ -398,10 +423,14 @@ def _dump_state(update: Update) -> dict[str, object]:
     }
 
 
-def _load_update(data: Mapping[str, Any], shared: Container[str] = ()) -> Update:
-    replaced = data.get("replaces") and _load_update(data["replaces"], shared)
+def _load_update(data: Mapping[str, Any], facts: Mapping[str, Any]) -> Update:
+    replaced = data.get("replaces") and _load_update(data["replaces"], facts)
     update = Update(**{**data, "signers": tuple(data["signers"]), "replaces": replaced})
-    return replace(update, shares_definition=update.release in shared)
+    return replace(
+        update,
+        shares_definition=update.release in facts.get("shared_definitions", ()),
+        partner=facts.get("partner_updates", {}).get(update.release, ""),
+    )
 
 
 def of_data(data: Mapping[str, str], founding: Network) -> ChannelHistory:
@@ -415,18 +444,17 @@ def of_data(data: Mapping[str, str], founding: Network) -> ChannelHistory:
         return ChannelHistory(
             participants,
             consenters,
-            tuple(_restore_replaced_join(_load_update(entry)) for entry in entries),
+            tuple(_restore_replaced_join(_load_update(entry, {})) for entry in entries),
             {place: Definition(last, first) for place, (first, last) in sequences.items()},
             dict.fromkeys(participants, "planned"),
             is_presumed=True,
         )
     facts = json.loads(data["facts.json"])
-    shared = facts.get("shared_definitions", ())
-    states = (facts["open_updates"].get(_load_update(entry).release, {"state": "done"}) for entry in entries)
+    states = (facts["open_updates"].get(_load_update(entry, facts).release, {"state": "done"}) for entry in entries)
     return ChannelHistory(
         participants,
         consenters,
-        tuple(_load_update(entry | state, shared) for entry, state in zip(entries, states, strict=True)),
+        tuple(_load_update(entry | state, facts) for entry, state in zip(entries, states, strict=True)),
         {place: committed.load_definition(entry) for place, entry in facts["definitions"].items()},
         facts["new_channels"],
         facts["used_numbers"],

@@ -1,4 +1,4 @@
-"""Read the consenters and organizations from each channel's configuration, through a peer's Gateway service.
+"""Read the consenters, organizations and policies from each channel's configuration, through a peer's Gateway service.
 
 This needs no pod. Fabric 2.2 has no Gateway service, so the recorded state is used there instead. Field numbers are
 from [fabric-protos: common/configtx.proto, orderer/configuration.proto, orderer/etcdraft/configuration.proto,
@@ -11,11 +11,15 @@ import contextlib
 from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable
-from bevel_tui.platforms.fabric.channel_members import name_list
-from bevel_tui.platforms.fabric.contracts.gateway import open_gateway
+from bevel_tui.platforms.fabric.channel_members import name_list, name_msp_list
+from bevel_tui.platforms.fabric.contracts.gateway import PeerGateway, open_gateway, query_definitions
+from bevel_tui.platforms.fabric.definitions.ledger_messages import (
+    read_channel_policy,
+)
 from bevel_tui.platforms.fabric.gateway_messages import ChaincodeProposal
 from bevel_tui.platforms.fabric.members import hash_public_key
-from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
+from bevel_tui.platforms.fabric.msp import CHANNEL_PARTS, Msp
+from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel, list_partners
 from bevel_tui.protobuf import read_bytes, read_fields, read_text
 from bevel_tui.records.errors import BevelError
 
@@ -26,6 +30,7 @@ if TYPE_CHECKING:
 #: field numbers in a ConfigGroup message
 _GROUPS = 2
 _VALUES = 3
+_POLICIES = 4
 
 
 async def read_members(network: Network, access: ContractAccess) -> dict[str, dict[str, str]]:
@@ -42,12 +47,26 @@ async def read_members(network: Network, access: ContractAccess) -> dict[str, di
             async with open_gateway(network, access, organization) as gateway:
                 for name in names:
                     with contextlib.suppress(BevelError, KeyError):
-                        config = await gateway.evaluate(ChaincodeProposal(name, "cscc", ("GetChannelConfig", name)))
-                        lists |= read_lists(name, config)
+                        lists |= await _read_channel(network, gateway, name)
                         del unread[name]
     if not lists:
         raise LedgerUnreadable("no peer returned a channel configuration")
     return lists
+
+
+async def _read_channel(network: Network, gateway: PeerGateway, channel: str) -> dict[str, dict[str, str]]:
+    lists = await query_lists(gateway, channel)
+    if list_partners(network, channel):
+        definitions = await query_definitions(gateway, channel)
+        lists[name_list(channel, "chaincodes")] = {one.name: " ".join(sorted(one.list_msps())) for one in definitions}
+    return lists
+
+
+async def query_lists(gateway: PeerGateway, channel: str) -> dict[str, dict[str, str]]:
+    """Return `read_lists` for a channel's current configuration. Raise BevelError if the peer refuses."""
+    return read_lists(
+        channel, await gateway.evaluate(ChaincodeProposal(channel, "cscc", ("GetChannelConfig", channel)))
+    )
 
 
 def _has_usable_peer(organization: Organization, access: ContractAccess) -> bool:
@@ -55,7 +74,7 @@ def _has_usable_peer(organization: Organization, access: ContractAccess) -> bool
 
 
 def read_lists(channel: str, config: bytes) -> dict[str, dict[str, str]]:
-    """Extract the consenters and both groups of organizations from a Config message.
+    """Extract the consenters, both groups of organizations, and the members' policies and MSPs from a Config message.
 
     Raise KeyError if any is missing.
     """
@@ -68,7 +87,12 @@ def read_lists(channel: str, config: bytes) -> dict[str, dict[str, str]]:
             consenters[hash_public_key(read_bytes(consenter, 4))] = host
         except ValueError:
             consenters[host] = host
+    policies = _read_map(groups["Application"], _POLICIES)
+    texts = {name: read_channel_policy(read_bytes(policy, 2)) for name, policy in policies.items()}
+    msps = map(_read_msp, _read_map(groups["Application"], _GROUPS).values())
     return {
+        **{name_msp_list(channel, msp.id): msp.summarize() for msp in msps},
+        name_list(channel, "policies"): {name: text for name, text in texts.items() if text},
         name_list(channel, "consenters"): consenters,
         name_list(channel, "Application"): _list_organizations(groups["Application"]),
         name_list(channel, "Orderer"): _list_organizations(groups["Orderer"]),
@@ -78,7 +102,13 @@ def read_lists(channel: str, config: bytes) -> dict[str, dict[str, str]]:
 def _list_organizations(group: bytes) -> dict[str, str]:
     """Return the names of the organizations in a config group, keyed by MSP ID."""
     organizations = _read_map(group, _GROUPS)
-    return {read_text(_read_map(each, _VALUES)["MSP"], 2, 2, 1): name for name, each in organizations.items()}
+    return {_read_msp(each).id: name for name, each in organizations.items()}
+
+
+def _read_msp(organization: bytes) -> Msp:
+    config = read_bytes(_read_map(organization, _VALUES)["MSP"], 2, 2)
+    fields = read_fields(config)
+    return Msp(read_text(config, 1), {part: tuple(fields.get(part.number, ())) for part in CHANNEL_PARTS})
 
 
 def _read_map(message: bytes, number: int) -> dict[str, bytes]:

@@ -12,6 +12,7 @@ from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.renewal.renewal_records import read_public_key
 from bevel_tui.platforms.fabric.channel_members import UpdatePlanner, name_list
+from bevel_tui.platforms.fabric.channel_policies import list_channels_to_read
 from bevel_tui.platforms.fabric.history import ChannelHistory, plan_changes, read_facts
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, has_system_channel
 from bevel_tui.records.effects import CHANNEL
@@ -27,6 +28,8 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
     planned, planner = plan_changes(recorded_state, wanted)
     signers = {organization.name for organization in recorded_state.add_leaving(wanted).organizations}
     updated_channels = _list_updated_channels(planned, planner)
+    if not has_system_channel(wanted):
+        updated_channels |= list_channels_to_read(recorded_state, planned, wanted)
     for channel in (channel.name for channel in channels(wanted) if channel.name in facts.participants):
         before = _list_consenters(facts, channel, signers)
         after = _list_consenters(planned, channel, set())

@@ -56,9 +56,17 @@ class Msp:
 
     def list_fingerprints(self, part: MspPart) -> list[str]:
         """Return the SHA-256 of each certificate or revocation list, formatted like `openssl x509 -fingerprint`."""
-        bodies = _PEM_BODY.findall(b"".join(self.files[part]))
-        return sorted({hashlib.sha256(base64.b64decode(body)).digest().hex(":").upper() for body in bodies})
+        contents = (content for file in self.files[part] for content in _decode_pem(file))
+        return sorted({hashlib.sha256(content).digest().hex(":").upper() for content in contents})
 
     def summarize(self) -> dict[str, str]:
         """Return the fingerprints by field, for comparisons that ignore order and line endings."""
         return {part.field: " ".join(self.list_fingerprints(part)) for part in CHANNEL_PARTS}
+
+
+def _decode_pem(file: bytes) -> list[bytes]:
+    """Return the DER blocks in a file. A member can also put revocation lists in a channel without PEM encoding."""
+    try:
+        return [base64.b64decode(body) for body in _PEM_BODY.findall(file)] or [file]
+    except ValueError:
+        return [file]

@@ -17,7 +17,14 @@ from bevel_tui.platforms.common.shared_names import (
     shorten_name,
     with_preserved_names,
 )
-from bevel_tui.platforms.fabric.settings import Chaincode, Channel, ExternalChaincode, Fabric, FabricRoles
+from bevel_tui.platforms.fabric.settings import (
+    Chaincode,
+    Channel,
+    ExternalChaincode,
+    ExternalOrganization,
+    Fabric,
+    FabricRoles,
+)
 from bevel_tui.records.network import Network, Organization
 
 #: the channel that is created if the preset lists none
@@ -31,9 +38,26 @@ def fabric_roles(organization: Organization) -> FabricRoles:
     return organization.nodes("fabric", FabricRoles)
 
 
+def list_partners(network: Network, channel: str | None = None) -> dict[str, ExternalOrganization]:
+    """Return the external organizations by name, or only those that participate in `channel`."""
+    if not isinstance(network.platform, Fabric) or not network.platform.external_organizations:
+        return {}
+    partners = {partner.name: partner for partner in network.platform.external_organizations}
+    if channel is None:
+        return partners
+    participants = next((one.participants for one in network.platform.channels if one.name == channel), ())
+    return {name: partners[name] for name in participants if name in partners}
+
+
+def list_all_participants(network: Network, channel: Channel) -> tuple[str, ...]:
+    """Return the participants of a channel from `channels`, followed by its external organizations."""
+    return (*channel.participants, *list_partners(network, channel.name))
+
+
 def list_custom_msp_ids(network: Network) -> dict[str, str]:
-    """Return the MSP IDs that the preset sets to something other than Bevel's default, keyed by organization."""
-    ids = {organization.name: fabric_roles(organization).msp_id for organization in network.organizations}
+    """Return the MSP IDs that differ from Bevel's default, keyed by organization. This includes external ones."""
+    ids: dict[str, str | None] = {name: one.definition.msp.id for name, one in list_partners(network).items()}
+    ids |= {organization.name: fabric_roles(organization).msp_id for organization in network.organizations}
     return {name: stated for name, stated in ids.items() if stated and stated != find_msp_id({}, name)}
 
 
@@ -179,13 +203,17 @@ def has_system_channel(network: Network) -> bool:
 
 @compute_once
 def channels(network: Network) -> tuple[Channel, ...]:
-    """Return a network's channels with their participants and creator filled in. Other platforms have none."""
+    """Return a network's channels with their participants and creator filled in. Other platforms have none.
+
+    External organizations are left out, because they have no releases and are in no genesis block.
+    """
     if not isinstance(network.platform, Fabric):
         return ()
     everyone = tuple(o.name for o in network.organizations if fabric_roles(o).peers)
+    partners = list_partners(network)
     complete_channels = []
     for channel in network.platform.channels or (Channel(name=DEFAULT_CHANNEL),):
-        participants = channel.participants or everyone
+        participants = tuple(name for name in channel.participants or everyone if name not in partners)
         creator = channel.creator or (participants[0] if participants else None)
         complete_channels.append(channel.model_copy(update={"participants": participants, "creator": creator}))
     return tuple(complete_channels)

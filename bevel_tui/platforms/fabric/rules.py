@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping
 
 from bevel_tui.platforms.common import organizations, shared_names
 from bevel_tui.platforms.fabric import chaincode_rules, names
+from bevel_tui.platforms.fabric.partners import preset_rules
 from bevel_tui.platforms.fabric.settings import Channel, Fabric, FabricRoles
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, error, warning
@@ -97,7 +98,7 @@ def check_channels(network: Network) -> Iterator[PresetProblem]:
                 "channel-duplicate", (*path, "name"), f"two channels are called {channel.name}; rename one of them"
             )
         channel_names.add(channel.name)
-        yield from _check_participants(channel, peer_counts, path)
+        yield from _check_participants(channel, dict.fromkeys(names.list_partners(network), 1) | peer_counts, path)
         if channel.creator is not None:
             yield from _check_creator(network, channel, path)
         elif names.has_system_channel(network):
@@ -233,5 +234,6 @@ RULES = (
     check_channel_hyphens,
     check_users,
     check_subjects,
+    *preset_rules.RULES,
     *chaincode_rules.RULES,
 )

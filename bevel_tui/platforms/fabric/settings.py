@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import pathlib
 import re
 from dataclasses import dataclass, field
@@ -11,6 +12,7 @@ from pydantic import BeforeValidator, Field, PrivateAttr, field_validator, model
 
 from bevel_tui.platforms.common.service_names import ServiceNames
 from bevel_tui.platforms.fabric import images
+from bevel_tui.platforms.fabric.organization_file import OrganizationFile, is_address
 from bevel_tui.records.fields import Model, Name, SecretRef
 from bevel_tui.records.network import Network, PlatformSettings
 from bevel_tui.records.variables import Variables
@@ -59,7 +61,9 @@ class Channel(Model):
 
     name: ChannelName = Field(description="Name of the channel. You cannot change it later.")
     participants: tuple[Name, ...] = Field(
-        (), description="Organizations that join the channel. Default: all organizations with peers.", max_length=100
+        (),
+        description="Organizations that join the channel. Default: all organizations with peers, except external ones.",
+        max_length=100,
     )
     creator: Name | None = Field(
         None,
@@ -181,8 +185,8 @@ class Chaincode(Model):
     organizations: tuple[Name, ...] = Field(
         (),
         description=(
-            "Organizations that install and approve the chaincode. The first organization in the list commits the chaincode. The list must include a "
-            "majority of the channel's participants. Default: all participants."
+            "Organizations that install and approve the chaincode. The first organization in the list commits the chaincode. The list must satisfy the "
+            "channel's policies, by default a majority of its participants. Default: all participants, except external ones."
         ),
         max_length=100,
     )
@@ -302,6 +306,33 @@ class FabricUser(Model):
     ] = Field({}, description="Attributes to include in the user's certificate, for example `department: trade`.")
 
 
+class ExternalOrganization(Model):
+    """A partner that runs its own peers with other tools. It joins the channels that list it in `participants`."""
+
+    name: Annotated[str, Field(max_length=30, pattern=r"^[a-z][a-z0-9]*$")] = Field(
+        description="Name for the organization in this preset. Its MSP ID comes from the definition."
+    )
+    definition: OrganizationFile = Field(
+        description="File with the output of `configtxgen -printOrg`, relative to the preset file."
+    )
+    anchor_peer: str | None = Field(
+        None,
+        description="Address (host:port) of one of its peers. Default: the anchor peers in the definition, if any.",
+    )
+
+    @field_validator("anchor_peer")
+    @classmethod
+    def _check_address(cls, address: str | None) -> str | None:
+        if address is not None and not is_address(address):
+            raise ValueError("must be a host and a port, such as peer0.bank.example:7051")
+        return address
+
+    @property
+    def digest(self) -> str:
+        """Identifies what an admission adds to a channel."""
+        return hashlib.sha256(f"{self.definition.text} {self.anchor_peer}".encode()).hexdigest()[:16]
+
+
 class Fabric(PlatformSettings):
     """Hyperledger Fabric."""
 
@@ -322,6 +353,9 @@ class Fabric(PlatformSettings):
         max_length=50,
     )
     chaincodes: tuple[Chaincode, ...] = Field((), description="Chaincodes to install.", max_length=50)
+    external_organizations: tuple[ExternalOrganization, ...] = Field(
+        (), description="Partners that run their own peers with other tools.", max_length=20
+    )
     service_names: ServiceNames = "full"
 
     @field_validator("version")

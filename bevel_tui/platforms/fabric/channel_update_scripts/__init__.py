@@ -13,8 +13,11 @@ def make_script(*, makes: bool, submits: bool, joins: bool, subject: str = "memb
     """Return the script for one organization's Job.
 
     The first Job `makes` the update, the last one `submits` it, and the others only sign. `subject` is ``member``,
-    ``orderer``, ``batch``, or ``group`` (for an orderer whose organization is leaving).
+    ``orderer``, ``batch``, ``group`` (for an orderer whose organization is leaving), ``partner`` (for the admission of
+    an external organization), or ``spent`` (see `Update.is_spent`).
     """
+    if subject == "spent":
+        return read_script(__file__, "spent.sh")
     if subject == "batch":
         change = "changes"
     elif joins:
@@ -24,7 +27,8 @@ def make_script(*, makes: bool, submits: bool, joins: bool, subject: str = "memb
     update = [f"{subject}_{change}", "make_envelope"]
     if not makes:
         update = ["read_envelope", *update, "compare"]
-    parts = ("begin", f"{subject}_done", *update, "submit" if submits else "sign")
+    checks = ("partner_roots", "member_done") if subject == "partner" else (f"{subject}_done",)
+    parts = ("begin", *checks, *update, "submit" if submits else "sign")
     return "".join(read_script(__file__, f"{part}.sh") for part in parts)
 
 

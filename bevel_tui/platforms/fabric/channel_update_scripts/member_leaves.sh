@@ -1,2 +1,3 @@
 # shellcheck shell=sh
-jq --arg m "${MEMBER}" 'del(.channel_group.groups.Application.groups[$m])' config.json > wanted.json
+jq --arg m "${MEMBER}" 'del(.channel_group.groups.Application.groups[] | select(.values.MSP.value.config.name == $m))' \
+  config.json > wanted.json

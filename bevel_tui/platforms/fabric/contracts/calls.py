@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.fabric.contracts.client_files import RUN_CLIENT, read_client_files
-from bevel_tui.platforms.fabric.contracts.gateway import Committed, PeerGateway, open_gateway
+from bevel_tui.platforms.fabric.contracts.gateway import Committed, PeerGateway, open_gateway, query_definitions
 from bevel_tui.platforms.fabric.contracts.preset_entry import add_to_preset, choose_name
 from bevel_tui.platforms.fabric.definitions.sources import read_versions
 from bevel_tui.platforms.fabric.gateway_messages import ChaincodeProposal
@@ -19,11 +19,12 @@ from bevel_tui.platforms.fabric.names import (
     find_msp_id,
     find_msp_owner,
     has_system_channel,
+    list_all_participants,
     list_custom_msp_ids,
     split_by_channel,
 )
 from bevel_tui.platforms.fabric.settings import Chaincode, Channel
-from bevel_tui.protobuf import encode, read_fields, read_number, read_text
+from bevel_tui.protobuf import encode
 from bevel_tui.records.contracts import Contract, ContractCall, ContractEvent, ContractResult, ContractSource
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.ledger import DetailValue
@@ -64,8 +65,10 @@ async def deploy(network: Network, access: ContractAccess, source: ContractSourc
     note = _NOT_RUN if access.is_simulated(organization.cluster) else ""
     try:
         async with open_gateway(network, access, organization) as gateway:
-            definition = (await _read_definitions(gateway, channel.name)).get(name, b"")
-        details = {"version": read_text(definition, 3), "sequence": str(read_number(definition, 2)), **details}
+            definitions = await query_definitions(gateway, channel.name)
+        for definition in definitions:
+            if definition.name == name:
+                details = {"version": definition.version, "sequence": str(definition.sequence), **details}
     except BevelError as error:
         note = f"The chaincode is deployed, but this machine cannot call it yet. {error.message}"
     return ContractResult(
@@ -184,10 +187,11 @@ def _list_hosts(network: Network, chaincode: Chaincode | None, channel: Channel)
 def _make_proposal(network: Network, call: ContractCall, channel: Channel) -> ChaincodeProposal:
     if call.contract and not call.function:
         raise BevelError(Code.USAGE, f"A function name is required to call {printable(call.contract)}.")
+    participants = list_all_participants(network, channel)
     for name in call.endorsers:
-        if name not in channel.participants:
+        if name not in participants:
             message = f"{printable(name)} cannot endorse, because it does not participate in channel {channel.name}."
-            raise BevelError(Code.USAGE, message, remedy=f"Use one of: {', '.join(channel.participants)}.")
+            raise BevelError(Code.USAGE, message, remedy=f"Use one of: {', '.join(participants)}.")
     endorsers = [find_msp_id(list_custom_msp_ids(network), name) for name in dict.fromkeys(call.endorsers)]
     return ChaincodeProposal(channel.name, call.contract, (call.function, *call.arguments), call.transient, endorsers)
 
@@ -199,22 +203,13 @@ async def _require_chaincode(network: Network, gateway: PeerGateway, proposal: C
     """
     if any(chaincode.name == proposal.chaincode for chaincode in chaincodes(network)):
         return
-    names = await _read_definitions(gateway, proposal.channel)
+    names = [definition.name for definition in await query_definitions(gateway, proposal.channel)]
     if proposal.chaincode not in names:
         raise BevelError(
             Code.USAGE,
             f"Channel {proposal.channel} has no chaincode named {printable(proposal.chaincode)}{suggest_word(proposal.chaincode, names)}",
             remedy="Check the name and the channel, or deploy the chaincode: bevel-tui contract deploy FOLDER",
         )
-
-
-async def _read_definitions(gateway: PeerGateway, channel: str) -> dict[str, bytes]:
-    """Return a channel's chaincode definitions by name.
-
-    [fabric-protos: peer/lifecycle/lifecycle.proto, QueryChaincodeDefinitionsResult]
-    """
-    response = await gateway.evaluate(ChaincodeProposal(channel, LIFECYCLE, ("QueryChaincodeDefinitions", b"")))
-    return {read_text(definition, 1): definition for definition in read_fields(response).get(1, ())}
 
 
 def _make_result(

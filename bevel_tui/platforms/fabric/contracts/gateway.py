@@ -18,8 +18,10 @@ from bevel_tui.platforms.common.access.ledger_access import LedgerUnreadable, No
 from bevel_tui.platforms.common.organizations import namespace_of
 from bevel_tui.platforms.common.shared_names import untruncated_name
 from bevel_tui.platforms.fabric import gateway_messages as messages
+from bevel_tui.platforms.fabric.definitions.ledger_messages import LedgerDefinition, read_definitions
 from bevel_tui.platforms.fabric.gateway_messages import ChaincodeProposal, Endorsed, Signer
 from bevel_tui.platforms.fabric.ledger.ledger_blocks import VALIDATION_CODES
+from bevel_tui.platforms.fabric.msp import MspPart
 from bevel_tui.platforms.fabric.names import fabric_roles
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.protobuf import read_bytes, read_number
@@ -152,6 +154,13 @@ class PeerGateway:
         )
 
 
+async def query_definitions(gateway: PeerGateway, channel: str) -> list[LedgerDefinition]:
+    """Return a channel's committed chaincodes. Raise BevelError if the peer refuses."""
+    return read_definitions(
+        await gateway.evaluate(ChaincodeProposal(channel, "_lifecycle", ("QueryChaincodeDefinitions", b"")))
+    )
+
+
 def _describe_rejection(error: GrpcError) -> tuple[str, ...]:
     return tuple(printable(line, 2000) for line in messages.read_refusals(error.details) or [error.message])
 
@@ -180,6 +189,13 @@ async def read_signer(network: Network, access: ContractAccess, organization: Or
         message = f"Secret {ref.namespace}/{ref.name} does not contain an ECDSA key."
         raise BevelError(Code.USAGE, message, remedy="Restore the Secret from a backup, or use another user.") from None
     return signer
+
+
+async def read_authority(network: Network, access: ContractAccess, organization: Organization, part: MspPart) -> str:
+    """Return a CA certificate from an organization's MSP. Raise BevelError if it cannot be read."""
+    ref = ObjectRef("v1", "Secret", f"{ADMINISTRATOR}-msp", namespace_of(network, organization))
+    (certificate,) = await _read_secret(access, organization.cluster, ref, part.folder)
+    return f"{certificate.decode(errors='replace').strip()}\n"
 
 
 async def _read_secret(access: ContractAccess, cluster: str, ref: ObjectRef, *keys: str) -> list[bytes]:

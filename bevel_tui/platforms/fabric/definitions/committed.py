@@ -10,14 +10,16 @@ from __future__ import annotations
 import base64
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import Any, Literal
 
 from bevel_tui.platforms.common.permanent_facts import Installed
-from bevel_tui.platforms.fabric.channel_members import State
 from bevel_tui.platforms.fabric.definitions.collections import parse_collections
 from bevel_tui.platforms.fabric.names import chaincodes, split_by_channel
 from bevel_tui.platforms.fabric.settings import Chaincode, Collection
 from bevel_tui.records.network import Network
+
+#: ``planned``: the current run makes the change. ``prepared``: some of its releases exist, but the ledger is unchanged
+State = Literal["planned", "prepared", "unknown", "done"]
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,6 +18,7 @@ from functools import partial
 from itertools import chain
 
 from bevel_tui.platforms.common.pod_commands import PodCommand, PodRunner, nothing_sent, report_pod_problem
+from bevel_tui.platforms.fabric.endorsers import needs_partners
 from bevel_tui.platforms.fabric.health.relay import GET_METADATA
 from bevel_tui.platforms.fabric.images import choose_tools_image
 from bevel_tui.platforms.fabric.names import chaincodes, channels, find_msp_id, list_custom_msp_ids, split_by_channel
@@ -55,6 +56,11 @@ async def prove(network: Network, pods: PodRunner) -> CheckResult:
     calls = list_calls(network, ours)
     if not calls:
         return nothing_sent(network, network.clusters[0].name, "no channel has a peer")
+    calls = [call for call in calls if not (call.chaincode and needs_partners(network, call.chaincode))]
+    if not calls:
+        return nothing_sent(
+            network, network.clusters[0].name, "every chaincode needs an external organization's endorsement"
+        )
     call = next((call for call in calls if call.sender.name in ours), None)
     if call is None:
         senders = ", ".join(dict.fromkeys(call.sender.name for call in calls))

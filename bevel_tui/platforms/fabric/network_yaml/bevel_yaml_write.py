@@ -55,6 +55,8 @@ def write_network(writing: YamlWriting) -> dict[str, object]:
 
 
 def _note_lost_settings(writing: YamlWriting, platform: Fabric) -> None:
+    if platform.external_organizations:
+        writing.lose(("platform", "external_organizations"), "Bevel's playbooks cannot admit them")
     for i, channel in enumerate(platform.channels):
         _note_long_name(writing, ("platform", "channels", i, "name"), channel.name, 11)
         if channel.batch is not None:

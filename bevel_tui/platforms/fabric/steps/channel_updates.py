@@ -4,6 +4,8 @@ A new organization installs Bevel's fabric-genesis chart in its own namespace, j
 configuration (``<org>-new-data``). That part goes to every signer, and each signer passes the update on to the
 next. The new peers join afterwards. `channel_members` chooses the signers.
 
+An external organization's definition comes from the preset instead, so each signer's release contains it.
+
 New orderers join as followers and are then made consenters, one update at a time. An organization that leaves the
 network signs with a final Job, which is removed along with its namespace.
 
@@ -26,7 +28,7 @@ from bevel_tui.platforms.common.step_ids import namespace_id, release_id
 from bevel_tui.platforms.fabric import channel_update_chart
 from bevel_tui.platforms.fabric.channel_members import Update
 from bevel_tui.platforms.fabric.history import get_channel_history
-from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_custom_msp_ids
+from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_custom_msp_ids, list_partners
 from bevel_tui.platforms.fabric.settings import Batch
 from bevel_tui.platforms.fabric.steps.containers import adapt_containers
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id, revise_step
@@ -75,9 +77,11 @@ class Signatures(FabricView):
 
         `is_leaving` means that the organization that owns the update's orderer is leaving the network.
         """
-        if update.joins and not self._has_newcomer(update):
+        if update.joins and not update.partner and not self._has_newcomer(update):
             return []
         earlier_ids = _list_creations(planned, update.channel) + ([previous] if previous else [])
+        if update.partner and update.joins:
+            earlier_ids += _list_anchor_updates(planned, update.channel)
         signers = self.signers(update)
         newcomer = self.organization(update.organization)
         steps: list[Step] = []
@@ -127,7 +131,9 @@ class Signatures(FabricView):
         return []
 
     def _describe_change(self, update: Update, *, is_leaving: bool) -> dict[str, object]:
-        """Return the chart values for the change: the batch settings, or the orderer and its certificate Secret."""
+        """Return the chart values for the change: the batch settings, a partner's definition, or an orderer."""
+        if update.partner:
+            return self._describe_partner(update)
         if isinstance(update, BatchUpdate):
             return {"batch": _format_batch(update.batch)}
         if update.orderer and is_leaving:
@@ -139,6 +145,13 @@ class Signatures(FabricView):
             "orderer": self.address(owner, update.orderer, 7050),
             **({"certificate": f"{update.orderer}-tls"} if update.joins else {}),
         }
+
+    def _describe_partner(self, update: Update) -> dict[str, object]:
+        if not update.joins:
+            return {"spent": update.is_spent}
+        partner = list_partners(self.network).get(update.organization)
+        group = {} if update.is_spent or partner is None else partner.definition.build_group(partner.anchor_peer)
+        return {"spent": update.is_spent, "definition": f"{update.release}-partner", "partner": json.dumps(group)}
 
     def _plan_signing_step(
         self, update: Update, signer: Organization, update_values: dict[str, object], needs: Sequence[str]
@@ -215,7 +228,7 @@ class Updates(Signatures):
                 steps_by_id[step.id] = join_after_update(step, joins[step.id])
             elif not (isinstance(step, HandoffStep) and step.target_step in joins):
                 steps_by_id[step.id] = step
-        update_steps, removals = self._plan_updates(planned)
+        update_steps, removals = self._plan_updates([step for step in planned if step.id not in joins])
         steps_by_id |= {step.id: step for step in update_steps}
         planned_ids = {step.id for step in planned}
         return [
@@ -226,7 +239,7 @@ class Updates(Signatures):
         ]
 
     def _plan_updates(self, planned: Sequence[Step]) -> tuple[list[Step], dict[str, str]]:
-        """Return the steps of all updates, and the ID of each channel's last step that removes an organization."""
+        """Return the steps of all updates, and the ID of each channel's last step that chaincodes wait for."""
         definitions = self._define_newcomers()
         all_steps: list[Step] = [*definitions.values()]
         previous: dict[str, str] = {}
@@ -241,7 +254,7 @@ class Updates(Signatures):
                 continue
             all_steps += steps
             previous[update.channel] = steps[-1].id
-            if not update.joins and (is_leaving or not update.orderer):
+            if update.partner or (not update.joins and (is_leaving or not update.orderer)):
                 removals[update.channel] = steps[-1].id
         return all_steps, removals
 
@@ -306,12 +319,18 @@ def _list_creations(planned: Sequence[Step], channel: str) -> list[str]:
     return [step.id for step in releases if step.release == channel and step.chart in CREATION_CHARTS]
 
 
+def _list_anchor_updates(planned: Sequence[Step], channel: str) -> list[str]:
+    """Return the IDs of the steps that join a channel and may set an anchor peer, which an admission would invalidate."""
+    joins = (step for step in planned if isinstance(step, ReleaseStep) and step.chart == "fabric-channel-join")
+    return [step.id for step in joins if step.values["peer"]["channelName"] == channel]
+
+
 def _wait_for_removals(step: Step, removals: Mapping[str, str]) -> Step:
     """Make an approval or batch update wait until the departing organizations have been removed from its channel.
 
     Both kinds of step need a majority of the remaining members. In addition, an organization that is being added to a
     collection must not receive the private data of the departing ones. `removals` maps each channel to its last step
-    that removes an organization.
+    that removes an organization, or admits a partner, which must be a member before a collection can name it.
     """
     if not isinstance(step, ReleaseStep):
         return step

@@ -30,7 +30,7 @@ _GENESIS_OUTPUT = r"{0}-(genesis|channeltx|[a-z0-9]+-anchortx)"
 
 def steps(network: Network, recorded_state: PermanentFacts, ports: PortMap) -> list[Step]:
     """Return all steps for a network with the given history, except those for the gateways."""
-    planned = list(planner.steps(network))
+    planned = list(planner.plan_without_updates(network))
     genesis = next(step for step in planned if isinstance(step, ReleaseStep) and step.chart == "fabric-genesis")
     founding_channels = {channel.name for channel in channels(recorded_state.founding)}
     later = [channel.name for channel in channels(network) if channel.name not in founding_channels]

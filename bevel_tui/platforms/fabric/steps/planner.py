@@ -11,10 +11,13 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from bevel_tui.platforms.common.monitoring import monitoring_chart
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric import expected, monitoring
 from bevel_tui.platforms.fabric.expected.pods import BEHAVIOURS
+from bevel_tui.platforms.fabric.history import after
+from bevel_tui.platforms.fabric.names import list_partners
 from bevel_tui.platforms.fabric.steps.chaincodes import Chaincodes
-from bevel_tui.platforms.fabric.steps.channel_updates import plan_batch_updates
+from bevel_tui.platforms.fabric.steps.channel_updates import add_update_steps, plan_batch_updates
 from bevel_tui.platforms.fabric.steps.channels import ChannelPlanner
 from bevel_tui.platforms.fabric.steps.organizations import Organizations
 from bevel_tui.records.network import Network
@@ -36,6 +39,15 @@ def steps(network: Network, ports: Mapping[tuple[str, str, str], int] | None = N
 
     `ports` is unused, because the gateways route all connections by hostname.
     """
+    planned = plan_without_updates(network)
+    if not list_partners(network):
+        return planned
+    history = after(PermanentFacts(network, network), network)
+    return tuple(add_update_steps(network, PermanentFacts(network, network, ledger=history), planned))
+
+
+def plan_without_updates(network: Network) -> tuple[Step, ...]:
+    """Return the steps of a new network, except for the channel updates that admit its external organizations."""
     organizations = Organizations(network)
     planned = [step for organization in network.organizations for step in organizations.steps(organization)]
     channel_steps = ChannelPlanner(network).steps()

@@ -23,6 +23,7 @@ from bevel_tui.platforms.fabric.names import (
     find_msp_id,
     has_system_channel,
     list_custom_msp_ids,
+    list_partners,
     releases_by_role,
 )
 from bevel_tui.platforms.fabric.patch_names import METRICS, SERVER_MSP
@@ -214,7 +215,8 @@ class FabricView:
             if ingress_class != "haproxy":
                 values["global"] = {**values.get("global", {}), "ingressClass": ingress_class}
         if release.chart == "fabric-genesis":
-            stated_ids = list_custom_msp_ids(self.network)
+            partners = list_partners(self.network)
+            stated_ids = {name: msp for name, msp in list_custom_msp_ids(self.network).items() if name not in partners}
             if stated_ids:
                 values["mspIds"] = stated_ids
         patches = self._choose_patches(

@@ -11,6 +11,7 @@ import json
 from typing import Any
 
 from bevel_tui.platforms.fabric.channel_update_chart import NOTHING, UPDATE_KEY
+from bevel_tui.platforms.fabric.organization_file import OrganizationFile
 from bevel_tui.sandbox.ledgers.fabric.channels import fetch_simulated_channel, require_msp
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, SimulatedChannel, digest
 from bevel_tui.sandbox.ledgers.fabric.written_blocks import write_configuration
@@ -25,6 +26,10 @@ async def update(context: PodContext) -> None:
     name = context.env.get("CHANNEL_NAME", "")
     member = context.env.get("MEMBER", "")
     joins = context.env.get("JOINS") == "true"
+    if "orderer fetch config block.pb" not in context.args:
+        context.log(f"Nothing to do: an earlier deployment made this update of {name}.")
+        await _store_update(context, NOTHING)
+        return
     require_msp(context, "/crypto/msp", "error getting endorser client for channel")
     admin = digest(context.files["/crypto/msp/signcerts/server.crt"])
     received_update = next((d for p, d in context.files.items() if p.startswith("/handed/")), None)
@@ -84,6 +89,8 @@ def _make_change(context: PodContext, member: str, orderer: str, received: dict[
         defined = json.loads(context.files.get(file, b""))
     except ValueError:
         raise context.fail(f"jq: Bad JSON in --slurpfile new {file}: Could not open {file}", 2) from None
+    if "values" in defined:
+        return {"partner": defined}
     if defined.get("organization") != member:
         raise context.fail("configtxlator: error: Error computing update: no differences detected")
     host = context.env.get("ANCHOR_HOST", "")
@@ -126,7 +133,8 @@ def _submit_update(context: PodContext, channel: SimulatedChannel, document: dic
         ordering = [msp for msp in channel.block["orderer"] if msp not in channel.removed_orderer_msps]
         administrators = {msp: channel.block["organizations"][msp]["admin"] for msp in ordering}
     signed = {msp for msp, admin in document["signatures"].items() if administrators.get(msp) == admin}
-    if len(signed) * 2 <= len(administrators):
+    is_allowed = len(signed) * 2 > len(administrators) if orderer or batch else channel.allows("Admins", signed)
+    if not is_allowed:
         raise context.fail(
             f"{error_prefix}: error authorizing update: error validating DeltaSet: policy for [Group]  {group} "
             f"not satisfied: implicit policy evaluation failed - {len(signed)} sub-policies were satisfied, but this "
@@ -149,12 +157,16 @@ def _apply_update(channel: SimulatedChannel, document: dict[str, Any]) -> list[s
         _update_consenters(channel, document)
         return ["Orderer/ConsensusType"]
     member = document["member"]
-    if document["joins"]:
+    if "partner" in document:
+        channel.members[member] = ""
+        channel.partners[member] = OrganizationFile(json.dumps(document["partner"])).msp
+    elif document["joins"]:
         channel.members[member] = document["admin"]
         channel.authority_keys[member] = document["authority"]
         channel.anchors.add(document["anchor"].partition(":")[0])
     else:
         del channel.members[member]
+        channel.partners.pop(member, None)
         channel.revocations.pop(member, None)
         channel.authority_keys.pop(member, None)
     return [f"Application/{member}"]

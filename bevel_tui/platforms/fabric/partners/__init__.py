@@ -1,0 +1,1 @@
+"""Outside organizations, which join the channels but run their peers with other tools."""
