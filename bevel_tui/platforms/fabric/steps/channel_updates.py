@@ -363,6 +363,8 @@ def join_after_update(step: ReleaseStep, admitted: str) -> ReleaseStep:
 
 def describe_update(update: Update) -> str:
     """Describe what an update does and who signs it, for display in the plan."""
+    if update.is_spent:
+        return f"its Job changes nothing, because the update for {update.organization} was already made"
     signers = ", ".join(update.signers)
     if isinstance(update, BatchUpdate):
         settings = ", ".join(f"{name} {value}" for name, value in update.batch if value is not None)
