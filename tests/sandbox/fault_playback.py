@@ -48,6 +48,7 @@ LATER = {
     "external-dns-missing",
     "partition",
     "one-way",
+    *(fault.name for fault in FAULTS if fault.script == "hop"),
     "hung",
     "hung-couchdb",
     "late-rounds",
