@@ -8,15 +8,16 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.network.model import Network
 from bevel_tui.plan.observed.rbac import find_probe_namespace
 from bevel_tui.plan.pod_settings import apply_to_job
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.job import ROLE_PROBE, START, job, longest_duration
-from bevel_tui.reachability.probe_pod.script import HostProbe, read
+from bevel_tui.reachability.probe_pod.script import HopProbe, HostProbe, read
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.labels import network_labels
-from bevel_tui.records.objects import KubeObject
+from bevel_tui.records.objects import KubeObject, Pod
 from bevel_tui.records.problem import Problem
 
 #: maximum number of log lines; enough for 500 hosts with three lines each
@@ -46,7 +47,12 @@ def place_in(network: Network, cluster: str) -> Place | None:
 
 
 async def run_probe(
-    access: ConnectedCluster, network: Network, place: Place, questions: Sequence[HostProbe], *, wait_timeout: float
+    access: ConnectedCluster,
+    network: Network,
+    place: Place,
+    questions: Sequence[HostProbe | HopProbe],
+    *,
+    wait_timeout: float,
 ) -> PodReport:
     """Run the probe in a pod. `wait_timeout` is the connection timeout in seconds.
 
@@ -79,7 +85,17 @@ async def run_probe(
         message = f"the test pod stopped early; its last log line was {last[:120]!r}"
         problem = Problem(message, "Use an image with sh, curl and openssl (probe.image in the preset).")
         return replace(base, took=took(), problem=problem)
-    return replace(base, took=took(), probe_log=probe_log)
+    machines = await _list_resolver_machines(access) if probe_log.resolver_failures else ()
+    return replace(base, took=took(), probe_log=probe_log, resolver_machines=machines)
+
+
+async def _list_resolver_machines(access: ConnectedCluster) -> tuple[str, ...]:
+    """Return the machines with a ready DNS pod, or none if these pods cannot be read."""
+    try:
+        pods = await access.client.list("v1", "Pod", "kube-system", labels="k8s-app=kube-dns")
+    except ApiError:
+        return ()
+    return tuple(sorted({pod.pod_spec.node_name for pod in map(Pod, pods) if pod.is_ready}))
 
 
 _WITHOUT_POD = "To test without a pod, use --from here, or set probe.pods: false in the preset."

@@ -29,7 +29,7 @@ from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Ta
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.reachability.remedies import Remedies
 from bevel_tui.reachability.routes.broken_routes import ObjectChecks, ReadRoutes, report_as_consequence
-from bevel_tui.records.checks import FORWARDED_FACT, SERVICE_TYPE_FACT, CheckResult, CheckStatus
+from bevel_tui.records.checks import FORWARDED_FACT, SERVICE_TYPE_FACT, SOURCE_RANGES_FACT, CheckResult, CheckStatus
 from bevel_tui.records.steps import AddressStep, Endpoint
 from bevel_tui.records.text.shell import kubectl
 from bevel_tui.tasks import gather_or_stop, run_tasks, stop_tasks
@@ -67,6 +67,7 @@ async def check_cluster(
     timeout: float = 5.0,  # noqa: ASYNC109 - of one attempt, part of the evidence
     retry: float = 0.0,
     service: str = "gateway",
+    source_ranges: Sequence[str] = (),
     gateway: AddressStep | None = None,
     context: str | None = None,
     ttl: int = 300,
@@ -81,8 +82,8 @@ async def check_cluster(
 ) -> AsyncIterator[CheckResult]:
     """Run all checks for one cluster concurrently, and yield the results as they arrive.
 
-    - `addresses` and `service_ports` come from the gateway's Service. `service_ports` is None if the Service does not
-      exist.
+    - `addresses`, `service_ports` and `source_ranges` come from the gateway's Service. `service_ports` is None if the
+      Service does not exist.
     - `trust` holds CA certificates (PEM) and `tokens` holds bearer tokens, both by endpoint ID. `ready` may add to
       both.
     - Failed checks are retried until `retry` seconds after the last component became `ready`. Retries stop earlier if
@@ -104,6 +105,7 @@ async def check_cluster(
     run = _ClusterChecks(
         cluster=cluster,
         ports=None if service_ports is None else tuple(service_ports),
+        source_ranges=source_ranges,
         dialer=dialer,
         trust=trust,
         tokens={} if tokens is None else tokens,
@@ -131,6 +133,7 @@ async def check_cluster(
 class _ClusterChecks:
     cluster: str
     ports: tuple[int, ...] | None
+    source_ranges: Sequence[str]
     dialer: Dialer
     trust: Mapping[str, str]
     tokens: Mapping[str, str]
@@ -423,6 +426,8 @@ class _ClusterChecks:
         evidence = (f"Service {self.remedies.service}",)
         if self.names.addresses:
             facts = {FORWARDED_FACT: "true"} if self.remedies.is_forwarded else {}
+            if self.source_ranges:
+                facts[SOURCE_RANGES_FACT] = " ".join(self.source_ranges)
             return CheckOutcome("ok", f"the gateway is at {' '.join(self.names.addresses)}", evidence, facts=facts)
         summary = "the gateway has no address" if self.ports is not None else "the gateway's Service does not exist"
         code = "lb-no-address" if self.ports is not None else "lb-no-service"

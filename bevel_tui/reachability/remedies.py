@@ -17,13 +17,6 @@ NO_AUTHORITY_REMEDY = (
 )
 
 
-def _advise_forwarding(gateway: AddressStep, port: int) -> str:
-    node_port = gateway.node_ports.get(port)
-    if node_port:
-        return f"Check that {gateway.public_address} forwards port {port} to port {node_port} on {gateway.forwarding_targets}"
-    return f"Check that {gateway.public_address} forwards port {port} to the address of the gateway's Service"
-
-
 def advise_nat(gateway: AddressStep | None, addresses: Sequence[str], answered: Sequence[str]) -> str:
     """Return a hint that a DNS record may be correct even though it does not match the gateway's addresses.
 
@@ -132,10 +125,8 @@ class Remedies:
         )
 
     def probe(self, kind: FailureKind, endpoint: Endpoint, *, is_host_rejected: bool = False) -> str:
-        """Return the remedy for a failed probe through the gateway. It includes the command from `command`."""
+        """Return the remedy that follows from a probe's error alone, including `command`. A trace may replace it."""
         run = self.command(kind, endpoint)
-        if kind in ("refused", "timeout", "unreachable") and self.gateway is not None and self.is_forwarded:
-            return f"{_advise_forwarding(self.gateway, endpoint.port)}, and that the gateway's pods are running: {run}."
         match kind:
             case "refused":
                 return f"Check whether the gateway's pods are running and listening on port {endpoint.port}: {run}."

@@ -6,6 +6,8 @@ from typing import Literal, get_args
 
 from pydantic import BaseModel, ConfigDict
 
+from bevel_tui.records.trace import PathTrace
+
 CheckStatus = Literal["ok", "warning", "failed", "skipped"]
 
 #: the categories in the order in which a connection is made, from DNS to the ledger; views use this order
@@ -26,6 +28,7 @@ class CheckResult(BaseModel):
     - `phases`: the duration of each phase, in seconds (resolve, connect, tls, first-byte).
     - `vantage`: ``here``, or the cluster whose probe pod ran the check. `cluster`: the cluster whose names and
       gateway were checked.
+    - `trace`: for a failed request, the result of repeating it at each hop (docs/reference/reachability.md).
     """
 
     model_config = ConfigDict(frozen=True, extra="forbid")
@@ -44,6 +47,7 @@ class CheckResult(BaseModel):
     duration: float = 0.0
     phases: dict[str, float] = {}
     vantage: str = "here"
+    trace: PathTrace | None = None
 
 
 #: Prefix of the per-host keys in the `facts` of a ``cluster-path`` result. The value consists of three words: the pod's
@@ -53,6 +57,8 @@ HOST_FACT = "host "
 #: LoadBalancer
 FORWARDED_FACT = "forwarded"
 SERVICE_TYPE_FACT = "service-type"
+#: a fact of `lb-address`: the only client addresses that the load balancer admits
+SOURCE_RANGES_FACT = "source-ranges"
 _DEFAULT_PORTS = {"http": 80, "ws": 80, "https": 443, "wss": 443}
 
 

@@ -9,6 +9,7 @@ from typing import Literal
 from pydantic import BaseModel, ConfigDict, PrivateAttr
 
 from bevel_tui.records.text.shell import in_context
+from bevel_tui.records.trace import PathTrace
 
 Severity = Literal["error", "warning", "info"]
 #: the effects that a command can have on a cluster, from least to most severe
@@ -70,6 +71,7 @@ class Finding(BaseModel):
       on the cluster, or null if the effect is unknown.
     - `blames`: the objects that have this problem (``Kind/namespace/name``, ``Host//name``).
     - `caused_by`: the `id` of the finding that describes the cause of this problem.
+    - `trace`: the trace of the failed request that the finding is about, or that it explains.
     - The ``info`` severity indicates an expected wait. These findings are shown only as part of a chain of causes.
     """
 
@@ -89,6 +91,7 @@ class Finding(BaseModel):
     terminal: bool = False
     blames: tuple[str, ...] = ()
     caused_by: str | None = None
+    trace: PathTrace | None = None
     _facts: Facts = PrivateAttr(default_factory=Facts)
 
     @property

@@ -10,7 +10,10 @@ Every command loads this module to print errors, so it must not have heavy impor
 from __future__ import annotations
 
 from dataclasses import KW_ONLY, dataclass, replace
-from typing import Literal
+from typing import TYPE_CHECKING, Literal
+
+if TYPE_CHECKING:
+    from bevel_tui.records.trace import PathTrace
 
 Severity = Literal["error", "warning", "info"]
 
@@ -46,6 +49,8 @@ class Problem:
     #: if a cluster would reject part of a plan: that cluster, and the ID of the first affected step
     cluster: str = ""
     step: str = ""
+    #: the hops of a failed request
+    trace: PathTrace | None = None
 
     @property
     def is_certain(self) -> bool:

@@ -39,11 +39,12 @@ class Labels(NamedTuple):
     remedy: str
     command: str
     reading: str
+    path: str
 
 
-_ALIGNED = Labels("Changed  ", "Affects  ", "Fix      ", "Run      ", "Inspect  ")
+_ALIGNED = Labels("Changed  ", "Affects  ", "Fix      ", "Run      ", "Inspect  ", "Path     ")
 #: scripts look for these labels in errors and in the output of `-o plain`
-PLAIN = Labels("change: ", "where:  ", "remedy: ", "  $ ", "inspect: ")
+PLAIN = Labels("change: ", "where:  ", "remedy: ", "  $ ", "inspect: ", "path:   ")
 
 
 class Paragraph(NamedTuple):
@@ -78,6 +79,7 @@ def from_finding(finding: Finding, place: str | None = None) -> Problem:
         command=finding.command or "",
         effect=finding.effect or "",
         is_final=finding.terminal,
+        trace=finding.trace,
     )
 
 
@@ -96,13 +98,16 @@ def from_check(check: CheckResult) -> Problem:
     """Convert a failed check, or a check with a warning, to a problem."""
     from bevel_tui.views.checks import about
 
+    traced_cause = check.trace.cause if check.trace else ""
+    is_named = about(check) == check.summary and not traced_cause
     return Problem(
-        check.summary,
+        traced_cause or check.summary,
         check.remedy or "",
         code=check.code or "",
         severity="error" if check.status == "failed" else "warning",
-        places=() if about(check) == check.summary or check.category == "clusters" else (check.target,),
-        evidence=check.evidence,
+        places=() if is_named or check.category == "clusters" else (check.target,),
+        evidence=(check.summary, *check.evidence) if traced_cause else check.evidence,
+        trace=check.trace,
         command=check.command or "",
         effect="reads" if re.search(r"^kubectl .*\b(get|describe|logs) ", check.command or "") else "",
     )
@@ -149,6 +154,7 @@ def list_paragraphs(
     else:
         paragraphs = [Paragraph((heading, (problem.cause, "")), indent)]
     paragraphs += [Paragraph(((f"{margin}- ", "dim"), (detail, "")), indent + 2) for detail in problem.details]
+    paragraphs += _list_trace_paragraphs(problem, margin + labels.path, unicode=unicode)
     for name, text in ((labels.change, problem.change), (labels.places, _describe_affected(problem))):
         paragraphs += [Paragraph(((margin + name, "dim"), (text, "")), hang)] if text else []
     label = margin + labels.remedy
@@ -163,6 +169,16 @@ def list_paragraphs(
     if evidence:
         paragraphs += [Paragraph(((f"{margin}| {fact}", "dim"),), indent + 2) for fact in problem.evidence]
     return paragraphs
+
+
+def _list_trace_paragraphs(problem: Problem, label: str, *, unicode: bool) -> list[Paragraph]:
+    if problem.trace is None:
+        return []
+    from bevel_tui.views.trace import describe_untested, draw_hops
+
+    hang = len(label)
+    hops = Paragraph(((label, "dim"), *draw_hops(problem.trace, unicode=unicode)), hang)
+    return [hops, *(Paragraph(((" " * hang + line, "dim"),), hang) for line in describe_untested(problem.trace))]
 
 
 def _describe_affected(problem: Problem) -> str:

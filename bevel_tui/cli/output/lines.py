@@ -16,8 +16,9 @@ from bevel_tui.cli.output.text_stream import TextStream
 from bevel_tui.records import events
 from bevel_tui.views.checks import about
 from bevel_tui.views.state import RunView
-from bevel_tui.views.state_labels import Span, few, plural, style, word
+from bevel_tui.views.state_labels import Span, few, plural, strip_styles, style, word
 from bevel_tui.views.time_formats import duration, time_of_day
+from bevel_tui.views.trace import draw_hops
 
 #: Minimum seconds between two lines about the same waiting step.
 WAITING_LINE_INTERVAL = 10.0
@@ -207,6 +208,10 @@ class LineRenderer(Renderer):
             self._print_line(
                 event.time, result.cluster, self._format_state("failed"), f"check {result.id}: {about(result)}"
             )
+            if result.trace is not None:
+                self._print_continuation(f"path: {strip_styles(draw_hops(result.trace, unicode=False))}")
+                if result.trace.cause:
+                    self._print_continuation(f"cause: {result.trace.cause}")
             if result.remedy:
                 self._print_continuation(f"remedy: {result.remedy}")
             for fact in result.evidence:

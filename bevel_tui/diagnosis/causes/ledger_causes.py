@@ -318,7 +318,7 @@ class LedgerCauses:
             is_on_path = error.kind == "Domain" or not places.isdisjoint(
                 {error.name, f"{error.namespace}/{error.name}"}
             )
-            if is_on_path or error.code in _CONNECTION_BLOCKERS or error.cluster in lost:
+            if is_on_path or error.trace is not None or error.code in _CONNECTION_BLOCKERS or error.cluster in lost:
                 yield error
 
 

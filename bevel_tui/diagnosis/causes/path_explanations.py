@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, is_symptom, list_ledger_causes
+from bevel_tui.diagnosis.causes.machine_links import name_machines
 from bevel_tui.diagnosis.finding import extend_cause, get_advice, name_node, replace_remedy
 from bevel_tui.diagnosis.health.broken_path import PathPod
 from bevel_tui.diagnosis.knowledge.advice import has_advice, load_advice
@@ -20,10 +21,6 @@ from bevel_tui.records.text.enumerations import join_names
 
 #: maximum number of unrecognized log messages that a finding quotes
 _QUOTED_LOGS = 4
-_CHECK_KUBE_PROXY = (
-    " The gateway's pods are ready, so also check that kube-proxy (or the network plugin that replaces it) is running on "
-    "their machines."
-)
 
 
 def explain_paths(snapshot: Snapshot, findings: Sequence[Finding], candidates: Sequence[Finding]) -> list[Finding]:
@@ -36,12 +33,32 @@ def explain_paths(snapshot: Snapshot, findings: Sequence[Finding], candidates: S
     for ledger in list_ledger_causes(DependencyGraph(snapshot), by_id):
         logs = [log for log in candidates if ledger.is_unknown_log(log)]
         for root in ledger.list_path_causes(findings):
-            explained = _add_node_facts(ledger, root)
-            if is_symptom(root):
+            located = _locate_lost_connection(ledger, root)
+            explained = located or _add_node_facts(ledger, root)
+            if is_symptom(root) and not located and not (root.trace and root.trace.cause):
                 explained = _quote_logs(_add_exclusions(ledger, explained), ledger, logs)
                 logs = []
             by_id[root.id] = explained
+    _copy_traces_to_roots(by_id)
     return list(by_id.values())
+
+
+def _copy_traces_to_roots(by_id: dict[str, Finding]) -> None:
+    """Give each root cause the trace of its first consequence, because short views show only the roots."""
+    for finding in [one for one in by_id.values() if one.trace is not None]:
+        root = finding
+        while root.caused_by in by_id:
+            root = by_id[root.caused_by]
+        if root.trace is None:
+            by_id[root.id] = root.model_copy(update={"trace": finding.trace})
+
+
+def _locate_lost_connection(ledger: LedgerCauses, root: Finding) -> Finding | None:
+    for client in ledger.pods:
+        name = client.state.node.release if client.state and root.kind == "Ledger" else client.pod.name
+        if (root.cluster, root.namespace, root.name) == (client.cluster.cluster, client.pod.namespace, name):
+            return name_machines(root, client)
+    return None
 
 
 def _add_node_facts(ledger: LedgerCauses, root: Finding) -> Finding:
@@ -73,9 +90,6 @@ def _add_exclusions(ledger: LedgerCauses, symptom: Finding) -> Finding:
     if busy:
         noun = "machine" if len(busy) == 1 else "machines"
         sentences.append(f"CPU is also exhausted on {noun} {join_names(busy, most=3)}.")
-    gateways = [one.pod for one in pods if one.state is None]
-    if symptom.code == "NET-CLOSED" and gateways and all(pod.is_ready for pod in gateways):
-        symptom = replace_remedy(symptom, get_advice(symptom) + _CHECK_KUBE_PROXY)
     return extend_cause(symptom, " ".join(sentences)) if sentences else symptom
 
 

@@ -18,6 +18,7 @@ from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, belongs_to, i
 from bevel_tui.diagnosis.causes.log_relevance import add_other_logs, is_about_lost_backend, is_noise_for
 from bevel_tui.diagnosis.causes.outdated_log_lines import is_contradicted
 from bevel_tui.diagnosis.causes.shared_causes import is_on_failing_gateway
+from bevel_tui.diagnosis.causes.traced_causes import has_same_stop, is_ruled_out_by_trace
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.finding import ClusterItem, get_advice, has_no_remedy, replace_remedy
@@ -34,6 +35,7 @@ from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, i
 from bevel_tui.diagnosis.rules.shortages import AT_LIMIT, BUSY_MACHINE
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.trace import LOST
 
 #: maximum number of dependency hops between a problem and its cause
 _MAX_HOPS = 12
@@ -127,11 +129,20 @@ class _CauseSearch:
         """
         for finding in self._ranked:
             self._choose(finding, self._list_candidate_causes(finding))
+        self._merge_traced_failures()
         self._redundant = {f.id for f in self._ranked if f.code in UNNAMED and self._repeats_other_finding(f)}
         current = [finding for finding in self.list_reported() if finding.code not in _NETWORK_CODES]
         for ledger in self._ledgers:
             self._explain_secondary_errors(ledger, current, self._explain_outage(ledger, current))
             self._explain_symptoms(ledger)
+
+    def _merge_traced_failures(self) -> None:
+        """Give all failures whose traces end at the same fault one root, preferring a response to a lost request."""
+        traced = [finding for finding in self._ranked if finding.trace is not None and finding.severity == "error"]
+        traced.sort(key=lambda one: (one.id not in self.causes, one.trace is not None and one.trace.outcome in LOST))
+        for position, finding in enumerate(traced):
+            if finding.id not in self.causes:
+                self._choose(finding, (other for other in traced[:position] if has_same_stop(other, finding)))
 
     def _explain_symptoms(self, ledger: LedgerCauses) -> None:
         """Look for resource shortages that explain the remaining broken links.
@@ -171,7 +182,8 @@ class _CauseSearch:
                 self._choose(finding, [cause])
 
     def _choose(self, finding: Finding, candidates: Iterable[Finding]) -> None:
-        cause = next((one for one in candidates if not self._leads_to(one, finding)), None)
+        possible = (one for one in candidates if not is_ruled_out_by_trace(one, finding))
+        cause = next((one for one in possible if not self._leads_to(one, finding)), None)
         if cause:
             self.causes[finding.id] = cause.id
 
@@ -214,7 +226,7 @@ class _CauseSearch:
         Definite problems come first, then manual changes to a broken link, and then logs and guesses.
         """
         neighbours = self._by_subject.get(locate_finding(finding), ())
-        hangs = [one for one in neighbours if one.code == HUNG and finding.code in _SIGNS_OF_HANG]
+        hangs = [one for one in neighbours if one.code in {HUNG, "LEDGER-ISOLATED"} and finding.code in _SIGNS_OF_HANG]
         changes = (change for ledger in self._ledgers for change in ledger.list_changes(finding))
         if finding.code == "WL-ZERO":  # whoever scaled the workload may have changed other fields too
             yield from (one for one in neighbours if one.code == "CHANGED")

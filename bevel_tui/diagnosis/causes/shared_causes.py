@@ -1,7 +1,7 @@
 """Group similar problems and report them once, on the gateway, node or mounted object that they have in common.
 
-If none of a gateway's addresses respond even though the components are ready, the problem lies between the gateway and
-the components. If several pods fail in the same way and only on one node, the problem is that node.
+If several pods fail in the same way and only on one node, the problem is that node. Hostnames are grouped only if no
+trace has located their fault.
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator
 
-from bevel_tui.diagnosis.finding import ClusterItem, get_advice, kubectl, locate_cluster
+from bevel_tui.diagnosis.finding import ClusterItem, get_advice, locate_cluster
 from bevel_tui.diagnosis.indexes import cache_in_snapshot, group_pairs
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.object_fields import blame_node, has_ready_containers, list_mounted_objects
@@ -78,17 +78,14 @@ def _summarize_hosts(snapshot: Snapshot, roots: list[Finding]) -> Iterator[Share
     for (cluster_name, gateway), hosts in _list_failing_gateways(snapshot).items():
         failures = (finding for finding in roots if (finding.cluster, finding.kind) == (cluster_name, "Host"))
         members = [finding for finding in failures if finding.name.partition(":")[0] in hosts]
-        if hosts == {finding.name.partition(":")[0] for finding in members}:
+        is_traced = any(finding.trace is not None and finding.trace.cause for finding in members)
+        if not is_traced and hosts == {finding.name.partition(":")[0] for finding in members}:
             service = parse_key(cluster_name, f"Service/{gateway}")
-            finding = service.report(
-                "SHARED",
-                f"All {len(hosts)} addresses behind gateway {gateway} are failing, although the components are ready.",
-                "Check the gateway's log and settings, and whether its pods can connect to the components.",
-                command=kubectl(service.namespace, "get pods,services"),
-                evidence=(members[0].cause, *members[0].evidence[:2]),
-                severity=_find_severity(members),
+            cause = f"All {len(hosts)} hostnames behind gateway {gateway} fail in the same way. {members[0].cause}"
+            first_step = (
+                "Run `bevel-tui check` to find the hop at which they fail, and check the gateway's log and settings. "
             )
-            yield finding, members
+            yield _summarize_group(members, service, cause, members[0].evidence[:2], first_step)
 
 
 def _summarize_group(

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Container, Iterable, Iterator, Sequence
+from dataclasses import replace
 from itertools import chain
 
 from bevel_tui.diagnosis.finding import ClusterItem, bevel_tui_command, kubectl
@@ -22,7 +23,7 @@ from bevel_tui.diagnosis.messages.failed_connections import find_stage
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import quote
 from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
-from bevel_tui.records.checks import split_target
+from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.snapshot import NetworkFacts, ProcessQueryResult, Snapshot
 from bevel_tui.records.text.enumerations import join_names
@@ -123,12 +124,16 @@ def _report_links(snapshot: Snapshot, network: NetworkFacts, health: Health) -> 
             yield from _report_hang(snapshot, state)
         elif broken.link in _LINK_REMEDIES:
             yield _report_link(snapshot, network, health, broken)
-        elif check is not None and _is_unreachable_from_gateway(snapshot, state, check.code):
+        elif check is not None and not _is_traced(check) and _is_unreachable_from_gateway(snapshot, state, check.code):
             clause = f"Node {state.node} {UNREACHED_POD}."
             evidence = [f"{check.target}: {check.summary}"]
             yield _locate_pod(state).report(
                 "NET-ANSWER", clause, _DROPPED_PACKETS, evidence=evidence, facts=_NAMES_NODE
             )
+
+
+def _is_traced(check: CheckResult) -> bool:
+    return check.trace is not None and bool(check.trace.cause)
 
 
 def _locate_pod(state: NodeState) -> ClusterItem:
@@ -231,6 +236,7 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
     command = bevel_tui_command(network.name, subcommand) if subcommand else None
     evidence = [broken.error, *_list_node_evidence([state])]
     finding = _report_at(state, code, state.node.release, clause, remedy, command, evidence)
+    finding = finding.with_facts(replace(finding.facts, quotation=f"{finding.facts.quotation} {error}".strip()))
     if broken.link == "blocks" and state.node.organization in health.blocked:
         return finding.model_copy(update={"severity": "error"})
     return finding.model_copy(update={"severity": "warning"}) if broken.is_unconfirmed else finding

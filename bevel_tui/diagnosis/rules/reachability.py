@@ -127,12 +127,23 @@ def report_failed_checks(snapshot: Snapshot) -> Iterator[Finding]:
     failing_clusters = {subject.cluster for _, subject in results_by_subject}
     blocked_hosts = {cluster: _report_blocked_hosts(snapshot, cluster) for cluster in failing_clusters}
     for (code, subject), results in results_by_subject.items():
-        finding = _refine_remedy(snapshot, _report_results(snapshot, code, subject, results), results[0])
+        finding = _report_failures(snapshot, code, subject, results)
         policies = list(_report_blocking_policies(snapshot, finding, blocked_hosts[subject.cluster]))
         policy_keys = (f"NetworkPolicy/{policy.namespace}/{policy.name}" for policy in policies)
         yield from policies
         secret_keys = _list_expired_secrets(snapshot, results[0])
         yield finding.model_copy(update={"blames": (*finding.blames, *policy_keys, *secret_keys)})
+
+
+def _report_failures(snapshot: Snapshot, code: str, subject: ClusterItem, results: list[CheckResult]) -> Finding:
+    """Report the cause that the trace names or, without one, what the error itself shows."""
+    from bevel_tui.diagnosis.relations.untraced_checks import infer_trace  # only needed after a failure
+
+    first = infer_trace(snapshot, results[0])
+    finding = _report_results(snapshot, code, subject, [first, *results[1:]]).model_copy(update={"trace": first.trace})
+    if first.trace is None or not first.trace.cause:
+        return _refine_remedy(snapshot, finding, first)
+    return finding.model_copy(update={"cause": first.trace.cause, "evidence": (finding.cause, *finding.evidence)})
 
 
 def _list_waiting_clusters(snapshot: Snapshot) -> set[str]:

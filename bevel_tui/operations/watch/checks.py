@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Mapping
 from dataclasses import replace
 from itertools import count
 from pathlib import Path
@@ -33,6 +33,7 @@ from bevel_tui.plan.decide.proposal import Planner
 from bevel_tui.plan.network_facts import read_recorded_state
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.ledger_facts import read_facts
+from bevel_tui.reachability.trace.failures import is_traceable
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.snapshot import LedgerMetrics, ListedVoters, NetworkFacts, Snapshot
@@ -47,6 +48,9 @@ if TYPE_CHECKING:
 _NODE_QUERY_INTERVAL = 10.0
 #: while the network is healthy, run cross-organization reads only every Nth round, because the nodes log them
 _RELAY_ROUNDS = 5
+
+#: by cluster: a function that traces its failed checks and stores the results
+_PendingTraces = dict[str, Callable[[], Awaitable[None]]]
 
 
 def read_ledger_figures(
@@ -208,23 +212,27 @@ async def examine_once(watching: CheckedClusters, network: Network) -> bool:
     The checks do not wait for a new block if the nodes' responses make that unnecessary. The queries and checks run
     concurrently, so that a hung process costs only one timeout.
     """
+    traces: _PendingTraces = {}
     async with contextlib.AsyncExitStack() as stack:
         (query_task,) = await stack.enter_async_context(run_tasks(query_nodes_once(watching, network.name)))
         await asyncio.wait([query_task], timeout=1.0)
         is_quick = query_task.done() and _can_skip_block_wait(query_task.result())
-        checking = await stack.enter_async_context(run_tasks(probe_once(watching, network, is_quick=is_quick)))
+        checking = await stack.enter_async_context(
+            run_tasks(probe_once(watching, network, is_quick=is_quick, traces=traces))
+        )
         limit = asyncio.get_running_loop().time() + network.probe.timeout + 2.0
         health = await query_task
         # the responses came late, but restarting the checks still avoids waiting for a block
         if _can_skip_block_wait(health) and not is_quick and checking[0].cancel():
             await asyncio.wait(checking)
-            checking.append(asyncio.ensure_future(probe_once(watching, network, is_quick=True)))
+            checking.append(asyncio.ensure_future(probe_once(watching, network, is_quick=True, traces=traces)))
         are_requests_succeeding = await _recount_requests(watching, network.name, health)
         # limit the wait, because the checks would be waiting for blocks that cannot arrive or for a dead machine
         is_explained = health.stopped or health.is_split or any(state.state == "down" for state in health.nodes)
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout_at(limit if is_explained else None):
                 await checking[-1]
+    await gather_or_stop(*(trace() for trace in traces.values()))
     has_failed_check = any(result.status == "failed" for result in watching.now().checks)
     return _has_current_nodes(health) and are_requests_succeeding and not has_failed_check
 
@@ -248,11 +256,13 @@ def _has_current_nodes(health: Health) -> bool:
     return health.answer == "yes" and not health.reason and all(state.has_answered for state in health.nodes)
 
 
-async def probe_once(watching: CheckedClusters, network: Network, *, is_quick: bool = False) -> None:
+async def probe_once(
+    watching: CheckedClusters, network: Network, *, is_quick: bool = False, traces: _PendingTraces | None = None
+) -> None:
     """Run all checks once on a network's managed clusters, then add a summary of whether the ledger works.
 
     Unresponsive clusters are skipped. With `is_quick`, the checks rely on the nodes' responses instead of waiting for
-    new blocks.
+    new blocks. If `traces` is given, tracing is left to the caller, so that it survives a timeout of the checks.
     """
     try:
         plan = watching.planner(network, read_recorded_state(network, watching.founding(network.name)))
@@ -270,13 +280,29 @@ async def probe_once(watching: CheckedClusters, network: Network, *, is_quick: b
         results: dict[tuple[str, str], CheckResult] = {}
         began = watching.checks.begin()
         gateway = find_gateway_step(plan, step.cluster)
+
+        async def trace() -> None:
+            failures = _select_unexplained(watching, network.name, results.values())
+            for result in await reach.trace(access, located_step, gateway, failures):
+                results[result.id, result.target] = result
+                rounds.answered(result)
+            if failures:
+                watching.checks.put(network.name, step.cluster, began, _rename_clusters(results.values(), names))
+                watching.touch()
+
         try:
             located_step = replace(step, endpoints=await locate_endpoints(step.endpoints, feed.client, plan))
             access = await _open_access(feed, step.cluster)
-            async for result in reach.check(access, located_step, gateway, 0.0, settled=not is_quick):
+            if traces is not None:
+                traces[step.cluster] = trace
+            async for result in reach.check(
+                access, located_step, gateway, 0.0, settled=not is_quick, should_trace=False
+            ):
                 results[result.id, result.target] = result
                 rounds.answered(result)
             rounds.endpoints[step.cluster] = located_step.endpoints
+            if traces is None:
+                await trace()
         except (ApiError, BevelError):
             pass  # the diagnosis already reports unusable clusters
         finally:  # keep the results even if the round is interrupted
@@ -287,6 +313,17 @@ async def probe_once(watching: CheckedClusters, network: Network, *, is_quick: b
     if rounds.endpoints:
         watching.checks.put(network.name, "", start, _rename_clusters(_summarize(network.name, reach, rounds), names))
         watching.touch()
+
+
+def _select_unexplained(watching: CheckedClusters, network: str, results: Iterable[CheckResult]) -> list[CheckResult]:
+    """Return the failures that need a trace. For a node that is known to be down or hung, it would only add a timeout."""
+    failures = list(filter(is_traceable, results))
+    if not failures:
+        return []
+    health = evaluate_health(watching.now(), watching.describe(network))
+    failed_nodes = (state for state in health.nodes if state.state == "down" or state.unresponsive_processes)
+    explained = {host for state in failed_nodes for host in state.hosts}
+    return [result for result in failures if split_target(result.target)[0] not in explained]
 
 
 def _summarize(network: str, reach: LiveReachability, rounds: CheckRounds) -> list[CheckResult]:

@@ -18,17 +18,18 @@ from bevel_tui.reachability.check_kind import CheckOutcome
 from bevel_tui.reachability.dns_records import is_ip, normalize_addresses
 from bevel_tui.reachability.probe_pod.host_facts import describe_hosts
 from bevel_tui.reachability.probe_pod.script import TIMED_OUT, HostProbe, ProbeLog, Try
-from bevel_tui.records.checks import FORWARDED_FACT, HOST_FACT, CheckResult, split_target
+from bevel_tui.records.checks import FORWARDED_FACT, HOST_FACT, SOURCE_RANGES_FACT, CheckResult, split_target
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import Endpoint
-from bevel_tui.records.text import address_names
-from bevel_tui.records.text.shell import kubectl
+from bevel_tui.records.trace import OUTCOME_WORDS, UNCONNECTED, HopAttempt, HopOutcome, PathFacts, PathTrace
 
 PATH = "cluster-path"
 POD = "cluster-pod"
 
 Pattern = Literal["everywhere", "inside", "hairpin"]
 
+#: A proxy can accept a connection and then drop it. On a TLS port, reading the certificate reveals that.
+_ROUTE_TESTS: dict[str, Try] = {"tcp": "stream", "http": "page"}
 _WORDS = {"refused": "the connection is refused", "timeout": "no response", "unreachable": "no route to the host"}
 
 
@@ -49,10 +50,14 @@ class LocalResults:
     problems: list[CheckResult] = field(default_factory=list)
     #: whether the user's router or load balancer is in front of the gateway
     is_forwarded: bool = False
+    source_ranges: tuple[str, ...] = ()
+    #: the (host, port) pairs at which a node has responded
+    working: set[tuple[str, int]] = field(default_factory=set)
 
     def add(self, result: CheckResult) -> None:
         """Record one check result from this machine."""
         self.is_forwarded |= FORWARDED_FACT in result.facts
+        self.source_ranges += tuple(result.facts.get(SOURCE_RANGES_FACT, "").split())
         if result.id == "dns-address":
             self.hosts.append(result.target)
         if result.id == "dns-address" and result.status in ("ok", "warning"):
@@ -63,6 +68,8 @@ class LocalResults:
         host, port_number = split_target(result.target)
         if result.id in ("tls-handshake", "protocol") and port_number is not None:
             self.ports.setdefault(host, set()).add(port_number)
+            if result.status in ("ok", "warning"):
+                self.working.add((host, port_number))
         if result.status == "failed":
             self.problems.append(result)
             if result.id == "tcp-connect":
@@ -75,6 +82,11 @@ class PodFailure:
 
     key: str
     words: str
+    host: str
+    #: None if the pod reported no result
+    outcome: HopOutcome | None
+    #: the ``address:port`` that the pod connected to
+    address: str = ""
 
 
 def results_by_cluster(results: Iterable[CheckResult]) -> dict[str, LocalResults]:
@@ -104,6 +116,8 @@ def questions(endpoints: Iterable[Endpoint], here: LocalResults) -> tuple[HostPr
         if (addresses, port) not in opened:
             opened.add((addresses, port))
             host_tries.append(("tcp", port))
+            if endpoint.protocol in _ROUTE_TESTS and not endpoint.node_port and (host, port) in here.working:
+                host_tries.append((_ROUTE_TESTS[endpoint.protocol], port))
         if endpoint.over_tls and (host, port) in here.certificates and ("tls", port) not in host_tries:
             host_tries.append(("tls", port))
     return tuple(HostProbe(host, tuple(tries_of_host)) for host, tries_of_host in tries.items())
@@ -120,18 +134,21 @@ def find_path_failures(
         inside = probe_log.names.get(host)
         outside = here.addresses.get(host, ())
         if inside is None:
-            wrong.append(PodFailure(f"unanswered {host}", f"{host}: the pod did not report a result"))
+            wrong.append(PodFailure(f"unanswered {host}", f"{host}: the pod did not report a result", host, None))
             continue
         if not inside:
-            wrong.append(PodFailure(f"name {host}", f"{host}: no address found"))
+            outcome = probe_log.resolver_failures.get(host, "no-record")
+            words = f"{host}: no address found" if outcome == "no-record" else f"{host} {OUTCOME_WORDS[outcome]}"
+            wrong.append(PodFailure(f"name {host}", words, host, outcome))
             continue
         failures = _list_closed_ports(host, probe_log) + _list_wrong_certificates(host, probe_log, here)
+        failures += _list_dropped_requests(host, probe_log)
         wrong += failures
         if is_ip(host) or normalize_addresses(inside) <= normalize_addresses(outside):
             continue
         difference = f"{host} resolves to {' '.join(inside)} in the cluster, but to {' '.join(outside)} on this machine"
         if failures:
-            wrong.append(PodFailure(f"address {host}", difference))
+            wrong.append(PodFailure(f"address {host}", difference, host, "wrong-record", failures[0].address))
         else:
             remarks.append(difference)
     return wrong, remarks
@@ -139,10 +156,22 @@ def find_path_failures(
 
 def _list_closed_ports(host: str, probe_log: ProbeLog) -> list[PodFailure]:
     return [
-        PodFailure(f"tcp {address}:{port}", f"{address}:{port} ({host}): {_WORDS[state]}")
+        PodFailure(
+            f"tcp {address}:{port}", f"{address}:{port} ({host}): {_WORDS[state]}", host, state, f"{address}:{port}"
+        )
         for (name, port, address), state in probe_log.tcp.items()
         if name == host and state != "open"
     ]
+
+
+def _list_dropped_requests(host: str, probe_log: ProbeLog) -> list[PodFailure]:
+    failures = []
+    for probe, outcome in probe_log.hops.items():
+        if probe.host == host and outcome in ("closed", "silent"):
+            address = f"{probe.address}:{probe.port}"
+            words = f"{address} ({host}) {OUTCOME_WORDS[outcome]}"
+            failures.append(PodFailure(f"{outcome} {address}", words, host, outcome, address))
+    return failures
 
 
 def _list_wrong_certificates(host: str, probe_log: ProbeLog, here: LocalResults) -> list[PodFailure]:
@@ -154,15 +183,16 @@ def _list_wrong_certificates(host: str, probe_log: ProbeLog, here: LocalResults)
         if name != host or (port, address) in closed or expected in (None, served):
             continue
         if served == TIMED_OUT:
-            kind = "slow"
+            outcome: HopOutcome = "silent"
             problem = "timed out during the TLS handshake"
         elif served is None:
-            kind = "tls"
+            outcome = "closed"
             problem = "no certificate is served"
         else:
-            kind = "tls"
+            outcome = "certificate"
             problem = f"a different certificate is served ({served[:16]}...)"
-        failures.append(PodFailure(f"{kind} {host}:{port}", f"{host}:{port} at {address}: {problem}"))
+        words = f"{host}:{port} at {address}: {problem}"
+        failures.append(PodFailure(f"{outcome} {host}:{port}", words, host, outcome, f"{address}:{port}"))
     return failures
 
 
@@ -180,6 +210,7 @@ class PodReport:
     policies: tuple[str, ...] = ()
     namespace: str = ""
     context: str | None = None
+    resolver_machines: tuple[str, ...] = ()
 
     @property
     def skipped(self) -> str:
@@ -214,7 +245,10 @@ def evaluate(
                 facts = describe_hosts(cluster_questions, report.probe_log, local.ports, local.certificates)
                 untested = {HOST_FACT + host: "- - -" for host in local.hosts}
                 verdict = replace(verdict, facts=untested | facts)
-            paths.append(_make_result(PATH, to, f"{report.cluster} -> {to}", report, verdict))
+            result = _make_result(PATH, to, f"{report.cluster} -> {to}", report, verdict)
+            if result.code in ("path-inside", "path-hairpin"):
+                result = _add_trace(result, report, failures_by_path[report.cluster, to][0], local)
+            paths.append(result)
     return [*(_evaluate_pod(report) for report in selected_reports), *paths]
 
 
@@ -281,14 +315,10 @@ def _evaluate_path(
     pattern = _locate_failure(report.cluster, to, wrong, sharing, here)
     summary = _describe_failure(pattern, report.cluster, to, wrong, sharing)
     evidence = (*(failure.words for failure in wrong), *remarks)
-    remedy = _choose_remedy(pattern, report, to, wrong)
-    command = _choose_command(pattern, report, wrong)
-    if pattern == "hairpin" and here.is_forwarded:
-        remedy = (
-            "Enable hairpin NAT (NAT loopback) on the router, so that it also forwards connections from inside. Or use split "
-            f"DNS: in the DNS of cluster {to}, resolve these names to the gateway's ClusterIP (docs/reference/reachability.md)."
-        )
-    return CheckOutcome("failed", summary, evidence, remedy, code=f"path-{pattern}", command=command)
+    remedy = "Run the check again."  # a trace replaces this, unless the pod's log is incomplete
+    if pattern == "everywhere":
+        remedy = f"First fix the problems that prevent this machine from reaching {to}."
+    return CheckOutcome("failed", summary, evidence, remedy, code=f"path-{pattern}")
 
 
 def _has_same_failures(wrong: Sequence[PodFailure], other: tuple[list[PodFailure], list[str]] | None) -> bool:
@@ -337,46 +367,45 @@ def _describe_failure(
     return f"pods in {cluster} cannot reach {to}, but this machine can ({first}{also})"
 
 
-def _choose_remedy(pattern: Pattern, report: PodReport, to: str, wrong: Sequence[PodFailure]) -> str:
-    kinds = {failure.key.partition(" ")[0] for failure in wrong}
-    if pattern == "everywhere":
-        return f"First fix the problems that prevent this machine from reaching {to}."
-    if pattern == "hairpin":
-        return (
-            "Enable hairpinning (NAT loopback) on the load balancer, set the Service's externalTrafficPolicy so "
-            "that the nodes accept traffic for its address, or resolve these names to the gateway's ClusterIP in "
-            "the cluster's DNS. An internal AWS Network Load Balancer needs preserve_client_ip.enabled=false."
-        )
-    for failure in wrong:
-        kind, _, host = failure.key.partition(" ")
-        domain = address_names.find_domain(host) if kind == "name" else None
-        if domain:
-            return f"The resolver in {report.cluster} returns no address. {address_names.advise_resolution(domain)}"
-    if kinds & {"name", "address"}:
-        return (
-            f"The resolver in {report.cluster} returns different answers: "
-            "check the CoreDNS Corefile (forward, stub domains) and the private zones of the cluster's network."
-        )
-    if kinds == {"slow"}:
-        return (
-            f"Run the check again. If the problem persists, check the load on {to}'s gateway and on the nodes in {report.cluster}, "
-            "or increase probe.timeout in the preset."
-        )
-    if "tls" in kinds and "tcp" not in kinds:
-        return f"A proxy or a service mesh egress gateway between {report.cluster} and {to} is responding instead of the gateway."
-    if report.policies:
-        return f"Update NetworkPolicy {', '.join(report.policies)} to allow connections from pods in {report.cluster} to the gateway."
-    return f"Allow connections from the nodes in {report.cluster} to {to}: check egress rules, security groups, and the firewall in front of {to}."
+def _add_trace(result: CheckResult, report: PodReport, wrong: Sequence[PodFailure], here: LocalResults) -> CheckResult:
+    """Combine the pod's first two hops with this machine's results for the rest of the path."""
+    from bevel_tui.reachability.trace.explain import attach_trace  # a healthy `status` does not need these
+    from bevel_tui.reachability.trace.hops import evaluate_hop
+
+    failure = min(wrong, key=_rank_failure)
+    if failure.outcome is None or report.probe_log is None:
+        return result
+    lookup = failure.outcome if _is_lookup(failure) else "ok"
+    at_address = (one for one in wrong if one.address == failure.address and not _is_lookup(one))
+    attempts = [HopAttempt("pod", one.address, one.outcome) for one in at_address if one.outcome]
+    responses = [
+        HopAttempt("here", f"{host}:{port}", "ok") for host, port in sorted(here.working) if host == failure.host
+    ]
+    hops = (
+        evaluate_hop("dns", f"DNS in {report.cluster}", [HopAttempt("pod", failure.host, lookup)]),
+        evaluate_hop("address", failure.address or "address", attempts[:1], "the pod found no address"),
+        evaluate_hop("gateway", "gateway", responses, "this machine got no response either"),
+        evaluate_hop("pod", "node", responses, "this machine got no response either"),
+    )
+    facts = PathFacts(
+        is_forwarded=here.is_forwarded,
+        source_ranges=here.source_ranges,
+        policies_before_gateway=tuple(f"{report.namespace}/{name}" for name in report.policies),
+        probe_machine=report.probe_log.machine,
+        resolver_machines=report.resolver_machines,
+        is_hairpin=result.code == "path-hairpin",
+    )
+    trace = PathTrace(failure.host, result.cluster, failure.outcome, hops, facts, report.cluster)
+    return attach_trace(result, trace, report.context)
 
 
-def _choose_command(pattern: Pattern, report: PodReport, wrong: Sequence[PodFailure]) -> str | None:
-    if pattern != "inside":
-        return None
-    if report.policies:
-        return f"{kubectl(report.context, report.namespace)} describe networkpolicy {' '.join(report.policies)}"
-    if any(failure.key.partition(" ")[0] in ("name", "address") for failure in wrong):
-        return f"{kubectl(report.context, 'kube-system')} get configmap coredns -o yaml"
-    return f"{kubectl(report.context, report.namespace)} get networkpolicy" if report.namespace else None
+def _is_lookup(failure: PodFailure) -> bool:
+    return failure.outcome in ("no-record", "wrong-record", "no-resolver", "no-upstream")
+
+
+def _rank_failure(failure: PodFailure) -> tuple[bool, bool, bool]:
+    """Sort failures in the order in which a connection is made."""
+    return failure.outcome is None, not _is_lookup(failure), failure.outcome not in UNCONNECTED
 
 
 def _make_result(id: str, cluster: str, target: str, report: PodReport, verdict: CheckOutcome) -> CheckResult:

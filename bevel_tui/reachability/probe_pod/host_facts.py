@@ -19,11 +19,16 @@ def describe_hosts(
     `ports` and `certificates` come from the checks that ran on this machine.
     """
     # A pod connects to each gateway port only once, so all hosts behind that port share the result.
-    connections = {(address, port): word for (_, port, address), word in log.tcp.items()}
+    connections: dict[tuple[str, int], str] = {(address, port): word for (_, port, address), word in log.tcp.items()}
+    for probe, outcome in log.hops.items():
+        if outcome in ("closed", "silent"):
+            connections[probe.address, probe.port] = "timeout" if outcome == "silent" else outcome
     facts = {}
     for host in (question.host for question in questions):
         addresses = log.names.get(host)
         dns = "ok" if addresses else "unanswered" if addresses is None else "missing"
+        if host in log.resolver_failures:
+            dns = "timeout"
         tcp = _summarize(
             connections[address, port].replace("open", "ok")
             for address in addresses or ()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from bevel_tui.reachability.probe_pod.script import PARALLEL, SCRIPT, HostProbe
+from bevel_tui.reachability.probe_pod.script import PARALLEL, SCRIPT, HopProbe, HostProbe
 from bevel_tui.records.objects import MutableObject
 from bevel_tui.records.restricted_job import restricted_job
 
@@ -16,9 +16,10 @@ CONTAINER = "probe"
 START = 90.0
 
 
-def longest_duration(questions: Sequence[HostProbe], timeout: float) -> float:
+def longest_duration(questions: Sequence[HostProbe | HopProbe], timeout: float) -> float:
     """Return the worst-case run time of a started pod in seconds, assuming that every request times out."""
-    longest = max((2.0 + 2.0 * timeout * max(len(q.tries), 1) for q in questions), default=0.0)
+    tries = max((len(question.tries) for question in questions if isinstance(question, HostProbe)), default=0)
+    longest = 2.0 + 2.0 * timeout * max(tries, 1)
     return longest * (1 + (len(questions) - 1) // PARALLEL) if questions else 0.0
 
 
@@ -27,12 +28,12 @@ def job(
     namespace: str,
     labels: Mapping[str, str],
     image: str,
-    questions: Sequence[HostProbe],
+    questions: Sequence[HostProbe | HopProbe],
     *,
     timeout: float,
 ) -> MutableObject:
     """Return the Job's manifest. `timeout` is the number of seconds allowed for each connection."""
-    return restricted_job(
+    manifest = restricted_job(
         name,
         namespace,
         {**labels, ROLE: ROLE_PROBE},
@@ -44,3 +45,6 @@ def job(
         memory="64Mi",
         deadline=int(START + longest_duration(questions, timeout)) + 1,
     )
+    (container,) = manifest["spec"]["template"]["spec"]["containers"]
+    container["env"].append({"name": "PROBE_MACHINE", "valueFrom": {"fieldRef": {"fieldPath": "spec.nodeName"}}})
+    return manifest

@@ -6,9 +6,29 @@ t="${PROBE_TIMEOUT:-5}"
 services=$(sed -n 's/^search.* \(svc[.][^ ]*\).*/\1/p' /etc/resolv.conf 2>/dev/null)
 resolve() {
   case "$1" in *.svc) set -- "${1%.svc}.${services:-svc}" ;; esac
+  case "$1" in *[!0-9.]*) ;; *) echo "$1"; return ;; esac
   if have getent; then getent ahosts "$1" | cut -d ' ' -f 1
   else nslookup "$1" 2>/dev/null | sed -n '/^Name:/,$s/^Address[^:]*: *\([0-9a-fA-F.:]*\).*/\1/p'
   fi | sort -u
+}
+query() { # getent cannot tell a name that does not exist from a server that does not respond
+  said=$(LC_ALL=C timeout 3 nslookup -type=a "$1." 2>&1)
+  case "$?,$said" in
+    *SERVFAIL*|*REFUSED*) echo failed ;;
+    *NXDOMAIN*|*Name:*|*'No answer'*) echo answered ;;
+    124,*|137,*|143,*|*'timed out'*|*'no servers'*|*refused*|*unreachable*) echo silent ;;
+    *) echo answered ;;
+  esac
+} 2>/dev/null
+why() { # host, seconds that its lookup took
+  if ! have nslookup || ! have timeout; then
+    [ "$2" -lt 4 ] || say resolver "$1" no-resolver
+  elif [ "$(query "$1")" != answered ]; then
+    case "$(query "kubernetes.default.${services:-svc.cluster.local}")" in
+      answered) say resolver "$1" no-upstream ;;
+      *) say resolver "$1" no-resolver ;;
+    esac
+  fi
 }
 whole() { case "$1" in *:*) printf '[%s]:%s' "$1" "$2" ;; *) printf '%s:%s' "$1" "$2" ;; esac; }
 connect() {
@@ -36,8 +56,46 @@ connect() {
   fi
   say tcp "$3" "$1" "$2" "$word" "$ms"
 }
+send() { # protocol, host, address, port, seconds; sets `word`, and `said` to curl's output
+  word=unknown
+  have curl || return
+  case "$1" in tcp) url="telnet://$(whole "$3" "$4")" ;; http) url="http://$2/" ;; *) url="https://$2/" ;; esac
+  # -k: the request carries no secret, and the caller compares the certificate. The padding fills a whole packet.
+  said=$(LC_ALL=C curl -sS -g -k --noproxy '*' -o /dev/null -m "$5" --connect-to "::$(whole "$3" "$4")" \
+    -H "X-Padding: $(printf '%02000d' 0)" -w '%{stderr}%{certs} |%{time_connect}|%{time_appconnect}|%{http_code}|' \
+    -v "$url" </dev/null 2>&1)
+  code=$?
+  figures="${said##* |}"
+  connected="${figures%%|*}"; figures="${figures#*|}"
+  secured="${figures%%|*}"; figures="${figures#*|}"
+  status="${figures%%|*}"
+  # some versions of curl report no connection time until the handshake has finished
+  case "$said" in *'Client hello'*|*'Connected to'*) connected=1 ;; esac
+  case "$1,$secured" in tls,*[1-9]*) word=ok; return ;; esac
+  case "$code,$1,$status" in
+    *,50[234]) word=backend ;;
+    *,[1-5]??) word=ok ;;
+    7,*) case "$said" in *nreachable*|*'No route'*) word=unreachable ;; *) word=refused ;; esac ;;
+    28,*) case "$1,$connected" in tcp,*[1-9]*) word=ok ;; *[1-9]*) word=silent ;; *) word=timeout ;; esac ;;
+    # a server that demands a client certificate sends its own first
+    35,*) case "$said" in *'(IN), TLS handshake, Certificate'*) word=ok ;; *) word=closed ;; esac ;;
+    0,tcp,*|52,*|55,*|56,*) word=closed ;;
+  esac
+}
+hop() { send "$@"; say hop "$1" "$2" "$3" "$4" "$word"; }
+certificate_from_curl() {
+  send tls "$3" "$2" "$1" "$t"
+  case "$word,$said" in
+    ok,*'BEGIN CERTIFICATE'*)
+      say tls "$3" "$1" "$2" served "$(printf '%s\n' "$said" | sed '1,/BEGIN CERTIFICATE/d; /END CERTIFICATE/,$d' \
+        | grep '^[A-Za-z0-9+/=]*$' | base64 -d | sha256sum | cut -d ' ' -f 1)" ;;
+    ok,*|unknown,*) say tls "$3" "$1" "$2" unknown - ;;
+    silent,*|timeout,*) say tls "$3" "$1" "$2" timeout - ;;
+    *) say tls "$3" "$1" "$2" closed - ;;
+  esac
+}
 certificate() {
-  if ! have openssl; then say tls "$3" "$1" "$2" unknown -; return; fi
+  if ! have openssl; then certificate_from_curl "$@"; return; fi
   shown=$(timeout "$((t + 1))" openssl s_client -connect "$(whole "$2" "$1")" -servername "$3" </dev/null 2>/dev/null)
   code=$?
   found=$(printf '%s\n' "$shown" | openssl x509 -noout -fingerprint -sha256 2>/dev/null \
@@ -75,7 +133,9 @@ ask() {
 }
 look() {
   host="${1%%/*}"
+  began=$(date +%s 2>/dev/null)
   addresses=$(resolve "$host")
+  [ -n "$addresses" ] || why "$host" "$(($(date +%s) - began))"
   say name "$host" "$(printf '%s' "${addresses:--}" | tr '\n' ',')"
   rest="$1"
   while [ "$rest" != "${rest#*/}" ]; do
@@ -85,14 +145,21 @@ look() {
       case "$one" in
         tcp:*) connect "${one#tcp:}" "$address" "$host" ;;
         tls:*) certificate "${one#tls:}" "$address" "$host" ;;
+        stream:*) hop tcp "$host" "$address" "${one#*:}" 0.5 ;;
+        page:*) hop http "$host" "$address" "${one#*:}" "$t" ;;
         *) ask "${one#*:}" "$address" "$host" "${one%%:*}" ;;
       esac
     done
   done
 }
+trace() {
+  # shellcheck disable=SC2046 # the fields contain no spaces
+  hop $(printf '%s' "${1#@}" | tr / ' ') "$t"
+}
+[ -z "${PROBE_MACHINE:-}" ] || say machine "$PROBE_MACHINE"
 count=0
 for target in "$@"; do
-  look "$target" &
+  case "$target" in @*) trace "$target" ;; *) look "$target" ;; esac &
   count=$((count + 1))
   [ $((count % PARALLEL)) -eq 0 ] && wait
 done

@@ -2,7 +2,7 @@
 
 The image `ghcr.io/hyperledger/bevel-alpine` is Alpine with curl, jq and openssl (Dockerfile: Bevel v1.3.0,
 platforms/shared/images); busybox provides nc, and musl provides getent. A custom image needs a POSIX shell, getent or
-nslookup, and nc or curl. Without openssl, certificates are not checked, which is noted in the log.
+nslookup, and nc or curl. Certificates are read with openssl, or else with curl 7.88 or later. Traces need curl.
 """
 
 from __future__ import annotations
@@ -12,18 +12,21 @@ from dataclasses import dataclass, field
 from typing import Literal, get_args
 
 from bevel_tui.records.text.shell import read_script
+from bevel_tui.records.trace import OUTCOME_WORDS, HopOutcome
 
 #: the prefix of the script's output lines; all other log lines are ignored
 MARK = "bevel-tui-probe/1"
 #: the number of hosts that are checked at the same time
 PARALLEL = 16
+#: the timeout for the requests of a trace
+HOP_SECONDS = 3
 
 Word = Literal["open", "refused", "timeout", "unreachable"]
 #: The tests that the script can run on a port: a connection, a certificate, or a request whose response is logged. The
 #: requests fetch Substrate's `system_health` and latest finalized block, an Ethereum node's height and peers, the
 #: Fabric and Tessera health pages, the HTTP status of any page, a Tessera node's own and known public keys, and the IDs
-#: of an Ethereum node and its peers.
-Try = Literal["tcp", "tls", "health", "eth", "healthz", "upcheck", "http", "managers", "peers"]
+#: of an Ethereum node and its peers. `stream` and `page` test whether a TCP or HTTP route carries traffic.
+Try = Literal["tcp", "tls", "health", "eth", "healthz", "upcheck", "http", "managers", "peers", "stream", "page"]
 #: logged in place of a response if the image has no suitable tool, or if there was no response
 NO_TOOL = "unknown"
 NO_ANSWER = "-"
@@ -70,6 +73,27 @@ class HostProbe:
 
 
 @dataclass(frozen=True, slots=True)
+class HopProbe:
+    """A request for `host` that a pod sends to another address. `protocol` is tcp, tls, http or https."""
+
+    protocol: str
+    host: str
+    address: str
+    port: int
+
+    @property
+    def argument(self) -> str:
+        """The command line argument for the script."""
+        return f"@{self.protocol}/{self.host}/{self.address}/{self.port}"
+
+    @classmethod
+    def parse(cls, argument: str) -> HopProbe:
+        """Parse one of the script's arguments. Raise ValueError if it is invalid."""
+        protocol, host, address, port = argument.removeprefix("@").split("/")
+        return cls(protocol, host, address, int(port))
+
+
+@dataclass(frozen=True, slots=True)
 class ProbeLog:
     """The results parsed from a probe pod's log.
 
@@ -78,6 +102,8 @@ class ProbeLog:
     - `tls` holds the certificate's SHA-256 by the same key, or None if no certificate was served, or `TIMED_OUT`.
     - `health` holds the response, with whitespace removed, by the same key.
     - `complete` is true if the script ran to completion.
+    - `resolver_failures` holds the hosts whose lookup failed for another reason than a missing record.
+    - `machine` is the Kubernetes node that ran the pod.
     """
 
     names: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
@@ -85,6 +111,9 @@ class ProbeLog:
     tls: Mapping[tuple[str, int, str], str | None] = field(default_factory=dict)
     complete: bool = False
     health: Mapping[tuple[str, int, str], str] = field(default_factory=dict)
+    hops: Mapping[HopProbe, HopOutcome] = field(default_factory=dict)
+    resolver_failures: Mapping[str, HopOutcome] = field(default_factory=dict)
+    machine: str = ""
 
     def answers(self, host: str, port: int) -> list[str]:
         """Return the responses in `health` from all addresses of a host on the given port."""
@@ -97,6 +126,10 @@ def read(lines: Iterable[str]) -> ProbeLog:
     tcp: dict[tuple[str, int, str], Word] = {}
     tls: dict[tuple[str, int, str], str | None] = {}
     health: dict[tuple[str, int, str], str] = {}
+    hops: dict[HopProbe, HopOutcome] = {}
+    resolver_failures: dict[str, HopOutcome] = {}
+    outcomes = {str(outcome): outcome for outcome in OUTCOME_WORDS}
+    machine = ""
     complete = False
     for line in lines:
         words = line.split()
@@ -113,6 +146,12 @@ def read(lines: Iterable[str]) -> ProbeLog:
                 tls[host, int(port), address] = {"served": shown, "timeout": TIMED_OUT}.get(word)
             case ["health", host, port, address, answer] if port.isdigit():
                 health[host, int(port), address] = answer
+            case ["hop", protocol, host, address, port, outcome] if port.isdigit() and outcome in outcomes:
+                hops[HopProbe(protocol, host, address, int(port))] = outcomes[outcome]
+            case ["resolver", host, outcome] if outcome in outcomes:
+                resolver_failures[host] = outcomes[outcome]
+            case ["machine", name]:
+                machine = name
             case ["end", _]:
                 complete = True
-    return ProbeLog(names, tcp, tls, complete, health)
+    return ProbeLog(names, tcp, tls, complete, health, hops, resolver_failures, machine)

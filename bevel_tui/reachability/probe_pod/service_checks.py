@@ -85,6 +85,8 @@ def _evaluate_endpoint(report: PodReport, endpoint: Endpoint, probes: PodProbes)
         remedy = (
             f"Allow connections from pods in namespace {report.namespace} to the Service, or test from another pod."
         )
+    elif report.probe_log is not None and report.probe_log.resolver_failures.get(endpoint.host) == "no-resolver":
+        remedy = "The cluster's DNS is not responding. Check the CoreDNS pods, and that other pods can reach them."
     elif _is_full_name_unresolved(report, endpoint):
         remedy = f"Check that the Service exists, and that CoreDNS serves the cluster domain {DEFAULT_DOMAIN}, which this network needs."
     elif verdict.status == "failed":

@@ -88,7 +88,7 @@ async def forward_pod_port(cluster: ClusterState, request: web.BaseRequest, pod:
     Raise ApiRefusal(501) for kubectl's protocol, which is not supported.
     """
     port = request.query.get("ports", "")
-    if cluster.connect_pod is None or not re.fullmatch(r"[0-9]{1,4}", port):
+    if cluster.connect_pod is None or not re.fullmatch(r"[0-9]{1,5}", port) or int(port) > 65535:
         message = "portforward is not possible: this cluster is simulated and runs no containers"
         raise ApiRefusal(501, message, reason="NotImplemented")
     socket = web.WebSocketResponse(protocols=port_forward.PROTOCOLS)

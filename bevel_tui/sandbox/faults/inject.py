@@ -13,6 +13,7 @@ from bevel_tui.sandbox.faults.cluster_faults import SCRIPTS
 from bevel_tui.sandbox.faults.machine_faults import MACHINE_SCRIPTS
 from bevel_tui.sandbox.faults.namespace_faults import SPACES, Heal, chain_healers, make_undo
 from bevel_tui.sandbox.faults.partition import set_firewall
+from bevel_tui.sandbox.faults.path_faults import break_hop
 from bevel_tui.sandbox.workloads.fault import Fault
 from bevel_tui.sandbox.workloads.shared_state import World
 
@@ -50,7 +51,9 @@ async def activate_fault(world: World, servers: Mapping[str, SimulatedCluster], 
         if fault.script in SPACES and not slash:
             cluster = "*"
             object_pattern = target
-        if fnmatch.fnmatch(name, cluster):
+        if fault.script == "hop" and fnmatch.fnmatch(name, cluster):
+            healers.append(await break_hop(site, fault.name))
+        elif fnmatch.fnmatch(name, cluster):
             run_script = SPACES.get(fault.script) or SCRIPTS[fault.script]
             healers.append(await run_script(site, servers.get(name), object_pattern or "*"))
     if not healers:

@@ -19,6 +19,7 @@ from functools import cache, lru_cache, partial
 from aiohttp import web
 
 from bevel_tui.sandbox.gateway import routes
+from bevel_tui.sandbox.gateway.broken_hops import BAD_REQUEST, find_disruption, is_cut_off, is_port_closed
 from bevel_tui.sandbox.gateway.protocol_handlers import (
     Grpc,
     SilentServer,
@@ -55,7 +56,7 @@ def default_key_pair(name: str) -> tuple[bytes, bytes]:
 
 log = logging.getLogger(__name__)
 
-_KINDS = ("Service", "EndpointSlice", "Pod", "Node", "Listener", "TCPMapping", "Ingress", "Gateway")
+_KINDS = ("Service", "EndpointSlice", "Pod", "Node", "Listener", "TCPMapping", "Ingress", "Gateway", "ConfigMap")
 _DEFAULT_NAMES = {
     "haproxy": "Kubernetes Ingress Controller Fake Certificate",
     "ambassador": "ambassador-self-signed",
@@ -76,6 +77,7 @@ class Gateways:
         self._wake = asyncio.Event()
         self._connections = BackgroundTasks()
         world.tcp_route = self.tcp_component
+        world.connect_pod = self.connect_pod
         world.http_route = self.http_component
 
     def watch(self, site: Site) -> None:
@@ -103,7 +105,8 @@ class Gateways:
     def _sync_ports(self) -> None:
         for site in self.world.sites.values():
             if site.name not in self._open_ports:
-                self._open_ports[site.name] = routes.find_open_ports(site)
+                ports = routes.find_open_ports(site)
+                self._open_ports[site.name] = [port for port in ports if not is_port_closed(site, port)]
         expected_ports = {(name, open_port) for name in self.world.sites for open_port in self._open_ports[name]}
         if expected_ports == set(self._open):
             return
@@ -131,9 +134,17 @@ class Gateways:
 
     async def _serve_connection(self, site: Site, open_port: OpenPort, connection: socket.socket) -> None:
         """Find the route for a connection and hand the connection to a component or an HTTP handler."""
+        disruption = find_disruption(site, open_port)
         try:
-            if open_port.kind == "node":
-                await self._forward_connection(site, routes.node_target(site.view, open_port.target), connection)
+            if disruption == "bad-request":
+                await asyncio.get_running_loop().sock_recv(connection, 65536)
+                connection.send(BAD_REQUEST)
+            if disruption is not None:
+                connection.close()
+            elif open_port.kind == "node":
+                await self._forward_connection(
+                    site, open_port, routes.node_target(site.view, open_port.target), connection
+                )
             elif open_port.kind == "ambassador":
                 await self._serve_ambassador(site, open_port, connection)
             else:
@@ -153,7 +164,7 @@ class Gateways:
     async def _serve_routes(self, site: Site, open_port: OpenPort, connection: socket.socket) -> None:
         handler = partial(self._route_request, site, open_port)
         if open_port.target not in (80, 443):
-            await self._forward_connection(site, routes.find_stream_target(site.view, open_port), connection)
+            await self._forward_connection(site, open_port, routes.find_stream_target(site.view, open_port), connection)
             return
         if open_port.target == 80:
             await _serve_http(connection, handler)
@@ -165,7 +176,7 @@ class Gateways:
         name = server_name(first_bytes) or ""
         target = routes.find_stream_target(site.view, open_port, name)
         if target:
-            await self._forward_connection(site, target, connection)
+            await self._forward_connection(site, open_port, target, connection)
         else:
             pair = routes.find_served_key_pair(site.view, open_port, name)
             await _serve_http(connection, handler, _choose_context(pair, open_port))
@@ -176,7 +187,7 @@ class Gateways:
         if target is None:
             return web.Response(status=404, text="default backend - 404")
         try:
-            component = self._find_component(site, target)
+            component = self._find_component(site, open_port, target)
         except Unreachable:
             page = "<html><body><h1>503 Service Unavailable</h1>\nNo server is available to handle this request.\n</body></html>\n"
             return web.Response(status=503, text=page, content_type="text/html")
@@ -191,17 +202,19 @@ class Gateways:
             return
         protocol = routes.listener_protocol(listener)
         if protocol in {"TCP", "TLS"}:
-            await self._forward_connection(site, routes.tcp_target(site.view, open_port.target), connection)
+            await self._forward_connection(site, open_port, routes.tcp_target(site.view, open_port.target), connection)
             return
         first_bytes = b"" if protocol == "HTTP" else await peek(connection)
         if not is_tls(first_bytes):
-            await _serve_http(connection, partial(self._route_ambassador_request, site, False))
+            await _serve_http(connection, partial(self._route_ambassador_request, site, open_port, False))
             return
         name = server_name(first_bytes) or ""
         context = _choose_context(routes.host_certificate(site.view, name), open_port)
-        await _serve_http(connection, partial(self._route_ambassador_request, site, True), context)
+        await _serve_http(connection, partial(self._route_ambassador_request, site, open_port, True), context)
 
-    async def _route_ambassador_request(self, site: Site, secure: bool, request: web.BaseRequest) -> web.StreamResponse:
+    async def _route_ambassador_request(
+        self, site: Site, open_port: OpenPort, secure: bool, request: web.BaseRequest
+    ) -> web.StreamResponse:
         host = request.host.partition(":")[0]
         action = routes.insecure_action(routes.best_host(site.view, host))
         if not secure and action == "Redirect":
@@ -210,22 +223,27 @@ class Gateways:
         if target is None or (not secure and action == "Reject"):
             return web.Response(status=404)
         try:
-            component = self._find_component(site, target)
+            component = self._find_component(site, open_port, target)
         except Unreachable:
             return web.Response(status=503, text="no healthy upstream")
         return await self._forward_request(component, target, request)
 
     # ------------------------------------------------------------ all gateways
 
-    async def _forward_connection(self, site: Site, target: RouteBackend | None, connection: socket.socket) -> None:
+    async def _forward_connection(
+        self, site: Site, open_port: OpenPort, target: RouteBackend | None, connection: socket.socket
+    ) -> None:
         """Pass a connection through to `target` unmodified, or close it if there is no target."""
         if target is None:
             connection.close()
             return
-        await self._serve_component(connection, self._find_component(site, target))
+        await self._serve_component(connection, self._find_component(site, open_port, target))
 
-    def _find_component(self, site: Site, target: RouteBackend) -> Component:
-        return find_service_component(self.world, site, target.namespace, target.service, target.port)
+    def _find_component(self, site: Site, open_port: OpenPort, target: RouteBackend) -> Component:
+        component = find_service_component(self.world, site, target.namespace, target.service, target.port)
+        if find_disruption(site, open_port) or is_cut_off(open_port, component):
+            raise Unreachable("i/o timeout")
+        return component
 
     async def _forward_request(
         self, component: Component, target: RouteBackend, request: web.BaseRequest
@@ -269,12 +287,19 @@ class Gateways:
         """Connect to a pod's port, as a port forward does. Return None if nothing is listening on it."""
         site = self.world.sites[cluster]
         pod = site.view.get("Pod", namespace, name)
-        component = find_pod_component(self.world, site, pod, port) if pod is not None and is_ready(pod) else None
-        if component is None or (component.serves.tls is not None and not component.tls):
+        if pod is None or not is_ready(pod):
+            return None
+        gateway_port = routes.find_pod_port(site, pod, port)
+        component = find_pod_component(self.world, site, pod, port)
+        if gateway_port is not None:
+            serve = partial(self._serve_connection, site, gateway_port)
+        elif component is not None and (component.serves.tls is None or component.tls):
+            serve = partial(self._serve_component, component=component)
+        else:
             return None
         near_end, far_end = socket.socketpair()
         far_end.setblocking(False)
-        self._connections.start(self._serve_component(far_end, component))
+        self._connections.start(serve(far_end))
         return near_end
 
     def tcp_component(self, address: str, port: int, host: str = "") -> Component | None:
@@ -294,7 +319,7 @@ class Gateways:
             else:
                 target = routes.find_stream_target(view, open_port, host)
             with contextlib.suppress(Unreachable):
-                return self._find_component(self.world.sites[name], target) if target else None
+                return self._find_component(self.world.sites[name], open_port, target) if target else None
         return None
 
     def http_component(self, address: str, port: int, host: str, accepts: Accepts | None) -> Component | None:
@@ -317,7 +342,7 @@ class Gateways:
             if accepts is not None and not accepts(_choose_key_pair(routes.host_certificate(view, host), open_port)[0]):
                 return None
             with contextlib.suppress(Unreachable):
-                component = self._find_component(self.world.sites[name], target)
+                component = self._find_component(self.world.sites[name], open_port, target)
                 return component if component.tls == target.tls else None
         return None
 

@@ -67,6 +67,9 @@ class OpenPort:
     target: int
     #: the `Route.gateway` value of the routes that this port serves
     name: str = "haproxy"
+    #: where connections enter and, unless a load balancer chooses it, on which machine
+    entry: Literal["address", "node-port", "pod"] = "address"
+    machine: str = ""
 
 
 def controller_kind(pod: Object) -> Kind | None:
@@ -93,29 +96,41 @@ def find_open_ports(site: Site) -> list[OpenPort]:
         addresses = dict.fromkeys([*balancer_addresses(service), *list_public_addresses(site, service)])
         if not addresses or service["metadata"].get("deletionTimestamp"):
             continue
-        pod_kinds = ((pod, controller_kind(pod)) for pod in endpoint_pods(site, service))
-        pods = [(pod, kind) for pod, kind in pod_kinds if kind]
-        if not pods:
+        pod = next(filter(controller_kind, endpoint_pods(site, service)), None)
+        if pod is None:
             continue
-        pod, kind = pods[0]
-        haproxy_ports = {80, 443, *(route.port for route in site.view.list_routes("Ingress"))}
-        for address in addresses:
-            for entry in service["spec"].get("ports") or ():
-                target = target_port(entry, pod)
-                if entry.get("protocol", "TCP") != "TCP" or target is None:
-                    continue
-                if find_listener(site.view, target) if kind == "ambassador" else target in haproxy_ports:
-                    open_ports.append(OpenPort(address, entry["port"], kind, target, _ingress_class(pod)))
+        for entry in service["spec"].get("ports") or ():
+            target = target_port(entry, pod)
+            pod_port = find_pod_port(site, pod, target) if target and entry.get("protocol", "TCP") == "TCP" else None
+            if pod_port is not None:
+                public_port = replace(pod_port, port=entry["port"], entry="address", machine="")
+                open_ports += [replace(public_port, address=address) for address in addresses]
     return open_ports
 
 
+def find_pod_port(site: Site, pod: Object, port: int) -> OpenPort | None:
+    """Return a port of a gateway's pod, or None if the pod is no gateway or does not listen on it.
+
+    This machine cannot reach a gateway's node ports, as in a private network. Probe pods can.
+    """
+    kind = controller_kind(pod)
+    if kind is None:
+        return None
+    if kind == "ambassador":
+        is_listening = find_listener(site.view, port) is not None
+    else:
+        is_listening = port in (80, 443) or any(route.port == port for route in site.view.list_routes("Ingress"))
+    machine = Pod(pod).pod_spec.node_name
+    return OpenPort("", port, kind, port, _ingress_class(pod), "pod", machine) if is_listening else None
+
+
 def find_node_ports(site: Site) -> list[OpenPort]:
-    """Return the ports of NodePort Services that have a ready pod, on every node that has an external address."""
+    """Return the node ports that lead to a ready pod other than a gateway, on every node with an external address."""
     ports = [
         int(entry["nodePort"])
         for service in site.view.all("Service")
         if service["spec"].get("type") == "NodePort" and not service["metadata"].get("deletionTimestamp")
-        if endpoint_pods(site, service)
+        if any(not controller_kind(pod) for pod in endpoint_pods(site, service))
         for entry in service["spec"].get("ports") or ()
         if entry.get("nodePort") and entry.get("protocol", "TCP") == "TCP"
     ]
@@ -125,7 +140,9 @@ def find_node_ports(site: Site) -> list[OpenPort]:
         for entry in node.status.parts("addresses")
         if entry.get("type") == "ExternalIP"
     ]
-    return [OpenPort(address, port, "node", port) for address in external_addresses for port in ports]
+    return [
+        OpenPort(address, port, "node", port, entry="node-port") for address in external_addresses for port in ports
+    ]
 
 
 def node_target(view: WatchCache, port: int) -> RouteBackend | None:

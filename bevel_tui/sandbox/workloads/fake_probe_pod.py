@@ -4,10 +4,12 @@ Hostnames are resolved in the sandbox's DNS zones, connections go through the ga
 from the actual servers.
 
 The ConfigMap `bevel-tui-sandbox-inside` in kube-system overrides what pods in that cluster see, so faults can be
-injected with kubectl. Both of its keys use glob patterns:
+injected with kubectl. These keys use glob patterns:
 
 - ``names`` has lines of the form ``PATTERN ADDRESS...``. With no address, the hostname does not resolve.
-- ``paths`` has lines of the form ``PATTERN refused|timeout``, which are matched against ``address:port``.
+- ``paths`` has lines of the form ``PATTERN refused|timeout|closed``, which are matched against ``address:port``.
+
+The key ``resolver`` (``no-resolver`` or ``no-upstream``) makes lookups fail. `faults/path_faults` adds more keys.
 """
 
 from __future__ import annotations
@@ -15,14 +17,17 @@ from __future__ import annotations
 import asyncio
 import fnmatch
 import hashlib
+import socket
 import ssl
 from collections.abc import Callable, Iterator
 
 from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.probe_pod.job import ROLE
-from bevel_tui.reachability.probe_pod.script import MARK, NO_ANSWER, HostProbe
+from bevel_tui.reachability.probe_pod.script import MARK, NO_ANSWER, HopProbe, HostProbe
+from bevel_tui.reachability.protocols.certificates import unverified_context
 from bevel_tui.records.objects import Object, Pod
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, endpoint_pods, is_service_name, resolve_in_cluster
+from bevel_tui.sandbox.workloads.services import target_port
 from bevel_tui.sandbox.workloads.shared_state import Site, World
 from bevel_tui.tasks import gather_or_stop
 
@@ -38,8 +43,18 @@ def own_role(pod: Object) -> str:
 async def simulate(world: World, site: Site, spec: Object, log: Callable[[str], None]) -> int:
     """Run the checks in the container's arguments, write the script's output to `log`, and return its exit code."""
     timeout = next((float(e["value"]) for e in spec.get("env") or () if e["name"] == "PROBE_TIMEOUT"), 5.0)
-    questions = [HostProbe.parse(argument) for argument in spec.get("args") or ()]
-    for lines in await gather_or_stop(*(_probe_host(world, site, question, timeout) for question in questions)):
+    questions = spec.get("args") or ()
+    own_pods = (Pod(pod) for pod in site.view.all("Pod") if spec in pod["spec"]["containers"])
+    machine = next(own_pods, Pod()).pod_spec.node_name
+    log(f"{MARK} machine {machine}")
+
+    async def run(argument: str) -> list[str]:
+        if not argument.startswith("@"):
+            return await _probe_host(world, site, HostProbe.parse(argument), timeout)
+        probe = HopProbe.parse(argument)
+        return [_describe_hop(probe, await _probe_hop(world, site, machine, probe, timeout))]
+
+    for lines in await gather_or_stop(*map(run, questions)):
         for line in lines:
             log(f"{MARK} {line}")
     log(f"{MARK} end {len(questions)}")
@@ -49,6 +64,8 @@ async def simulate(world: World, site: Site, spec: Object, log: Callable[[str], 
 async def _probe_host(world: World, site: Site, question: HostProbe, timeout_seconds: float) -> list[str]:
     faults = InClusterFaults(site)
     host = question.host
+    if faults.resolver and not is_ip(host):
+        return [f"resolver {host} {faults.resolver}", f"name {host} -"]
     addresses = faults.names(host)
     if addresses is None:
         addresses = [host] if is_ip(host) else _resolve_host(world, site, host)
@@ -56,6 +73,12 @@ async def _probe_host(world: World, site: Site, question: HostProbe, timeout_sec
     for kind, port in question.tries:
         for address in addresses:
             failure = faults.path(f"{address}:{port}")
+            if kind in ("stream", "page"):  # only sent to routes that work from outside the cluster
+                probe = HopProbe("tcp" if kind == "stream" else "http", host, address, port)
+                lines.append(_describe_hop(probe, failure or "ok"))
+                continue
+            if kind == "tcp" and failure == "closed":
+                failure = None
             if kind == "health" or is_service_name(site, host):
                 label, result = _check_service(world, site, host, port, kind, failure)
             else:
@@ -64,6 +87,63 @@ async def _probe_host(world: World, site: Site, question: HostProbe, timeout_sec
                 label, result = await _check_gateway(world.dial.get(f"{address}:{port}"), host, kind, failure)
             lines.append(f"{label} {host} {port} {address} {result}")
     return lines
+
+
+def _describe_hop(probe: HopProbe, outcome: str) -> str:
+    return f"hop {probe.protocol} {probe.host} {probe.address} {probe.port} {outcome}"
+
+
+async def _probe_hop(world: World, site: Site, machine: str, probe: HopProbe, seconds: float) -> str:
+    """Send a request from a pod on `machine` to a node port, a Service or a pod, and return the outcome."""
+    faults = InClusterFaults(site)
+    pod, port = _find_receiver(site, probe)
+    if not pod or not port or world.connect_pod is None:
+        return "refused"
+    if faults.has("pod-network-split") and pod.pod_spec.node_name != machine:
+        return "timeout"
+    failure = faults.path(f"{probe.address}:{probe.port}")
+    connection = None if failure else world.connect_pod(site.name, pod.namespace or "", pod.name, port)
+    if connection is None:
+        return failure or "refused"
+    try:
+        return await asyncio.wait_for(_send_request(connection, probe), seconds)
+    except TimeoutError:
+        return "ok" if probe.protocol == "tcp" else "silent"
+    except OSError:
+        return "closed"
+
+
+def _find_receiver(site: Site, probe: HopProbe) -> tuple[Pod, int | None]:
+    """Return the pod and port that kube-proxy sends a connection to. The pod is empty if there is none."""
+    for pod in map(Pod, site.view.all("Pod")):
+        if pod.status.text("podIP") == probe.address:
+            return pod, probe.port
+    has_node_ports = not InClusterFaults(site).has("node-port-blocked")
+    for service in site.view.read_all("Service"):
+        for entry in service.spec.parts("ports"):
+            is_cluster_ip = (service.spec.text("clusterIP"), entry["port"]) == (probe.address, probe.port)
+            is_match = is_cluster_ip or (has_node_ports and entry.get("nodePort") == probe.port)
+            pods = endpoint_pods(site, service) if is_match else []
+            if pods:
+                return Pod(pods[0]), target_port(entry, pods[0])
+    return Pod(), None
+
+
+async def _send_request(connection: socket.socket, probe: HopProbe) -> str:
+    context = unverified_context() if probe.protocol in ("tls", "https") else None
+    server_name = probe.host if context else None
+    reader, writer = await asyncio.open_connection(sock=connection, ssl=context, server_hostname=server_name)
+    try:
+        if probe.protocol == "tls":
+            return "ok"
+        if probe.protocol != "tcp":
+            writer.write(f"GET / HTTP/1.1\r\nHost: {probe.host}\r\n\r\n".encode())
+        response = await reader.read(12)
+    finally:
+        writer.transport.abort()
+    if response.endswith((b" 502", b" 503", b" 504")):
+        return "backend"
+    return "ok" if response else "closed"
 
 
 async def _check_gateway(dial_address: str | None, host: str, kind: str, failure: str | None) -> tuple[str, str]:
@@ -130,6 +210,15 @@ class InClusterFaults:
 
     def __init__(self, site: Site) -> None:
         self._data = site.view.read("ConfigMap", INSIDE_NAMESPACE, INSIDE).data
+
+    @property
+    def resolver(self) -> str:
+        """How all lookups fail, or an empty string if they work."""
+        return self._data.get("resolver", "")
+
+    def has(self, fault: str) -> bool:
+        """Return whether a fault of `faults/path_faults` is active."""
+        return fault in self._data
 
     def _parse_lines(self, key: str) -> Iterator[list[str]]:
         for line in self._data.get(key, "").splitlines():

@@ -6,6 +6,7 @@ import asyncio
 import fnmatch
 import json
 import logging
+import socket
 from collections.abc import Awaitable, Callable, Coroutine, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal, Protocol, TypeVar, cast
@@ -202,6 +203,8 @@ class World:
     #: Finds the component behind a load balancer's address and port, and optionally a TLS server name. Set by the
     #: gateways.
     tcp_route: Callable[..., Component | None] | None = None
+    #: Connects to a port of a pod, given its cluster, namespace and name. Returns None if nothing is listening.
+    connect_pod: Callable[[str, str, str, int], socket.socket | None] | None = None
     #: Finds the component behind a load balancer's address and port for an HTTP request to a host. For TLS, it also
     #: takes a function that accepts or rejects the certificate. Set by the gateways.
     http_route: Callable[..., Component | None] | None = None

@@ -14,6 +14,7 @@ from bevel_tui.clusters.connected_cluster import ConnectedCluster
 from bevel_tui.clusters.endpoint_addresses import read_node_addresses_if_allowed
 from bevel_tui.clusters.gateway_access import make_dialer, make_resolver, read_dialer
 from bevel_tui.clusters.gateway_service import read_gateway_service
+from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.clusters.probe_pod import place_in, run_probe
 from bevel_tui.clusters.route_objects import Routes
@@ -32,13 +33,16 @@ from bevel_tui.reachability.gateway_addresses import choose_addresses, is_privat
 from bevel_tui.reachability.ledger_probes import Ask, NodeInterface, NodeQueries, ProtocolProbe
 from bevel_tui.reachability.probe_pod import cluster_paths, service_checks
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
-from bevel_tui.reachability.probe_pod.script import HostProbe
+from bevel_tui.reachability.probe_pod.script import HOP_SECONDS, HopProbe, HostProbe
 from bevel_tui.reachability.protocols.dialer import Dialer
 from bevel_tui.reachability.protocols.streams import ProbeError, Target
 from bevel_tui.reachability.protocols.tls import Trust
+from bevel_tui.reachability.trace.failures import is_traceable
 from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.errors import BevelError
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
-from bevel_tui.records.objects import KubeService
+from bevel_tui.records.labels import network_labels
+from bevel_tui.records.objects import KubeService, Pod
 from bevel_tui.records.problem import Problem
 from bevel_tui.records.steps import AddressStep, CheckStep, DnsStep, Endpoint
 from bevel_tui.records.text.address_names import read_address
@@ -125,6 +129,8 @@ class LiveReachability:
         self._gateways: dict[str, str] = {}
         #: The clusters that have been checked, by name.
         self._checked: dict[str, ConnectedCluster] = {}
+        #: The probes of each cluster's latest check, which a trace must repeat.
+        self._used_probes: dict[str, Mapping[str, ProtocolProbe]] = {}
         #: Maps each external-dns owner ID to its cluster and domain.
         self._owners: dict[str, tuple[str, str]] = {}
         #: Whether a DNS step has waited for hostnames. Only deployments start pods without an explicit request.
@@ -183,9 +189,7 @@ class LiveReachability:
         Simulated clusters do not need one, because their pods use the same name server as this machine.
         """
         place = place_in(self._network, access.name)
-        vantage = self._options.vantage
-        may_start = vantage != "here" and (vantage is not None or self._is_deploying)
-        if place is None or access.simulation is not None or not may_start:
+        if place is None or access.simulation is not None or not self._may_start_pods:
             return None
 
         async def ask(names: Sequence[str]) -> Mapping[str, tuple[str, ...]] | None:
@@ -292,18 +296,53 @@ class LiveReachability:
         *,
         settled: bool = False,
         ready: Ready | None = None,
+        should_trace: bool = True,
     ) -> AsyncIterator[CheckResult]:
-        """Run all checks on a cluster's endpoints, retrying failures for `retry` seconds. Raises ApiError."""
+        """Run all checks on a cluster's endpoints, retrying failures for `retry` seconds. Raises ApiError.
+
+        With `should_trace`, failed requests are held back until they have been traced.
+        """
+        failures = []
         questions = self._checks.nodes(self._network, settled, False)
         probes = self._checks.probes if settled else {**self._checks.probes, **self._checks.preliminary_probes}
         fails = self._options.fail_on_exposure
         exposures = self._checks.exposure_probes
         async for result in self._check_endpoints(access, step, gateway, retry, questions, probes, ready, exposures):
-            yield exposure.add_remedy(self._network, result, fails=fails)
+            if should_trace and is_traceable(result):
+                failures.append(result)
+            else:
+                yield exposure.add_remedy(self._network, result, fails=fails)
+        for result in await self.trace(access, step, gateway, failures):
+            yield result
         if ready is not None:
             await ready(None)
         async for result in exposure.check_objects(self._network, access):
             yield exposure.add_remedy(self._network, result, fails=fails)
+
+    async def trace(
+        self, access: ConnectedCluster, step: CheckStep, gateway: AddressStep | None, failures: Sequence[CheckResult]
+    ) -> Sequence[CheckResult]:
+        """Add traces to failures from `check`. They are returned unchanged if the cluster cannot be read."""
+        if not failures:
+            return failures
+        from bevel_tui.operations.deploy.probe.trace_failures import FailureTracer  # only needed after a failure
+
+        own_address = next((address for address, name in self._gateways.items() if name == step.cluster), "")
+        addresses = {endpoint.host: own_address for endpoint in step.endpoints} | self._host_addresses
+        place = place_in(self._network, access.name)
+        metadata = {"namespace": place.namespace if place else "", "labels": network_labels(self._network.name)}
+        probes = self._used_probes[step.cluster]
+        run_pod = partial(self._run_probe, access, seconds=HOP_SECONDS) if self._may_start_pods else None
+        tracer = FailureTracer(access, step.endpoints, gateway, addresses, probes, Pod({"metadata": metadata}), run_pod)
+        try:
+            return await tracer.trace(failures)
+        except (ApiError, BevelError):
+            return failures
+
+    @property
+    def _may_start_pods(self) -> bool:
+        vantage = self._options.vantage
+        return vantage != "here" and (vantage is not None or self._is_deploying)
 
     async def _check_endpoints(
         self,
@@ -317,7 +356,8 @@ class LiveReachability:
         exposure_probes: Mapping[str, Ask] | None = None,
     ) -> AsyncIterator[CheckResult]:
         self._checked[step.cluster] = access
-        addresses, ports, service = await _read_gateway(access, gateway)
+        self._used_probes[step.cluster] = {**CONNECTIONS, **probes}
+        addresses, ports, service, source_ranges = await _read_gateway(access, gateway)
         if any(endpoint.node_port for endpoint in step.endpoints):
             addresses = await read_node_addresses_if_allowed(access.client)
         self._gateways.update(dict.fromkeys(addresses, step.cluster))
@@ -341,6 +381,7 @@ class LiveReachability:
             timeout=self._network.probe.timeout,
             retry=retry,
             service=service,
+            source_ranges=source_ranges,
             gateway=gateway,
             context=access.context,
             ttl=self._network.dns.ttl,
@@ -495,7 +536,13 @@ class LiveReachability:
         """Resolve `names` from a pod in `namespace`."""
         return await self._run_probe(access, [HostProbe(name) for name in names], namespace)
 
-    async def _run_probe(self, access: ConnectedCluster, questions: list[HostProbe], namespace: str = "") -> PodReport:
+    async def _run_probe(
+        self,
+        access: ConnectedCluster,
+        questions: Sequence[HostProbe | HopProbe],
+        namespace: str = "",
+        seconds: float | None = None,
+    ) -> PodReport:
         place = place_in(self._network, access.name)
         if place is None or not self._network.probe.pods:
             reason = "none of your organizations is in this cluster" if self._network.probe.pods else _NO_PODS
@@ -504,7 +551,9 @@ class LiveReachability:
             problem = Problem("none of the network's hostnames can be resolved")
             return PodReport(access.name, namespace=place.namespace, problem=problem)
         place = replace(place, namespace=namespace or place.namespace)
-        return await run_probe(access, self._network, place, questions, wait_timeout=self._network.probe.timeout)
+        return await run_probe(
+            access, self._network, place, questions, wait_timeout=seconds or self._network.probe.timeout
+        )
 
     async def elsewhere(self, near: ConnectedCluster, step: CheckStep) -> AsyncIterator[CheckResult]:
         """Check another operator's cluster from this machine, reporting failures as warnings. Raises ApiError."""
@@ -532,13 +581,13 @@ class LiveReachability:
 
 async def _read_gateway(
     access: ConnectedCluster, gateway: AddressStep | None
-) -> tuple[tuple[str, ...], tuple[int, ...] | None, str]:
-    """Return a cluster gateway's addresses, its ports (None if it has no Service) and its name."""
+) -> tuple[tuple[str, ...], tuple[int, ...] | None, str, tuple[str, ...]]:
+    """Return a cluster gateway's addresses, its ports (None if it has no Service), its name and its source ranges."""
     if gateway is None:
-        return (), None, "gateway"
+        return (), None, "gateway", ()
     name = f"{gateway.service.namespace}/{gateway.service.name}"
     service = await read_gateway_service(access.client.get, gateway)
     if service is None:
-        return (), None, name
+        return (), None, name, ()
     ports = tuple(port.number("port") for port in KubeService(service).ports)
-    return balancer_addresses(service), ports, name
+    return balancer_addresses(service), ports, name, KubeService(service).spec.texts("loadBalancerSourceRanges")

@@ -1,0 +1,64 @@
+"""Name the machines at both ends when a connection between two healthy pods times out."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bevel_tui.diagnosis.finding import replace_remedy
+from bevel_tui.diagnosis.health.broken_path import PathPod
+from bevel_tui.diagnosis.lazy_regex import LazyRegex
+from bevel_tui.diagnosis.object_fields import find_service_pods, quote
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.objects import Pod
+from bevel_tui.records.snapshot import ClusterSnapshot
+from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.records.text.shell import kubectl
+
+#: an address, followed by the error of a connection or DNS query that got no response [Go: net; Fabric: internal/pkg/comm]
+_LOST_CONNECTION = LazyRegex(
+    r"(?<![\w.-])(?P<host>[\w.-]{1,253}):\d{1,5}: (?:connect: )?"
+    r"(?:i/o timeout|connection timed out|no route to host|failed to create new connection: context deadline exceeded)"
+)
+
+
+def name_machines(finding: Finding, client: PathPod) -> Finding | None:
+    """Rewrite a finding that quotes a timeout between `client` and ready pods in its cluster. Otherwise, return None."""
+    lost = _LOST_CONNECTION.search(finding.facts.quotation)
+    if lost is None or not client.pod.is_ready:
+        return None
+    servers = _list_pods_at(client.cluster, lost["host"], client.pod.namespace)
+    if not servers or not all(server.is_ready for server in servers):
+        return None
+    from bevel_tui.reachability.trace.explain import advise_on_pod_network  # a healthy `status` does not need it
+
+    source = client.pod.pod_spec.node_name
+    targets = sorted({server.pod_spec.node_name for server in servers})
+    cause = (
+        f"Connections from {client.name} on machine {source} to pod {servers[0].name} on {join_names(targets, most=3)} "
+        "get no response, although both pods are ready."
+    )
+    if source in targets:
+        remedy = f"Check NetworkPolicies, and the firewall, kube-proxy and the network plugin on {source}."
+    else:
+        remedy = (
+            f"{advise_on_pod_network([source], targets)} If other traffic works, check NetworkPolicies and kube-proxy."
+        )
+    remedy += " Also check the server's port and TLS settings."
+    revised = finding.model_copy(
+        update={"cause": cause, "evidence": (quote(lost[0]), *finding.evidence), "effect": "reads"}
+    )
+    revised = revised.with_facts(replace(finding.facts, problem="", details=(), names_node=True))
+    command = kubectl(client.cluster.context or client.cluster.cluster, servers[0].namespace)
+    return replace_remedy(revised, remedy, f"{command} get pods,networkpolicies -o wide")
+
+
+def _list_pods_at(cluster: ClusterSnapshot, host: str, own_namespace: str | None) -> list[Pod]:
+    """Return the pods behind a Service's name or address, or the pod that has this address."""
+    name, _, namespace = host.partition(".svc")[0].partition(".")
+    for service in cluster.of("Service"):
+        if host == service.spec.text("clusterIP") or (service.name, service.namespace) == (
+            name,
+            namespace or own_namespace,
+        ):
+            return list(find_service_pods(cluster, service))
+    return [pod for pod in cluster.of("Pod") if pod.status.text("podIP") == host and not pod.spec.flag("hostNetwork")]

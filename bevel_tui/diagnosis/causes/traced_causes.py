@@ -1,0 +1,46 @@
+"""Use the traces of failed checks in the search for root causes.
+
+A trace locates a fault, while the cluster's objects may still explain it. A finding about a hop that has passed cannot.
+"""
+
+from __future__ import annotations
+
+from bevel_tui.records.findings import Finding
+
+_IN_FRONT = ("address", "node-port")
+
+
+def is_ruled_out_by_trace(candidate: Finding, finding: Finding) -> bool:
+    """Return whether the trace of `finding` shows that `candidate` is not its cause."""
+    trace = finding.trace
+    if trace is None or not trace.cause or trace.stops_at == "pod":
+        return False
+    if candidate.trace is not None and candidate.trace.cause:
+        return candidate.trace.stops_at != trace.stops_at
+    is_at_node = candidate.namespace == trace.facts.service.partition("/")[0] or candidate.kind == "Ledger"
+    is_at_gateway = candidate.namespace == trace.facts.gateway.partition("/")[0]
+    gateway = trace.get_hop("gateway")
+    if gateway.status == "passed":
+        return is_at_node or (is_at_gateway and candidate.facts.is_from_ready_pod)
+    if trace.get_hop("pod").status != "passed":
+        return False
+    is_hint = candidate.facts.is_from_ready_pod or candidate.facts.is_guess
+    is_gateway_serving = all(one.is_serving is not False for one in gateway.attempts)
+    return is_hint and (is_at_node or (is_gateway_serving and trace.outcome != "route"))
+
+
+def has_same_stop(first: Finding, second: Finding) -> bool:
+    """Return whether the traces of two findings end at the same fault."""
+    return _locate_stop(first) is not None and _locate_stop(first) == _locate_stop(second)
+
+
+def _locate_stop(finding: Finding) -> tuple[object, ...] | None:
+    trace = finding.trace
+    if trace is None or not trace.cause:
+        return None
+    place = (finding.cluster, trace.origin, trace.stops_at)
+    if trace.stops_at in _IN_FRONT:
+        return place
+    if any(one.is_serving is False for one in trace.get_hop("gateway").attempts):
+        return place
+    return (*place, finding.remedy, finding.command)

@@ -1,0 +1,225 @@
+"""Test the hops of one path: first from this machine and through port forwards, then from a probe pod if necessary."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections import defaultdict
+from collections.abc import AsyncIterator
+from dataclasses import replace
+from typing import NamedTuple
+
+from bevel_tui.clusters.interfaces import ClusterClient
+from bevel_tui.clusters.kube.api_errors import ApiError
+from bevel_tui.reachability.dns_records import is_ip
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.script import HopProbe
+from bevel_tui.reachability.trace.hops import NEEDS_POD, evaluate_hop, find_stop
+from bevel_tui.reachability.trace.layout import PathLayout
+from bevel_tui.reachability.trace.requests import RepeatedRequest
+from bevel_tui.records.objects import Pod
+from bevel_tui.records.trace import LOST, UNCONNECTED, HopAttempt, HopKind, PathFacts, PathTrace
+from bevel_tui.tasks import gather_all, gather_or_stop
+
+_FORWARD_SECONDS = 3.0
+_LOOPBACK = "127.0.0.1"
+#: A load balancer with one bad target fails only some requests.
+_ADDRESS_REQUESTS = 3
+_UNREADABLE = "its objects could not be read"
+
+
+class PodQuestion(NamedTuple):
+    """A request for the probe pod. It tests `hop`, and ends at `port` of `pod`."""
+
+    hop: HopKind
+    probe: HopProbe
+    pod: Pod
+    port: int
+
+
+class HopTests:
+    """Collects the attempts at each hop for a request that failed at the public `address`."""
+
+    def __init__(
+        self, client: ClusterClient, layout: PathLayout, facts: PathFacts, request: RepeatedRequest, address: str
+    ) -> None:
+        self._client = client
+        self._layout = layout
+        self._facts = facts
+        self._request = request
+        self._endpoint = request.endpoint
+        self._address = address
+        self._attempts: dict[HopKind, list[HopAttempt]] = defaultdict(list)
+        self._reasons: dict[HopKind, str] = {"node-port": NEEDS_POD, "service": NEEDS_POD}
+
+    async def test_from_here(self) -> None:
+        """Test all hops that need no probe pod, at the same time."""
+        layout = self._layout
+        if layout.is_gateway_down:
+            self._attempts["gateway"].append(HopAttempt("here", self._facts.gateway, "not-ready"))
+            self._reasons["node-port"] = "no machine has a ready gateway pod"
+        # Machines with a gateway pod serve the node port under either traffic policy.
+        node_ports = map(self._test_node_port, layout.gateway_pods if layout.node_port else ())
+        gateways = map(self._test_gateway, layout.gateway_pods)
+        await gather_or_stop(self._test_address(), *node_ports, *gateways, self._test_pod())
+
+    async def _test_address(self) -> None:
+        original = self._request.original
+        port = self._endpoint.port
+        is_resolved = original not in ("no-record", "wrong-record")
+        self._attempts["dns"].append(HopAttempt("here", self._endpoint.host, "ok" if is_resolved else original))
+        outcomes = [original] if is_resolved else []
+        connection = await self._request.connect(self._address, port)
+        if connection == "ok":
+            outcomes += await gather_all(self._request.send(self._address, port) for _ in range(_ADDRESS_REQUESTS))
+        elif connection == "timeout" and self._facts.source_ranges:
+            self._reasons["address"] = "the gateway's source ranges may exclude this machine"
+            return
+        for outcome in dict.fromkeys(outcomes or [connection]):
+            self._attempts["address"].append(HopAttempt("here", f"{self._address}:{port}", outcome))
+
+    async def _test_node_port(self, pod: Pod) -> None:
+        address = self._layout.find_machine_address(pod, is_external=True)
+        if not address:
+            return
+        port = self._layout.node_port
+        ports = (port, *self._layout.list_other_node_ports()[:2])
+        outcome, *others = await gather_all(self._request.connect(address, one) for one in ports)
+        # A closed port proves nothing, unless this machine can reach the gateway's other node ports.
+        is_proof = "ok" in others
+        if outcome == "ok":
+            outcome = await self._request.send(address, port)
+            # On this machine's network, a private address may belong to an unrelated server.
+            is_proof = outcome in ("ok", self._request.original)
+        if is_proof:
+            self._attempts["node-port"].append(HopAttempt("here", f"{address}:{port}", outcome, pod.pod_spec.node_name))
+
+    async def _test_gateway(self, pod: Pod) -> None:
+        port = self._layout.find_gateway_port(pod)
+        async with self._forward("gateway", pod, port) as local:
+            if local:
+                outcome, is_serving = await gather_or_stop(
+                    self._request.send(_LOOPBACK, local), self._request.is_gateway_serving(_LOOPBACK, local)
+                )
+                attempt = HopAttempt("forward", f"{pod.name}:{port}", outcome, pod.pod_spec.node_name, is_serving)
+                self._attempts["gateway"].append(attempt)
+
+    async def _test_pod(self) -> None:
+        layout = self._layout
+        if not layout.pod:
+            self._reasons["pod"] = "no running pod was found"
+            return
+        if self._request.is_terminated and self._request.original in ("answer", "bad-request"):
+            self._reasons["pod"] = "the request needs the gateway's TLS"
+            return
+        # The Service's own port is the planned one, and reveals a targetPort that was changed.
+        attempts = await gather_all(map(self._send_to_pod, dict.fromkeys((layout.pod_port, layout.service_port))))
+        attempt = attempts[0]
+        planned = attempts[-1]
+        is_target_broken = not layout.pod_port or (attempt is not None and attempt.outcome != "ok")
+        if is_target_broken and planned is not None and planned.outcome == "ok":
+            self._attempts["service"].append(HopAttempt("forward", self._facts.service, "wrong-port"))
+            attempt = planned
+        if attempt is not None:
+            self._attempts["pod"].append(attempt)
+
+    async def _send_to_pod(self, port: int) -> HopAttempt | None:
+        pod = self._layout.pod
+        async with self._forward("pod", pod, port) as local:
+            if not local:
+                return None
+            outcome = await self._request.send_to_node(_LOOPBACK, local)
+            return HopAttempt("forward", f"{pod.name}:{port}", outcome, pod.pod_spec.node_name)
+
+    @contextlib.asynccontextmanager
+    async def _forward(self, hop: HopKind, pod: Pod, port: int) -> AsyncIterator[int | None]:
+        """Yield a local port that leads to the pod. If there is none, record the reason and yield None."""
+        async with contextlib.AsyncExitStack() as stack:
+            local = None
+            try:
+                async with asyncio.timeout(_FORWARD_SECONDS):
+                    local = await stack.enter_async_context(
+                        self._client.forward_port(pod.namespace or "", pod.name, port)
+                    )
+            except (ApiError, TimeoutError) as error:
+                is_denied = isinstance(error, ApiError) and error.status == 403
+                self._reasons[hop] = "no permission for a port forward" if is_denied else "the port forward failed"
+            yield local
+
+    def list_pod_questions(self) -> list[PodQuestion]:
+        """Return the requests from a probe pod that could narrow down the cause.
+
+        A pod has no credentials and verifies nothing, so it can only find out where a request is lost.
+        """
+        trace = self.build_trace()
+        layout = self._layout
+        is_located = find_stop(trace) == "pod" or trace.get_hop("node-port").has_passed_from("here")
+        if trace.outcome not in LOST or is_located or layout.is_gateway_down or self._attempts["service"]:
+            return []
+        protocol = "tls" if self._request.is_handshake else self._endpoint.protocol.replace("ws", "http")
+        gateway = trace.get_hop("gateway")
+        questions = []
+
+        def ask(hop: HopKind, address: str, port: int, pod: Pod, pod_port: int) -> None:
+            is_changed = self._request.is_terminated and hop in ("service", "pod")
+            if is_ip(address) and port:
+                probe = HopProbe("tcp" if is_changed else protocol, self._endpoint.host, address, port)
+                questions.append(PodQuestion(hop, probe, pod, pod_port))
+
+        for pod in layout.gateway_pods if find_stop(trace) != "gateway" else ():
+            port = layout.find_gateway_port(pod)
+            ask("node-port", layout.find_machine_address(pod), layout.node_port, pod, port)
+            ask("gateway", pod.status.text("podIP"), port, pod, port)
+        if gateway.status != "passed" and layout.pod:
+            pod_address = layout.pod.status.text("podIP")
+            service_address = layout.service.spec.text("clusterIP")
+            if service_address == "None":  # a headless Service resolves to the pod
+                ask("service", pod_address, layout.pod_port, layout.pod, layout.pod_port)
+            else:
+                ask("service", service_address, layout.service_port, layout.pod, layout.pod_port)
+            ask("pod", pod_address, layout.pod_port, layout.pod, layout.pod_port)
+        return questions
+
+    def add_pod_report(self, report: PodReport, probe_pod: Pod) -> None:
+        """Record the responses to `list_pod_questions`. `probe_pod` has the namespace and labels of the probe's pod."""
+        log = report.probe_log
+        policies = self._layout.objects.policies
+        has_egress_policy = bool(policies.list_selecting("Egress", probe_pod))
+        for hop, probe, pod, port in self.list_pod_questions():
+            outcome = log.hops.get(probe) if log else None
+            if outcome is None:
+                self._reasons[hop] = "the probe pod has no result" if log else "the probe pod could not run"
+            elif outcome in UNCONNECTED and (has_egress_policy or policies.list_blocking(probe_pod, pod, port)):
+                self._reasons[hop] = "a NetworkPolicy excludes the probe pod"
+            else:
+                self._attempts[hop].append(
+                    HopAttempt("pod", f"{probe.address}:{probe.port}", outcome, pod.pod_spec.node_name)
+                )
+        self._facts = replace(self._facts, probe_machine=log.machine if log else "")
+
+    def mark_unneeded_hops(self) -> None:
+        """Keep the untested hops from pointing to `check` if it would not test them either."""
+        needed = {question.hop for question in self.list_pod_questions()}
+        for hop, reason in self._reasons.items():
+            if reason is NEEDS_POD and hop not in needed:
+                self._reasons[hop] = "not reachable from this machine"
+
+    def build_trace(self) -> PathTrace:
+        """Return the trace with the attempts so far."""
+        endpoint = self._endpoint
+        names: dict[HopKind, str] = {
+            "dns": "" if is_ip(endpoint.host) else "DNS",
+            "address": f"{self._address}:{endpoint.port}",
+            "node-port": f"node port {self._layout.node_port}" if self._layout.node_port else "",
+            "gateway": "" if endpoint.node_port else "gateway",
+            "service": "Service",
+            "pod": endpoint.release,
+        }
+        hops = {}
+        for kind, name in names.items():
+            attempts = sorted(self._attempts[kind], key=lambda one: (one.sender, one.machine))
+            hops[kind] = evaluate_hop(kind, name, attempts, self._reasons.get(kind, _UNREADABLE))
+        if hops["gateway"].status == "passed":  # the request has passed through the Service
+            del hops["service"]
+        on_path = tuple(hop for hop in hops.values() if hop.name)
+        return PathTrace(endpoint.host, endpoint.cluster, self._request.original, on_path, self._facts)

@@ -1,0 +1,149 @@
+"""Trace a cluster's failed checks: one hostname for each group of similar failures, and at most one probe pod for all."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import NamedTuple
+
+from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
+from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.gateway_access import read_dialer
+from bevel_tui.clusters.path_objects import read_path_objects
+from bevel_tui.operations.deploy.probe.hop_tests import HopTests
+from bevel_tui.reachability.dns_records import is_ip
+from bevel_tui.reachability.ledger_probes import ProtocolProbe
+from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
+from bevel_tui.reachability.probe_pod.script import PARALLEL, HopProbe
+from bevel_tui.reachability.protocols.tls import Trust
+from bevel_tui.reachability.trace.explain import attach_trace
+from bevel_tui.reachability.trace.failures import read_outcome
+from bevel_tui.reachability.trace.hops import find_stop
+from bevel_tui.reachability.trace.layout import PathLayout, PathObjects
+from bevel_tui.reachability.trace.requests import RepeatedRequest
+from bevel_tui.records.checks import CheckResult, split_target
+from bevel_tui.records.gateways.routes import Backend
+from bevel_tui.records.objects import Pod
+from bevel_tui.records.steps import AddressStep, Endpoint
+from bevel_tui.records.trace import LOST, UNCONNECTED, PathTrace
+from bevel_tui.tasks import gather_all
+
+#: These limit a trace's connections and its duration. The pod sends `PARALLEL` requests at a time.
+_MAX_GROUPS = 8
+MAX_POD_REQUESTS = 2 * PARALLEL
+
+
+class _FailedPath(NamedTuple):
+    position: int
+    result: CheckResult
+    endpoint: Endpoint
+    layout: PathLayout
+    address: str
+
+
+@dataclass(frozen=True, slots=True)
+class FailureTracer:
+    """Traces failures in one cluster.
+
+    `addresses` has the public address of each host. `run_pod` is None for commands that start no pods, and `probe_pod`
+    has the namespace and labels of that pod.
+    """
+
+    access: ConnectedCluster
+    endpoints: Sequence[Endpoint]
+    gateway: AddressStep | None
+    addresses: Mapping[str, str]
+    probes: Mapping[str, ProtocolProbe]
+    probe_pod: Pod
+    run_pod: Callable[[Sequence[HopProbe]], Awaitable[PodReport]] | None
+
+    async def trace(self, failures: Sequence[CheckResult]) -> list[CheckResult]:
+        """Return `failures` in the same order, with their traces and remedies. Raises ApiError and BevelError."""
+        namespaces = {Backend.planned(endpoint.service).namespace for endpoint in self.endpoints}
+        namespaces |= {self._gateway_service.partition("/")[0], self.probe_pod.namespace or ""}
+        objects = await read_path_objects(self.access.client, namespaces - {""})
+        groups = self._group_failures(failures, objects)
+        tests = await gather_all(map(self._test_from_here, groups))
+        questions = list(dict.fromkeys(question.probe for test in tests for question in test.list_pod_questions()))
+        if questions and self.run_pod is not None:
+            report = await self.run_pod(questions[:MAX_POD_REQUESTS])
+            for test in tests:
+                test.add_pod_report(report, self.probe_pod)
+        results = list(failures)
+        for group, trace in zip(groups, _merge_node_ports([test.build_trace() for test in tests]), strict=True):
+            for path in group:
+                if path.endpoint.service == group[0].endpoint.service or not _is_about_one_node(trace):
+                    results[path.position] = attach_trace(path.result, trace, self.access.context)
+        return results
+
+    @property
+    def _gateway_service(self) -> str:
+        """The gateway's Service as ``namespace/name``, or "" if it has none that bevel-tui may read."""
+        if self.gateway is None or self.gateway.address or self.gateway.service.kind != "Service":
+            return ""
+        return f"{self.gateway.service.namespace}/{self.gateway.service.name}"
+
+    def _group_failures(self, failures: Sequence[CheckResult], objects: PathObjects) -> list[list[_FailedPath]]:
+        paths = filter(None, (self._locate(position, result, objects) for position, result in enumerate(failures)))
+        groups: dict[tuple[str, ...], list[_FailedPath]] = {}
+        for path in sorted(paths, key=_rank_for_tracing):
+            outcome = read_outcome(path.result)
+            key: tuple[str, ...] = (path.result.id, outcome, path.address)
+            if outcome in LOST - UNCONNECTED:  # behind the gateway, paths differ in their policies and machines
+                key += (path.layout.backend.namespace, path.layout.pod.pod_spec.node_name)
+            groups.setdefault(key, []).append(path)
+        return list(groups.values())[:_MAX_GROUPS]
+
+    def _locate(self, position: int, result: CheckResult, objects: PathObjects) -> _FailedPath | None:
+        host, port = split_target(result.target)
+        if result.category == "dns" and is_ip(host):
+            return None
+        is_connection = result.id == "tcp-connect"  # its target is an address that many hostnames share
+        address = host if is_connection else self.addresses.get(host)
+        paths = []
+        for endpoint in self.endpoints:
+            if (
+                address
+                and endpoint.exposed
+                and port in (None, endpoint.port)
+                and (is_connection or endpoint.host == host)
+            ):
+                layout = PathLayout(objects, self._gateway_service, endpoint.port, endpoint.service)
+                paths.append(_FailedPath(position, result, endpoint, layout, address))
+        return min(paths, key=_rank_for_tracing, default=None)
+
+    async def _test_from_here(self, group: Sequence[_FailedPath]) -> HopTests:
+        _, result, endpoint, layout, address = group[0]
+        pem = (await read_ca_certificates(self.access, (endpoint,))).get(endpoint.id)
+        token = (await read_tokens(self.access, (endpoint,))).get(endpoint.id)
+        request = RepeatedRequest(
+            endpoint,
+            self.probes[endpoint.probe],
+            None if pem is None else Trust(pem, endpoint.certificate_names, token),
+            await read_dialer(self.access),
+            read_outcome(result),
+            is_handshake=endpoint.over_tls and result.id != "protocol",
+        )
+        is_forwarded = self.gateway is not None and self.gateway.public_address is not None
+        facts = layout.describe({path.endpoint.port for path in group}, is_forwarded=is_forwarded)
+        facts = replace(facts, planned_node_ports=dict(self.gateway.node_ports) if self.gateway else {})
+        tests = HopTests(self.access.client, layout, facts, request, address)
+        await tests.test_from_here()
+        tests.mark_unneeded_hops()
+        return tests
+
+
+def _rank_for_tracing(path: _FailedPath) -> tuple[bool, bool, str]:
+    """Prefer a ready node that sends a response, because a TCP route only shows whether a connection stays open."""
+    return not path.layout.pod.is_ready, path.endpoint.protocol == "tcp", path.endpoint.id
+
+
+def _is_about_one_node(trace: PathTrace) -> bool:
+    return find_stop(trace) == "pod" or bool(trace.get_hop("service").list_failures("forward"))
+
+
+def _merge_node_ports(traces: Sequence[PathTrace]) -> list[PathTrace]:
+    """List all ports that fail at the public address in each such trace, so that the first remedy covers them all."""
+    at_address = [trace for trace in traces if find_stop(trace) == "address"]
+    ports = {port: node_port for trace in at_address for port, node_port in trace.facts.node_ports.items()}
+    return [replace(one, facts=replace(one.facts, node_ports=ports)) if one in at_address else one for one in traces]

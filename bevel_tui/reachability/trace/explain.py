@@ -1,0 +1,381 @@
+"""Name the cause and the remedy of a failed request from its trace.
+
+A sentence states only what the hops prove. Where they add nothing, the check's own error and remedy are kept.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from bevel_tui.reachability.trace.hops import find_stop
+from bevel_tui.records.checks import CheckResult, split_target
+from bevel_tui.records.gateways.node_ports import format_forwarding
+from bevel_tui.records.text import address_names
+from bevel_tui.records.text.enumerations import join_names
+from bevel_tui.records.text.shell import kubectl
+from bevel_tui.records.trace import LOST, OUTCOME_WORDS, UNCONNECTED, HopAttempt, HopOutcome, PathTrace
+
+_SENDERS = {"here": "from this machine", "forward": "through a port forward", "pod": "from a pod"}
+_NO_PROXY_HEADER = "Turn off the PROXY protocol there, because the gateway does not expect it."
+_PLAIN_TCP = "Connections must be passed through as plain TCP, without TLS termination or a PROXY header."
+_CHECK_MTU = "If only large packets are lost, compare the MTUs along the path."
+#: what else can be wrong in front of a working gateway, by what the client sees
+_FRONT_ADVICE: dict[HopOutcome, str] = {
+    "refused": "Check that it is running and listening, and that no firewall rejects the connection.",
+    "timeout": "Check that it is running, and that firewalls and security groups allow the connection.",
+    "unreachable": "Check that the address is assigned and routed, and that no firewall rejects the connection.",
+    "closed": "Check that it can reach that target, accepts this client, and sends no PROXY header.",
+    "silent": f"Check that it is not stalled, and that no firewall drops its packets to that target. {_CHECK_MTU}",
+}
+
+
+class TraceExplanation(NamedTuple):
+    """A cause with its remedy. An empty field means that the check's own text applies.
+
+    `arguments` are those of a kubectl command in `namespace`.
+    """
+
+    cause: str = ""
+    remedy: str = ""
+    namespace: str = ""
+    arguments: str = ""
+
+
+def attach_trace(result: CheckResult, trace: PathTrace, context: str | None) -> CheckResult:
+    """Return a failed check with its trace, and with the remedy that follows from it."""
+    explanation = explain_trace(trace)
+    changes: dict[str, object] = {"trace": replace(trace, stops_at=find_stop(trace), cause=explanation.cause)}
+    if trace.origin == "here":
+        changes["evidence"] = (*result.evidence, *_describe_failed_attempts(trace))
+    if explanation.remedy:
+        command = f"{kubectl(context, explanation.namespace or None)} {explanation.arguments}"
+        changes |= {"remedy": explanation.remedy, "command": command if explanation.arguments else None}
+    return result.model_copy(update=changes)
+
+
+def _describe_failed_attempts(trace: PathTrace) -> Iterable[str]:
+    for hop in trace.hops:
+        for one in hop.list_failures():
+            if one.machine:
+                yield f"{hop.name}, {_SENDERS[one.sender]}: {one.target} on {one.machine} {OUTCOME_WORDS[one.outcome]}"
+
+
+def explain_trace(trace: PathTrace) -> TraceExplanation:
+    """Return the cause of a traced failure, and its remedy."""
+    stop = find_stop(trace)
+    if trace.origin != "here":
+        return _explain_pod_lookup(trace) if stop == "dns" else _explain_pod_connection(trace)
+    match stop:
+        case "dns":
+            return TraceExplanation()  # the DNS checks have already queried each name server
+        case "pod":
+            return _explain_pod(trace)
+        case "service":
+            return _explain_service(trace)
+        case "gateway":
+            return _explain_gateway(trace)
+        case "node-port":
+            return _explain_closed_gateway(trace) or _explain_node_port(trace)
+        case _:
+            return _explain_closed_gateway(trace) or _explain_address(trace)
+
+
+def advise_on_pod_network(sources: Iterable[str], targets: Iterable[str]) -> str:
+    """Return the remedy for packets that are lost between pods on different machines."""
+    return (
+        f"Restore pod traffic between {_join(sources)} and {_join(targets)}: check the firewalls and routes of these "
+        "machines, and the network plugin's pods, tunnel ports and MTU."
+    )
+
+
+def _join(names: Iterable[str]) -> str:
+    return join_names(sorted(set(names)), most=3)
+
+
+def _explain_with_object(cause: str, remedy: str, verb: str, name: str) -> TraceExplanation:
+    """Add the command that applies `verb` to the object ``namespace/name``, if that is known."""
+    namespace, _, short_name = name.partition("/")
+    return TraceExplanation(cause, remedy, namespace, f"{verb} {short_name}" if name else "")
+
+
+def _name_pod(service: str, attempt: HopAttempt) -> str:
+    return f"{service.partition('/')[0]}/{split_target(attempt.target)[0]}"
+
+
+# ---------------------------------------------------------------- in front of the gateway
+
+
+def _explain_address(trace: PathTrace) -> TraceExplanation:
+    address = trace.get_hop("address")
+    failure = f"{address.name} {OUTCOME_WORDS[trace.outcome]}"
+    gateway = trace.get_hop("gateway")
+    if not gateway.name:
+        return _explain_own_node_port(trace, failure)
+    has_node_port = trace.get_hop("node-port").status == "passed"
+    if not (has_node_port or gateway.status == "passed" or any(one.is_serving for one in gateway.attempts)):
+        return _explain_error_alone(trace, failure)
+    place = "on its node port" if has_node_port else "in its pod"
+    cause = f"The gateway in {trace.cluster} responds {place}, but its public address {failure}."
+    remedy = _advise_on_front(trace)
+    if address.status == "untested":
+        cause = f"The gateway in {trace.cluster} responds {place}, but admits only clients in {_join(trace.facts.source_ranges)}."
+        remedy = f"If this machine is outside these source ranges, add its address to them. Otherwise: {remedy}"
+    elif any(one.outcome == "ok" for one in address.attempts):
+        cause = f"The gateway in {trace.cluster} responds {place}, but only some requests to {address.name} succeed."
+        remedy = f"If this happens again, look for a wrong target or a connection limit at that address. {remedy}"
+    elif not has_node_port and trace.outcome in LOST:
+        remedy += " If the forwarding is correct, check kube-proxy and the firewall on the gateway's machines."
+    return _explain_moved_port(trace) or _explain_with_object(cause, remedy, "describe service", trace.facts.gateway)
+
+
+def _explain_error_alone(trace: PathTrace, failure: str) -> TraceExplanation:
+    """Explain a failure at the public address when the gateway could not be tested."""
+    if not trace.facts.is_forwarded or trace.outcome not in {*UNCONNECTED, "not-tls", "bad-request"}:
+        return TraceExplanation()
+    cause = f"The public address of the gateway in {trace.cluster} is not working: {failure}."
+    remedy = f"{_advise_on_front(trace)} If the forwarding is correct, check the gateway's pods."
+    return _explain_with_object(cause, remedy, "describe service", trace.facts.gateway)
+
+
+def _advise_on_front(trace: PathTrace) -> str:
+    facts = trace.facts
+    address = trace.get_hop("address").name
+    machines = "any machine of the cluster"
+    if facts.is_traffic_local and facts.gateway_machines:
+        machines = f"{_join(facts.gateway_machines)}, where the gateway runs"
+    if len(facts.node_ports) > 1:
+        rule = f"{split_target(address)[0]} ({format_forwarding(facts.node_ports)}) to {machines}"
+    elif facts.node_ports:
+        rule = f"{address} to port {next(iter(facts.node_ports.values()))} on {machines}"
+    else:
+        rule = f"{address} to the gateway's Service"
+    device = "Your router or load balancer" if facts.is_forwarded else "The load balancer"
+    if trace.outcome == "bad-request":
+        return f"{device} probably sends a PROXY header. {_NO_PROXY_HEADER} It must forward {rule}."
+    return f"{device} must forward {rule}. {_FRONT_ADVICE.get(trace.outcome, _PLAIN_TCP)}"
+
+
+def _explain_moved_port(trace: PathTrace) -> TraceExplanation | None:
+    for port, actual in trace.facts.node_ports.items():
+        planned = trace.facts.planned_node_ports.get(port, actual)
+        if planned != actual:
+            cause = f"The gateway in {trace.cluster} serves port {port} on node port {actual} instead of {planned}."
+            remedy = f"Set the nodePort in the gateway's Service back to {planned}."
+            return _explain_with_object(cause, remedy, "describe service", trace.facts.gateway)
+    return None
+
+
+def _explain_own_node_port(trace: PathTrace, failure: str) -> TraceExplanation:
+    pod = trace.get_hop("pod")
+    if pod.status != "passed":
+        return TraceExplanation()
+    remedy = "Allow this node port in the machine's firewall and security group, and check that kube-proxy runs there."
+    return _explain_with_object(f"{pod.name} responds, but {failure}.", remedy, "describe service", trace.facts.service)
+
+
+def _explain_closed_gateway(trace: PathTrace) -> TraceExplanation | None:
+    policies = trace.facts.policies_before_gateway
+    is_open = trace.get_hop("node-port").has_passed_from("here")
+    if not policies or is_open or trace.outcome not in LOST or trace.get_hop("gateway").status != "passed":
+        return None
+    cause = f"The gateway in {trace.cluster} responds in its pod, but NetworkPolicy {_join(policies)} restricts who can connect to it."
+    remedy = f"Allow the clients in that policy. If it already does: {_advise_on_front(trace)}"
+    return _explain_with_object(cause, remedy, "describe networkpolicy", policies[0])
+
+
+def _explain_node_port(trace: PathTrace) -> TraceExplanation:
+    hop = trace.get_hop("node-port")
+    gateway = trace.get_hop("gateway")
+    failures = hop.list_failures()
+    if gateway.status == "untested" and failures[0].outcome not in UNCONNECTED:
+        return TraceExplanation()
+    machines = _join(one.machine for one in failures)
+    state = "is ready" if gateway.status == "untested" else "responds in its pod"
+    cause = (
+        f"The gateway in {trace.cluster} {state}, but {hop.name} on {machines} {OUTCOME_WORDS[failures[0].outcome]}."
+    )
+    remedy = (
+        f"Allow {hop.name} in the firewall of {machines}, and check that kube-proxy (or its replacement) runs there."
+    )
+    if gateway.list_failures("pod"):
+        remedy = f"Other pods cannot reach the gateway's pod either. Check the firewall, the routes and the network plugin on {machines}."
+    elif hop.has_passed_from("pod"):
+        remedy = f"The port works from inside the cluster. Allow it in the firewall or security group of {machines}."
+    elif failures[0].outcome == "silent":
+        remedy += f" {_CHECK_MTU}"
+    return TraceExplanation(cause, remedy, "kube-system", "get pods -o wide")
+
+
+# ---------------------------------------------------------------- the gateway and what is behind it
+
+
+def _explain_gateway(trace: PathTrace) -> TraceExplanation:
+    gateway = trace.facts.gateway
+    failure = trace.get_hop("gateway").list_failures()[0]
+    node = trace.get_hop("pod")
+    if failure.outcome == "not-ready":
+        cause = f"The gateway in {trace.cluster} has no ready pod."
+        remedy = "Find out why its pods are missing or not ready; `bevel-tui diagnose` shows the reason."
+        return TraceExplanation(cause, remedy, gateway.partition("/")[0], "get pods -o wide")
+    if failure.is_serving is False or trace.outcome in UNCONNECTED:
+        return _explain_broken_gateway(trace, failure)
+    if node.status != "passed" or failure.outcome == "certificate":
+        return TraceExplanation()
+    if failure.outcome in LOST:
+        return _explain_unreached_node(trace)
+    cause = (
+        f"{node.name} responds, but the gateway in {trace.cluster} {OUTCOME_WORDS[failure.outcome]} for {trace.host}."
+    )
+    remedy = "Check the route's annotations, other routes for this hostname, and the gateway's settings and log."
+    return _explain_with_object(cause, remedy, "logs --tail=50", _name_pod(gateway, failure))
+
+
+def _explain_broken_gateway(trace: PathTrace, failure: HopAttempt) -> TraceExplanation:
+    gateway = trace.facts.gateway
+    port = split_target(failure.target)[1]
+    cause = f"The gateway's pod on {failure.machine} {OUTCOME_WORDS[failure.outcome]} on port {port}, even for a direct request."
+    if failure.outcome == "silent":
+        remedy = "Restart the gateway's pod, unless it is short of CPU or has reached its connection limit."
+        return _explain_with_object(cause, remedy, "delete pod", _name_pod(gateway, failure))
+    remedy = (
+        f"Check that {port} is the right targetPort in the gateway's Service, that the gateway listens on it, and that "
+        "its settings do not require the PROXY protocol."
+    )
+    return _explain_with_object(cause, remedy, "logs --tail=50", _name_pod(gateway, failure))
+
+
+def _explain_unreached_node(trace: PathTrace) -> TraceExplanation:
+    """Explain why a working gateway gets no response from a working node."""
+    facts = trace.facts
+    node = trace.get_hop("pod")
+    gateway = trace.get_hop("gateway")
+    if facts.policies_behind_gateway:
+        cause = f"{node.name} responds, but NetworkPolicy {_join(facts.policies_behind_gateway)} blocks the gateway's connections to it."
+        remedy = f"Allow connections from namespace {facts.gateway.partition('/')[0]} to {node.name} in that policy."
+        return _explain_with_object(cause, remedy, "describe networkpolicy", facts.policies_behind_gateway[0])
+    machine = node.attempts[0].machine
+    sources = {one.machine for one in gateway.list_failures("forward") or gateway.list_failures()}
+    cause = f"{node.name} on {machine} responds, but the gateway on {_join(sources)} cannot connect to it."
+    if node.has_passed_from("pod") and facts.probe_machine in sources:
+        remedy = (
+            f"Another pod on {facts.probe_machine} can connect. Check the route's annotations, the gateway's log, and "
+            "firewall rules for the gateway's pod. If the gateway uses an outdated pod address, restart it."
+        )
+        return TraceExplanation(cause, remedy, facts.gateway.partition("/")[0], "get pods -o wide")
+    is_lost_locally = facts.probe_machine == machine and node.list_failures("pod")
+    remedy = advise_on_pod_network(sources, [machine])
+    if machine in sources or is_lost_locally:
+        remedy = (
+            f"Check what blocks packets to this pod on {machine}: a firewall, the network plugin or a service mesh. "
+            "Also check that the node listens on all addresses, and that the route's annotations are unchanged."
+        )
+    return TraceExplanation(cause, remedy, facts.service.partition("/")[0], "get pods -o wide")
+
+
+def _explain_service(trace: PathTrace) -> TraceExplanation:
+    service = trace.facts.service
+    node = trace.get_hop("pod")
+    failure = trace.get_hop("service").list_failures()[0]
+    if failure.outcome == "wrong-port":
+        port = split_target(node.attempts[0].target)[1]
+        cause = f"{node.name} responds on port {port}, but Service {service} sends its traffic to another port."
+        return _explain_with_object(cause, f"Set the Service's targetPort back to {port}.", "describe service", service)
+    if node.has_passed_from("pod"):
+        cause = f"{node.name} responds on its pod's address, but Service {service} {OUTCOME_WORDS[failure.outcome]}."
+        remedy = f"Check the Service's endpoints, and that kube-proxy (or its replacement) runs on {trace.facts.probe_machine}."
+        return _explain_with_object(cause, remedy, "describe service", service)
+    return _explain_gateway(trace) if trace.get_hop("gateway").status == "failed" else TraceExplanation()
+
+
+def _explain_pod(trace: PathTrace) -> TraceExplanation:
+    node = trace.get_hop("pod")
+    failure = node.list_failures()[0]
+    if failure.outcome not in LOST or failure.sender != "forward":
+        return TraceExplanation()
+    cause = (
+        f"{node.name} is not responding on port {split_target(failure.target)[1]}, even to a direct request to its pod."
+    )
+    remedy = "Read the node's log, and check that it listens on this port."
+    return _explain_with_object(
+        cause, remedy, "logs --all-containers --tail=50", _name_pod(trace.facts.service, failure)
+    )
+
+
+# ---------------------------------------------------------------- failures that only pods see
+
+
+def _explain_egress(policies: Sequence[str], remedy: str) -> TraceExplanation:
+    names = [policy.partition("/")[2] for policy in policies]
+    remedy = f"Update NetworkPolicy {', '.join(names)} to allow {remedy}."
+    return TraceExplanation("", remedy, policies[0].partition("/")[0], f"describe networkpolicy {' '.join(names)}")
+
+
+def _explain_pod_lookup(trace: PathTrace) -> TraceExplanation:
+    if trace.outcome == "no-resolver":
+        return _explain_silent_resolver(trace)
+    cause = ""
+    remedy = (
+        f"The resolver in {trace.origin} returns different answers: "
+        "check the CoreDNS Corefile (hosts, rewrite, forward) and the private zones of the cluster's network."
+    )
+    domain = address_names.find_domain(trace.host)
+    if trace.outcome == "no-upstream":
+        cause = f"The DNS of cluster {trace.origin} resolves its own Services, but gets no answer from its upstream name servers."
+        remedy = "Check the forward addresses in the CoreDNS Corefile, and that CoreDNS can reach them on port 53."
+    elif trace.outcome == "wrong-record":
+        address = split_target(trace.get_hop("address").name)[0]
+        cause = f"Pods in {trace.origin} resolve {trace.host} to {address}, which does not lead to the gateway in {trace.cluster}."
+    elif domain:
+        remedy = f"The resolver in {trace.origin} returns no address. {address_names.advise_resolution(domain)}"
+    return TraceExplanation(cause, remedy, "kube-system", "get configmap coredns -o yaml")
+
+
+def _explain_silent_resolver(trace: PathTrace) -> TraceExplanation:
+    facts = trace.facts
+    cause = f"The DNS of cluster {trace.origin} is not responding to its pods."
+    if facts.policies_before_gateway:
+        return _explain_egress(facts.policies_before_gateway, "DNS queries (port 53, UDP and TCP)")._replace(
+            cause=cause
+        )
+    remedy = "Check that the CoreDNS pods are ready, and that kube-proxy and firewalls let pods reach them on port 53."
+    if facts.probe_machine and facts.resolver_machines:
+        cause = f"The DNS of cluster {trace.origin} is ready on {_join(facts.resolver_machines)}, but is not responding to a pod on {facts.probe_machine}."
+        if facts.probe_machine not in facts.resolver_machines:
+            remedy = advise_on_pod_network([facts.probe_machine], facts.resolver_machines)
+            remedy += " If other traffic works, check kube-proxy and the rules for port 53."
+    return TraceExplanation(cause, remedy, "kube-system", "get pods -l k8s-app=kube-dns -o wide")
+
+
+def _explain_pod_connection(trace: PathTrace) -> TraceExplanation:
+    facts = trace.facts
+    source = trace.origin
+    target = trace.cluster
+    if facts.policies_before_gateway and trace.outcome in UNCONNECTED:
+        return _explain_egress(facts.policies_before_gateway, f"connections from pods in {source} to the gateway")
+    if facts.is_hairpin and facts.is_forwarded:
+        remedy = (
+            "Enable hairpin NAT (NAT loopback) on the router, so that it also forwards connections from inside. Or use split "
+            f"DNS: in the DNS of cluster {target}, resolve these names to the gateway's ClusterIP (docs/reference/reachability.md)."
+        )
+    elif facts.is_hairpin:
+        remedy = (
+            "Enable hairpinning (NAT loopback) on the load balancer, set the Service's externalTrafficPolicy so "
+            "that the nodes accept traffic for its address, or resolve these names to the gateway's ClusterIP in "
+            "the cluster's DNS. An internal AWS Network Load Balancer needs preserve_client_ip.enabled=false."
+        )
+    elif trace.outcome == "silent":
+        remedy = (
+            f"Connections open but then hang, so compare the MTUs between {source} and {target}, and allow ICMP. "
+            "If the machines are only busy, increase probe.timeout in the preset."
+        )
+    elif trace.outcome == "certificate":
+        remedy = f"A proxy or a service mesh egress gateway between {source} and {target} is responding instead of the gateway."
+    elif trace.outcome == "closed":
+        remedy = f"Allow the addresses of {source} in the access rules of {target}'s load balancer and gateway, and of any proxy in between."
+    else:
+        remedy = f"Allow connections from the nodes in {source} to {target}: check egress rules, security groups, and the firewall in front of {target}."
+    if facts.source_ranges and trace.outcome in UNCONNECTED:
+        remedy = f"The gateway admits only {_join(facts.source_ranges)}, so add the addresses of {source} to its source ranges. Otherwise: {remedy}"
+    return TraceExplanation("", remedy, "", "" if facts.is_hairpin else "get networkpolicy -A")

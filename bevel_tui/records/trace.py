@@ -1,0 +1,124 @@
+"""The trace of a failed request: what happened when it was repeated at each hop between the client and the node.
+
+A trace contains only names, addresses and fixed words. It never quotes a response, so it needs no masking.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Literal
+
+#: in order from the client to the node
+HopKind = Literal["dns", "address", "node-port", "gateway", "service", "pod"]
+HopStatus = Literal["passed", "failed", "untested"]
+#: how a request was sent: from this machine, through a port forward, or from a probe pod
+Sender = Literal["here", "forward", "pod"]
+#: the keys of `OUTCOME_WORDS`
+HopOutcome = Literal[
+    "ok", "refused", "timeout", "unreachable", "closed", "silent", "backend", "not-tls", "bad-request", "route",
+    "certificate", "answer", "not-ready", "wrong-port", "no-record", "wrong-record", "no-resolver", "no-upstream",
+]  # fmt: skip
+
+OUTCOME_WORDS: dict[HopOutcome, str] = {
+    "ok": "responds",
+    "refused": "refuses connections",
+    "timeout": "times out",
+    "unreachable": "is unreachable",
+    "closed": "closes the connection",
+    "silent": "accepts the connection and then hangs",
+    "backend": "reports that its backend is unavailable",
+    "not-tls": "fails the TLS handshake",
+    "bad-request": "returns HTTP 400",
+    "route": "returns HTTP 404",
+    "certificate": "serves the wrong certificate",
+    "answer": "returns an unexpected response",
+    "not-ready": "has no ready pod",
+    "wrong-port": "points to the wrong port",
+    "no-record": "does not resolve",
+    "wrong-record": "resolves to the wrong address",
+    "no-resolver": "gets no response from the cluster's DNS",
+    "no-upstream": "gets no answer from the upstream name servers",
+}
+#: no connection was established
+UNCONNECTED = frozenset[HopOutcome]({"refused", "timeout", "unreachable"})
+#: the request was lost, as opposed to getting a wrong response
+LOST = UNCONNECTED | frozenset[HopOutcome]({"closed", "silent", "backend"})
+
+
+@dataclass(frozen=True, slots=True)
+class HopAttempt:
+    """One request to `target`, which is an address or a pod. `machine` is the Kubernetes node that received it."""
+
+    sender: Sender
+    target: str
+    outcome: HopOutcome
+    machine: str = ""
+    #: for a gateway pod: whether it responds to a request that needs no backend; None if that was not tested
+    is_serving: bool | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Hop:
+    """One hop. `attempts` has only the requests that prove something, and `reason` says why a hop is untested."""
+
+    kind: HopKind
+    name: str
+    status: HopStatus
+    attempts: tuple[HopAttempt, ...] = ()
+    reason: str = ""
+
+    def list_failures(self, *senders: Sender) -> list[HopAttempt]:
+        """Return the failed attempts of the given senders or, by default, of all."""
+        return [one for one in self.attempts if one.outcome != "ok" and (not senders or one.sender in senders)]
+
+    def has_passed_from(self, *senders: Sender) -> bool:
+        """Return whether these senders have sent requests, and all of them succeeded."""
+        return {one.outcome for one in self.attempts if one.sender in senders} == {"ok"}
+
+
+@dataclass(frozen=True, slots=True)
+class PathFacts:
+    """What the cluster's objects say about a path. A field is empty if it is unknown or does not apply."""
+
+    #: the Services of the gateway and of the node, as ``namespace/name``
+    gateway: str = ""
+    service: str = ""
+    #: whether the user's router or load balancer is in front of the gateway
+    is_forwarded: bool = False
+    #: for a gateway without a load balancer: the node port of each failing port, and the one that the preset expects
+    node_ports: dict[int, int] = field(default_factory=dict, hash=False)
+    planned_node_ports: dict[int, int] = field(default_factory=dict, hash=False)
+    #: the machines with a ready gateway pod, as ``name (address)``, and whether only these serve the node ports
+    gateway_machines: tuple[str, ...] = ()
+    is_traffic_local: bool = False
+    source_ranges: tuple[str, ...] = ()
+    #: the NetworkPolicies that block the way to the gateway, and from there to the node, as ``namespace/name``
+    policies_before_gateway: tuple[str, ...] = ()
+    policies_behind_gateway: tuple[str, ...] = ()
+    #: where the probe pod ran, and where the DNS servers of its cluster run
+    probe_machine: str = ""
+    resolver_machines: tuple[str, ...] = ()
+    #: whether only the pods of the gateway's own cluster fail to connect
+    is_hairpin: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class PathTrace:
+    """The path to `host` in `cluster`, as seen from `origin`, which is ``here`` or a cluster.
+
+    `outcome` is how the original request failed. `stops_at` is the failing hop that is nearest to the node. `cause` is
+    empty if the trace adds nothing to the original error.
+    """
+
+    host: str
+    cluster: str
+    outcome: HopOutcome
+    hops: tuple[Hop, ...]
+    facts: PathFacts = PathFacts()
+    origin: str = "here"
+    stops_at: HopKind | None = None
+    cause: str = ""
+
+    def get_hop(self, kind: HopKind) -> Hop:
+        """Return a hop, or an untested hop without a name if the path has none of this kind."""
+        return next((hop for hop in self.hops if hop.kind == kind), Hop(kind, "", "untested"))

@@ -1,0 +1,36 @@
+"""Decides how the faults of `faults/path_faults` affect a connection to a gateway, depending on where it enters."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from bevel_tui.records.objects import Pod
+from bevel_tui.sandbox.gateway.routes import OpenPort
+from bevel_tui.sandbox.workloads.fake_probe_pod import InClusterFaults
+from bevel_tui.sandbox.workloads.shared_state import Component, Site
+
+#: what HAProxy sends when the first bytes on an HTTP port are a TLS handshake or a PROXY header
+BAD_REQUEST = b"HTTP/1.1 400 Bad request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
+
+
+def is_port_closed(site: Site, port: OpenPort) -> bool:
+    """Return whether a fault keeps a port from accepting connections."""
+    return InClusterFaults(site).has("forwarder-down" if port.entry == "address" else "node-port-blocked")
+
+
+def find_disruption(site: Site, port: OpenPort) -> Literal["close", "bad-request"] | None:
+    """Return what happens to an accepted connection instead of being routed, if anything."""
+    faults = InClusterFaults(site)
+    if port.entry != "address":
+        return None
+    if faults.has("forwarder-wrong-port"):  # HTTP and TLS are swapped, and nothing listens on the other ports
+        return "bad-request" if port.port == 443 else "close"
+    if faults.has("forwarder-proxy-protocol"):
+        return "bad-request" if port.port == 80 else "close"
+    return "close" if faults.has("node-port-blocked") else None
+
+
+def is_cut_off(port: OpenPort, component: Component) -> bool:
+    """Return whether a gateway cannot reach a component. A load balancer always picks another machine than the node's."""
+    is_split = InClusterFaults(component.site).has("pod-network-split")
+    return is_split and port.machine != Pod(component.pod).pod_spec.node_name
