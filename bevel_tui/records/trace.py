@@ -96,8 +96,11 @@ class PathFacts:
     policies_before_gateway: tuple[str, ...] = ()
     policies_behind_gateway: tuple[str, ...] = ()
     #: where the probe pod ran, and where the DNS servers of its cluster run
+    probe_namespace: str = ""
     probe_machine: str = ""
     resolver_machines: tuple[str, ...] = ()
+    #: whether HTTP requests to the same address get status 400, which is how a gateway rejects a PROXY header
+    is_http_rejected: bool = False
     #: whether only the pods of the gateway's own cluster fail to connect
     is_hairpin: bool = False
 

@@ -16,7 +16,7 @@ from bevel_tui.records.text.shell import kubectl
 
 #: an address, followed by the error of a connection or DNS query that got no response [Go: net; Fabric: internal/pkg/comm]
 _LOST_CONNECTION = LazyRegex(
-    r"(?<![\w.-])(?P<host>[\w.-]{1,253}):\d{1,5}: (?:connect: )?"
+    r"(?<![\w.-])(?P<host>[\w.-]{1,253}):(?P<port>\d{1,5}): (?:connect: )?"
     r"(?:i/o timeout|connection timed out|no route to host|failed to create new connection: context deadline exceeded)"
 )
 
@@ -43,7 +43,11 @@ def name_machines(finding: Finding, client: PathPod) -> Finding | None:
         remedy = (
             f"{advise_on_pod_network([source], targets)} If other traffic works, check NetworkPolicies and kube-proxy."
         )
-    remedy += " Also check the server's port and TLS settings."
+    if lost["port"] == "53":  # CoreDNS is also silent while it waits for another name server
+        cause = f"The cluster's DNS on {join_names(targets, most=3)} is ready, but is not answering {client.name} on machine {source}."
+        remedy = f"`bevel-tui check` shows whether CoreDNS can reach its upstream name servers. If it can: {remedy}"
+    else:
+        remedy += " Also check the server's port and TLS settings."
     revised = finding.model_copy(
         update={"cause": cause, "evidence": (quote(lost[0]), *finding.evidence), "effect": "reads"}
     )

@@ -29,6 +29,7 @@ from bevel_tui.diagnosis.rules.dependencies import (
     DependencyGraph,
     list_blamed_nodes,
     locate_finding,
+    parse_key,
 )
 from bevel_tui.diagnosis.rules.fallback_rules import CODES as UNNAMED
 from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, is_pod_unreachable_from_gateway
@@ -231,6 +232,8 @@ class _CauseSearch:
         if finding.code == "WL-ZERO":  # whoever scaled the workload may have changed other fields too
             yield from (one for one in neighbours if one.code == "CHANGED")
         elif finding.code in _LINK_CODES:
+            for key in finding.blames:
+                yield from self._by_subject.get(parse_key(finding.cluster, key), ())
             yield from (problem for ledger in self._ledgers for problem in ledger.list_link_problems(finding))
             yield from changes
         elif finding.code not in {

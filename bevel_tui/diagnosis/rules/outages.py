@@ -77,6 +77,12 @@ _LOGGERS = {"endorsement": "[gateway]", "ordering": "[gateway] Submit", "chainco
 _MAX_LOG_AGE_SECONDS = 60.0
 _DNS_LOGS = kubectl("kube-system", "logs -l k8s-app=kube-dns --tail=20")
 _LONG_ID = LazyRegex(r" \w{1,20}=[0-9a-f]{32,}")
+#: what each error of a DNS lookup proves [Go: net/dnsclient_unix.go]
+_LOOKUP_ERRORS = {
+    "no such host": " The cluster's DNS reports that the record does not exist.",
+    "server misbehaving": " The cluster's DNS responds with a server failure.",
+    "i/o timeout": " The cluster's DNS is not responding.",
+}
 #: for each stage at which a request to another organization can fail: the code, cause, remedy and command
 _STAGE_PROBLEMS = {
     "name": (
@@ -293,6 +299,9 @@ def _report_partition(network: NetworkFacts, health: Health) -> Iterator[Finding
         if stage in _STAGE_PROBLEMS:
             code, template, remedy, command = _STAGE_PROBLEMS[stage]
             cause = template.format(node=state.node, partner=answer.partner)
+            cause += "".join(
+                sentence for error, sentence in _LOOKUP_ERRORS.items() if stage == "name" and error in answer.detail
+            )
             yield _locate_pod(state).report(
                 code, cause, remedy, command=command, evidence=[answer.detail], facts=_NAMES_NODE
             )

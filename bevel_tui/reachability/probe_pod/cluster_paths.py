@@ -391,6 +391,7 @@ def _add_trace(result: CheckResult, report: PodReport, wrong: Sequence[PodFailur
         is_forwarded=here.is_forwarded,
         source_ranges=here.source_ranges,
         policies_before_gateway=tuple(f"{report.namespace}/{name}" for name in report.policies),
+        probe_namespace=report.namespace,
         probe_machine=report.probe_log.machine,
         resolver_machines=report.resolver_machines,
         is_hairpin=result.code == "path-hairpin",

@@ -127,6 +127,8 @@ def _explain_address(trace: PathTrace) -> TraceExplanation:
         remedy = f"If this happens again, look for a wrong target or a connection limit at that address. {remedy}"
     elif not has_node_port and trace.outcome in LOST:
         remedy += " If the forwarding is correct, check kube-proxy and the firewall on the gateway's machines."
+    elif trace.outcome in LOST and not trace.get_hop("node-port").has_passed_from("here"):
+        remedy += " The node port was only reached from inside the cluster, so also check the machines' firewalls."
     return _explain_moved_port(trace) or _explain_with_object(cause, remedy, "describe service", trace.facts.gateway)
 
 
@@ -152,7 +154,7 @@ def _advise_on_front(trace: PathTrace) -> str:
     else:
         rule = f"{address} to the gateway's Service"
     device = "Your router or load balancer" if facts.is_forwarded else "The load balancer"
-    if trace.outcome == "bad-request":
+    if trace.outcome == "bad-request" or facts.is_http_rejected:
         return f"{device} probably sends a PROXY header. {_NO_PROXY_HEADER} It must forward {rule}."
     return f"{device} must forward {rule}. {_FRONT_ADVICE.get(trace.outcome, _PLAIN_TCP)}"
 
@@ -378,4 +380,4 @@ def _explain_pod_connection(trace: PathTrace) -> TraceExplanation:
         remedy = f"Allow connections from the nodes in {source} to {target}: check egress rules, security groups, and the firewall in front of {target}."
     if facts.source_ranges and trace.outcome in UNCONNECTED:
         remedy = f"The gateway admits only {_join(facts.source_ranges)}, so add the addresses of {source} to its source ranges. Otherwise: {remedy}"
-    return TraceExplanation("", remedy, "", "" if facts.is_hairpin else "get networkpolicy -A")
+    return TraceExplanation("", remedy, facts.probe_namespace, "" if facts.is_hairpin else "get networkpolicy")

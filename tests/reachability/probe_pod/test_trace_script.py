@@ -1,4 +1,4 @@
-"""The script's requests for a trace, run by BusyBox and curl as in the probe's image, against servers on loopback."""
+"""The script's requests for a trace, run with the programs of the probe's image against servers on loopback."""
 
 from __future__ import annotations
 
@@ -8,12 +8,13 @@ import hashlib
 import shutil
 import socket
 import ssl
+import sys
 
 import pytest
 
 from bevel_tui.reachability.probe_pod.script import SCRIPT, HopProbe, HostProbe, ProbeLog, read
 
-pytestmark = pytest.mark.skipif(shutil.which("curl") is None, reason="curl is not installed")
+pytestmark = pytest.mark.skipif(sys.platform != "linux" or not shutil.which("curl"), reason="needs Linux and curl")
 HOST = "peer0.west.test"
 LOOPBACK = "127.0.0.1"
 
@@ -21,9 +22,10 @@ LOOPBACK = "127.0.0.1"
 @pytest.fixture
 def image(tmp_path):
     """The programs of an image without openssl. They come from BusyBox if it is installed."""
-    for program in ("awk", "base64", "cut", "date", "grep", "sed", "sha256sum", "sort", "timeout", "tr"):
+    for program in ("awk", "base64", "cut", "date", "grep", "sed", "sha256sum", "sort", "tr"):
         (tmp_path / program).symlink_to(shutil.which("busybox") or shutil.which(program) or program)
-    (tmp_path / "curl").symlink_to(shutil.which("curl"))
+    for program in ("curl", "timeout"):  # BusyBox's timeout would run its own nslookup instead of the one on PATH
+        (tmp_path / program).symlink_to(shutil.which(program))
     return tmp_path
 
 

@@ -28,9 +28,9 @@ from bevel_tui.records.steps import AddressStep, Endpoint
 from bevel_tui.records.trace import LOST, UNCONNECTED, PathTrace
 from bevel_tui.tasks import gather_all
 
-#: These limit a trace's connections and its duration. The pod sends `PARALLEL` requests at a time.
+#: These limit a trace's connections and its duration. The pod must send all of its requests at once.
 _MAX_GROUPS = 8
-MAX_POD_REQUESTS = 2 * PARALLEL
+MAX_POD_REQUESTS = PARALLEL
 
 
 class _FailedPath(NamedTuple):
@@ -70,7 +70,7 @@ class FailureTracer:
             for test in tests:
                 test.add_pod_report(report, self.probe_pod)
         results = list(failures)
-        for group, trace in zip(groups, _merge_node_ports([test.build_trace() for test in tests]), strict=True):
+        for group, trace in zip(groups, _share_address_facts([test.build_trace() for test in tests]), strict=True):
             for path in group:
                 if path.endpoint.service == group[0].endpoint.service or not _is_about_one_node(trace):
                     results[path.position] = attach_trace(path.result, trace, self.access.context)
@@ -142,8 +142,13 @@ def _is_about_one_node(trace: PathTrace) -> bool:
     return find_stop(trace) == "pod" or bool(trace.get_hop("service").list_failures("forward"))
 
 
-def _merge_node_ports(traces: Sequence[PathTrace]) -> list[PathTrace]:
-    """List all ports that fail at the public address in each such trace, so that the first remedy covers them all."""
+def _share_address_facts(traces: Sequence[PathTrace]) -> list[PathTrace]:
+    """Combine the facts of all traces that stop at the public address, so that the first remedy covers all ports."""
     at_address = [trace for trace in traces if find_stop(trace) == "address"]
     ports = {port: node_port for trace in at_address for port, node_port in trace.facts.node_ports.items()}
-    return [replace(one, facts=replace(one.facts, node_ports=ports)) if one in at_address else one for one in traces]
+    is_http_rejected = any(trace.outcome == "bad-request" for trace in at_address)
+    shared = []
+    for trace in traces:
+        facts = replace(trace.facts, node_ports=ports, is_http_rejected=is_http_rejected)
+        shared.append(replace(trace, facts=facts) if trace in at_address else trace)
+    return shared

@@ -1,0 +1,125 @@
+"""`check` and `diagnose` trace faults on the network path of a running network."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from bevel_tui import api
+from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.records.events import CheckDone
+from bevel_tui.records.objects import KubeObject
+from bevel_tui.sandbox.apiserver.errors import ApiRefusal
+from bevel_tui.sandbox.faults.inject import activate_fault
+from bevel_tui.sandbox.workloads.fake_probe_pod import INSIDE, INSIDE_NAMESPACE
+from bevel_tui.sandbox.workloads.watch_cache import build_object
+from bevel_tui.views.host_table import list_check_problems
+from tests.deployed import with_deployed_copy
+
+SMALL = str(Path(__file__).with_name("small.yaml"))
+
+
+def get_site(deployed):
+    return deployed.sandbox.runtime.world.sites[deployed.network.clusters[-1].context]
+
+
+async def inject(deployed, fault):
+    await activate_fault(deployed.sandbox.runtime.world, {}, f"{fault}:{get_site(deployed).name}")
+
+
+async def check(deployed, run=api.check):
+    """Return the trace of the first problem."""
+    await asyncio.sleep(1)
+    events = run(deployed.network, replace(deployed.options, vantage="both" if run is api.check else None))
+    return list_check_problems([event.result async for event in events if isinstance(event, CheckDone)])[0].trace
+
+
+def read_statuses(trace):
+    return [trace.get_hop(kind).status for kind in ("node-port", "gateway", "pod")]
+
+
+@pytest.mark.parametrize(
+    ("fault", "statuses"),
+    [
+        ("forwarder-down", ["passed", "passed", "passed"]),
+        ("node-port-blocked", ["failed", "passed", "passed"]),
+        ("pod-network-split", ["untested", "failed", "passed"]),
+    ],
+)
+@with_deployed_copy("fabric-one-cluster")
+async def test_check_traces_tls_passthrough_on_haproxy(deployed, fault, statuses):
+    await inject(deployed, fault)
+    assert read_statuses(await check(deployed)) == statuses
+
+
+@with_deployed_copy(SMALL)
+async def test_diagnose_traces_without_a_pod_and_reports_one_cause(deployed):
+    await asyncio.sleep(130)  # failures right after a deployment count as part of the rollout
+    await inject(deployed, "forwarder-proxy-protocol")
+    writes = []
+    server = deployed.sandbox.clusters[get_site(deployed).name]
+    server.faults.append(lambda request: writes.append(request.path) if request.method == "POST" else None)
+    snapshot = await api.snapshot([deployed.network], kubeconfig=deployed.options.kubeconfig, probe=True)
+    (root,) = (root for root in diagnose(snapshot).roots if root.severity == "error")
+    assert (root.trace.stops_at, root.trace.outcome) == ("address", "bad-request")
+    assert read_statuses(root.trace) == ["untested", "passed", "passed"]
+    assert [path for path in writes if path.endswith(("/jobs", "/pods"))] == []
+
+
+@with_deployed_copy(SMALL)
+async def test_a_failing_deployment_shows_the_trace(deployed):
+    await inject(deployed, "node-port-blocked")
+    assert (await check(deployed, api.deploy)).stops_at == "node-port"
+
+
+@with_deployed_copy(SMALL)
+async def test_the_probe_pod_replaces_forbidden_port_forwards(deployed):
+    def forbid(request):
+        if request.path.endswith("/portforward"):
+            raise ApiRefusal(403, "forbidden", reason="Forbidden")
+
+    deployed.sandbox.clusters[get_site(deployed).name].faults.append(forbid)
+    await inject(deployed, "forwarder-down")
+    trace = await check(deployed)
+    assert read_statuses(trace) == ["passed", "passed", "passed"]
+    assert {attempt.sender for attempt in trace.get_hop("gateway").attempts} == {"pod"}
+
+
+@with_deployed_copy(SMALL)
+async def test_a_probe_that_a_policy_excludes_proves_nothing(deployed):
+    spec = {"podSelector": {}, "policyTypes": ["Egress"], "egress": [{"ports": [{"port": 53, "protocol": "UDP"}]}]}
+    await get_site(deployed).client.create(build_object("NetworkPolicy", "beta-bes", "dns-only", spec=spec))
+    await inject(deployed, "node-port-blocked")
+    assert read_statuses(await check(deployed)) == ["untested", "passed", "passed"]
+
+
+@with_deployed_copy("fabric-one-cluster")
+async def test_a_changed_target_port_stops_at_the_service(deployed):
+    site = get_site(deployed)
+    service = next(KubeObject(one) for one in site.view.all("Service") if one["metadata"]["name"] == "peer0")
+    ports = [{**port, "targetPort": 7999} if port["port"] == 7051 else port for port in service.spec["ports"]]
+    await site.client.patch(service.ref, {"spec": {"ports": ports}})
+    trace = await check(deployed)
+    assert (trace.stops_at, trace.get_hop("pod").status) == ("service", "passed")
+
+
+@pytest.mark.parametrize(
+    ("data", "stop", "outcome"),
+    [
+        ({"resolver": "no-resolver"}, "dns", "no-resolver"),
+        ({"names": "*.east.example.test"}, "dns", "no-record"),
+        ({"paths": "127.101.1.*:* closed"}, "address", "closed"),
+    ],
+)
+@with_deployed_copy(SMALL)
+async def test_a_failure_that_only_pods_see_is_traced_from_their_cluster(deployed, data, stop, outcome):
+    await get_site(deployed).client.apply(build_object("ConfigMap", INSIDE_NAMESPACE, INSIDE, data=data))
+    await asyncio.sleep(1)
+    events = api.check(deployed.network, replace(deployed.options, vantage="both"))
+    results = {event.result.target: event.result async for event in events if isinstance(event, CheckDone)}
+    trace = results["west -> east"].trace
+    assert (trace.origin, trace.stops_at, trace.outcome) == ("west", stop, outcome)
+    assert trace.get_hop("gateway").status == "passed"

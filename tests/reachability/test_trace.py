@@ -1,0 +1,139 @@
+"""The cause and remedy that follow from a trace's hops."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from bevel_tui.reachability.trace.explain import attach_trace, explain_trace
+from bevel_tui.reachability.trace.hops import evaluate_hop, find_stop
+from bevel_tui.reachability.trace.policies import PolicySet
+from bevel_tui.records.checks import CheckResult
+from bevel_tui.records.objects import KubeObject, Pod
+from bevel_tui.records.trace import HopAttempt, PathFacts, PathTrace
+from bevel_tui.views.problems import format_problem, from_check
+
+FACTS = PathFacts(
+    "ingress/haproxy", "carrier/peer0", is_forwarded=True, node_ports={443: 30443}, is_traffic_local=True,
+    gateway_machines=("west-1 (10.0.0.1)",), probe_machine="west-3",
+)  # fmt: skip
+FAILURE = CheckResult(
+    id="tls-handshake", cluster="west", target="peer0.test:443", status="failed", summary="error", remedy="Own."
+)
+
+
+def here(outcome):
+    return HopAttempt("here", "10.0.0.1:30443", outcome, "west-1")
+
+
+def probe(outcome):
+    return replace(here(outcome), sender="pod")
+
+
+def gateway(outcome, machine="west-1", is_serving=True):
+    return HopAttempt("forward", "haproxy-a:443", outcome, machine, is_serving)
+
+
+def node(outcome):
+    return HopAttempt("forward", "peer0-0:7051", outcome, "west-2")
+
+
+def make_trace(outcome, ports=(), gateways=(), service=(), pod=None, again=(), **facts):
+    hops = (
+        evaluate_hop("dns", "DNS", [here("ok")]),
+        evaluate_hop("address", "203.0.113.7:443", [here(outcome), *again]),
+        evaluate_hop("node-port", "node port 30443", ports, "no pod"),
+        evaluate_hop("gateway", "gateway", gateways, "forbidden"),
+        evaluate_hop("service", "Service", service, "no pod"),
+        evaluate_hop("pod", "peer0", [node("ok")] if pod is None else pod, "forbidden"),
+    )
+    return PathTrace("peer0.test", "west", outcome, hops, replace(FACTS, **facts))
+
+
+WORKING = [gateway("ok")]
+CLOSING = [gateway("closed")]
+CASES = {
+    "one bad target": (
+        make_trace("closed", [here("ok")], WORKING, again=[here("ok")]), "address",
+        "The gateway in west responds on its node port, but only some requests to 203.0.113.7:443 succeed."),
+    "changed node port": (
+        make_trace("closed", [here("ok")], WORKING, planned_node_ports={443: 31443}), "address",
+        "The gateway in west serves port 443 on node port 30443 instead of 31443."),
+    "a hung node does not refuse connections at the address": (
+        make_trace("refused", [probe("silent")], [gateway("silent")], pod=[node("silent")]), "address",
+        "The gateway in west responds in its pod, but its public address 203.0.113.7:443 refuses connections."),
+    "a node that does not listen on localhost still works": (
+        make_trace("closed", (), WORKING, pod=[node("closed")]), "address",
+        "The gateway in west responds in its pod, but its public address 203.0.113.7:443 closes the connection."),
+    "firewall for outside traffic": (
+        make_trace("silent", [here("timeout"), probe("ok")], WORKING), "node-port",
+        "The gateway in west responds in its pod, but node port 30443 on west-1 times out."),
+    "policy for the gateway": (
+        make_trace("closed", (), WORKING, policies_before_gateway=("ingress/deny",)), "address",
+        "The gateway in west responds in its pod, but NetworkPolicy ingress/deny restricts who can connect to it."),
+    "hung gateway": (
+        make_trace("silent", (), [gateway("silent", is_serving=False)]), "gateway",
+        "The gateway's pod on west-1 accepts the connection and then hangs on port 443, even for a direct request."),
+    "ignored route": (
+        make_trace("route", (), [gateway("route")]), "gateway",
+        "peer0 responds, but the gateway in west returns HTTP 404 for peer0.test."),
+    "split pod network": (
+        make_trace("closed", [probe("ok")], [*CLOSING, gateway("ok", "west-2")]), "gateway",
+        "peer0 on west-2 responds, but the gateway on west-1 cannot connect to it."),
+    "policy for the node": (
+        make_trace("closed", (), CLOSING, policies_behind_gateway=("carrier/deny",)), "gateway",
+        "peer0 responds, but NetworkPolicy carrier/deny blocks the gateway's connections to it."),
+    "kube-proxy": (
+        make_trace("closed", (), CLOSING, [probe("timeout")], [node("ok"), probe("ok")]), "service",
+        "peer0 responds on its pod's address, but Service carrier/peer0 times out."),
+    "hung node": (
+        make_trace("silent", (), [gateway("silent")], pod=[node("silent")]), "pod",
+        "peer0 is not responding on port 7051, even to a direct request to its pod."),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize(("trace", "stop", "cause"), CASES.values(), ids=CASES)
+def test_the_cause_is_at_the_failing_hop_nearest_to_the_node(trace, stop, cause):
+    assert (find_stop(trace), explain_trace(trace).cause) == (stop, cause)
+
+
+@pytest.mark.parametrize("gateways", [(), CLOSING])
+def test_untested_hops_keep_the_checks_own_remedy(gateways):
+    result = attach_trace(FAILURE, make_trace("closed", (), gateways, pod=[probe("timeout")]), "west")
+    assert (result.remedy, result.trace.cause, result.trace.get_hop("pod").status) == ("Own.", "", "untested")
+
+
+def test_a_stored_trace_shows_its_hops_and_the_forwarding_rule():
+    result = attach_trace(FAILURE, make_trace("not-tls", [here("ok")], WORKING), "west")
+    stored = CheckResult.model_validate_json(result.model_dump_json())
+    assert stored == result
+    assert format_problem(from_check(stored)).splitlines()[:3] == [
+        "The gateway in west responds on its node port, but its public address 203.0.113.7:443 fails the TLS handshake.",
+        "  path:   DNS ✓  203.0.113.7:443 ✗  node port 30443 ✓  gateway ✓  Service ?  peer0 ✓",
+        "          Service not tested: no pod",
+    ]
+    assert stored.remedy == (
+        "Your router or load balancer must forward 203.0.113.7:443 to port 30443 on west-1 (10.0.0.1), where the gateway "
+        "runs. Connections must be passed through as plain TCP, without TLS termination or a PROXY header."
+    )
+
+
+@pytest.mark.parametrize(
+    ("rule", "is_blocked"),
+    [
+        ({}, False),
+        ({"ports": [{"port": 7000, "endPort": 7100}]}, False),
+        ({"ports": [{"port": 7051, "protocol": "UDP"}]}, True),
+        ({"from": [{"podSelector": {}}]}, True),
+        ({"from": [{"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "ingress"}}}]}, False),
+        ({"from": [{"namespaceSelector": {}, "podSelector": {"matchLabels": {"app": "other"}}}]}, True),
+        ({"from": [{"ipBlock": {"cidr": "10.0.0.0/8"}}]}, False),
+        ({"from": [{"ipBlock": {"cidr": "10.0.0.0/8", "except": ["10.1.0.0/16"]}}]}, True),
+    ],
+)
+def test_a_policy_blocks_connections_that_none_of_its_rules_allow(rule, is_blocked):
+    policy = KubeObject({"metadata": {"namespace": "carrier", "name": "only"}, "spec": {"ingress": [rule]}})
+    source = Pod({"metadata": {"namespace": "ingress"}, "status": {"podIP": "10.1.0.5"}})
+    blocking = PolicySet([policy]).list_blocking(source, Pod({"metadata": {"namespace": "carrier"}}), 7051)
+    assert blocking == (("carrier/only",) if is_blocked else ())
