@@ -11,6 +11,7 @@ from dataclasses import replace
 from itertools import chain
 
 from bevel_tui.diagnosis.finding import ClusterItem, bevel_tui_command, kubectl
+from bevel_tui.diagnosis.health import joined_chain
 from bevel_tui.diagnosis.health.evaluate import evaluate_health
 from bevel_tui.diagnosis.health.model import UNREACHED_POD, BrokenLink, Health, describe_failures, join_node_names
 from bevel_tui.diagnosis.health.partitions import describe_split
@@ -22,7 +23,7 @@ from bevel_tui.diagnosis.logs.log_lines import extract_message, find_age, is_pro
 from bevel_tui.diagnosis.messages.failed_connections import find_stage
 from bevel_tui.diagnosis.messages.general_remedies import find_remedy
 from bevel_tui.diagnosis.object_fields import quote
-from bevel_tui.diagnosis.relations.ledger_nodes import NodeState
+from bevel_tui.diagnosis.relations.ledger_nodes import NodeState, read_shape
 from bevel_tui.records.checks import CheckResult, split_target
 from bevel_tui.records.findings import Facts, Finding
 from bevel_tui.records.snapshot import NetworkFacts, ProcessQueryResult, Snapshot
@@ -111,7 +112,7 @@ def report_health(snapshot: Snapshot) -> Iterator[Finding]:
             yield _report_stuck_pools(network, health)
         elif health.packet_losses and not health.failed_nodes:
             yield _report_packet_loss(network, health)
-        elif health.stopped or (health.answer == "no" and health.broken_links):
+        elif health.stopped or (health.answer == "no" and any(one.link != "download" for one in health.broken_links)):
             yield _report_outage(network, health)
         if health.has_grown_rounds and not (health.stuck_pools or health.packet_losses or health.unknown_voters):
             yield _report_rounds(network, health)
@@ -230,6 +231,8 @@ def _report_link(snapshot: Snapshot, network: NetworkFacts, health: Health, brok
     ):  # the node still reports its last metrics for the channel
         remedy = _REJOIN_MANUALLY
         subcommand = ""
+    elif broken.link == "blocks" and (shape := read_shape(network.document)) and shape.network.platform.joins_chain:
+        remedy = f"{joined_chain.REMEDY} {_SUGGEST_CHECK}"
     elif broken.link == "blocks" and _is_connected_across_clusters(health, state):
         remedy = f"{CHECK_MTU} {_SUGGEST_CHECK}"
     others = [link.state for link in health.list_similar_links(broken)[1:]]

@@ -17,6 +17,7 @@ from __future__ import annotations
 import asyncio
 import fnmatch
 import hashlib
+import re
 import socket
 import ssl
 from collections.abc import Callable, Iterator
@@ -25,7 +26,7 @@ from bevel_tui.reachability.dns_records import is_ip
 from bevel_tui.reachability.probe_pod.job import ROLE
 from bevel_tui.reachability.probe_pod.script import MARK, NO_ANSWER, HopProbe, HostProbe
 from bevel_tui.reachability.protocols.certificates import unverified_context
-from bevel_tui.records.objects import Object, Pod
+from bevel_tui.records.objects import KubeObject, Object, Pod
 from bevel_tui.sandbox.workloads.service_backends import Unreachable, endpoint_pods, is_service_name, resolve_in_cluster
 from bevel_tui.sandbox.workloads.services import target_port
 from bevel_tui.sandbox.workloads.shared_state import Site, World
@@ -67,6 +68,9 @@ async def _probe_host(world: World, site: Site, question: HostProbe, timeout_sec
     if faults.resolver and not is_ip(host):
         return [f"resolver {host} {faults.resolver}", f"name {host} -"]
     addresses = faults.names(host)
+    if addresses is None and _is_external_node(site, host):  # the sandbox plays the partner, and never dials it
+        states = {port: faults.path(f"{host}:{port}") or "open" for _, port in question.tries}
+        return [f"name {host} {host}", *(f"tcp {host} {port} {host} {state} -" for port, state in states.items())]
     if addresses is None:
         addresses = [host] if is_ip(host) else _resolve_host(world, site, host)
     lines = [f"name {host} {','.join(addresses) or '-'}"]
@@ -144,6 +148,11 @@ async def _send_request(connection: socket.socket, probe: HopProbe) -> str:
     if response.endswith((b" 502", b" 503", b" 504")):
         return "backend"
     return "ok" if response else "closed"
+
+
+def _is_external_node(site: Site, host: str) -> bool:
+    lists = (KubeObject(obj).data.get("static-nodes.json", "") for obj in site.view.all("ConfigMap"))
+    return any(re.search(rf"@\[?{re.escape(host.upper())}\]?:", text) for text in lists)
 
 
 async def _check_gateway(dial_address: str | None, host: str, kind: str, failure: str | None) -> tuple[str, str]:

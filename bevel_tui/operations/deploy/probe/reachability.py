@@ -31,7 +31,7 @@ from bevel_tui.reachability.dns.resolver import Resolver
 from bevel_tui.reachability.dns_records import is_ip, normalize_address, records, zone_lines
 from bevel_tui.reachability.gateway_addresses import choose_addresses, is_private
 from bevel_tui.reachability.ledger_probes import Ask, NodeInterface, NodeQueries, ProtocolProbe
-from bevel_tui.reachability.probe_pod import cluster_paths, service_checks
+from bevel_tui.reachability.probe_pod import cluster_paths, external_nodes, service_checks
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import HOP_SECONDS, HopProbe, HostProbe
 from bevel_tui.reachability.protocols.dialer import Dialer
@@ -92,16 +92,26 @@ class _PodTest:
         }
         self._own = rounds.endpoints.get(cluster, ())
         self._other_nodes = sum(endpoint.health is not None for endpoint in chain(*rounds.endpoints.values())) - 1
+        self._network = network
         self._health = checks.health
         self._probes = checks.pod_probes(network)
 
     def list_questions(self) -> list[HostProbe]:
         about_health = self._health.questions(self._own) if self._health else ()
-        return [*chain(*self.paths.values()), *about_health, *service_checks.questions(self._own, self._probes)]
+        return [
+            *chain(*self.paths.values()),
+            *about_health,
+            *service_checks.questions(self._own, self._probes),
+            *external_nodes.list_probes(self._network),
+        ]
 
     def evaluate_own_nodes(self, report: PodReport) -> list[CheckResult]:
         about_health = self._health.evaluate(report, self._own, self._other_nodes) if self._health else ()
-        return [*service_checks.evaluate(report, self._own, self._probes), *about_health]
+        return [
+            *service_checks.evaluate(report, self._own, self._probes),
+            *about_health,
+            *external_nodes.evaluate_probes(self._network, report),
+        ]
 
     def should_retry(self, report: PodReport) -> bool:
         return (
@@ -453,6 +463,8 @@ class LiveReachability:
         """Send a transaction from one cluster to all others, or between two nodes if there is only one cluster."""
         nodes = [node.interface for node in reached]
         receivers = [node for node in nodes[1:] if node.cluster != nodes[0].cluster] or nodes[1:]
+        if self._network.platform.joins_chain:  # a receipt shows that the partners' validators got the transaction
+            receivers = receivers or nodes
         if not receivers:
             return self._describe_nothing_sent(rounds, "fewer than two nodes are reachable from this machine")
         one_each = {node.cluster: node for node in reversed(receivers)}
