@@ -270,7 +270,10 @@ class LedgerCauses:
             workloads = [parse_key(broken.state.cluster, key) for key in broken.state.workloads]
             candidates += self._list_blamed(reported, workloads)
             candidates += self._list_dns_outages(broken.state)
-        roots = (self._find_root(candidate) for candidate in candidates if candidate.severity == "error")
+        causes = [candidate for candidate in candidates if candidate.severity == "error"]
+        if broken.link == "pod":  # a pod that cannot be scheduled or pulled is only a warning at first
+            causes += [one for one in candidates if (one.kind, one.severity) == ("Pod", "warning")]
+        roots = map(self._find_root, causes)
         return next((root for root in roots if not is_lost_contact(root)), None)
 
     def list_startup_blockers(self, failure: Finding) -> Iterator[Finding]:
