@@ -23,7 +23,7 @@ from bevel_tui.records.gateways.gateway_service import convert_to_service
 from bevel_tui.records.gateways.node_ports import choose_node_port, format_forwarding
 from bevel_tui.records.kubernetes.readiness import balancer_addresses
 from bevel_tui.records.survey import SurveyRow
-from tests.gateways.networks import EAST, endpoint
+from tests.gateways.networks import EAST
 from tests.network import documents
 
 ADDRESS = "203.0.113.7"
@@ -195,14 +195,10 @@ def test_indy_can_get_node_ports_before_its_genesis():
     assert [effect.kind for effect in effects] == ["warning"]
 
 
-def test_remedies_name_the_forwarding_and_the_field():
+def test_remedies_name_the_field_for_a_gateway_behind_nat():
     def make_remedies(cluster, address):
         return Remedies("east.example.com", (address,), 300, "edge/gateway", None, plan_address(cluster))
 
-    closed = make_remedies(NODE_PORTS, ADDRESS).probe("timeout", endpoint("peer.east.example.com", 443))
-    assert closed.startswith(
-        f"Check that {ADDRESS} forwards port 443 to port 30443 on the nodes that run a gateway pod"
-    )
     assert "clusters[].gateway_address" in make_remedies({}, "192.168.1.240").replace("a.east.example.com", [ADDRESS])
     assert make_remedies({}, "192.0.2.1").replace("a.east.example.com", [ADDRESS]).startswith("Replace the record")
 

@@ -18,7 +18,7 @@ from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, belongs_to, i
 from bevel_tui.diagnosis.causes.log_relevance import add_other_logs, is_about_lost_backend, is_noise_for
 from bevel_tui.diagnosis.causes.outdated_log_lines import is_contradicted
 from bevel_tui.diagnosis.causes.shared_causes import is_on_failing_gateway
-from bevel_tui.diagnosis.causes.traced_causes import has_same_stop, is_ruled_out_by_trace
+from bevel_tui.diagnosis.causes.traced_causes import has_same_stop, is_ruled_out_by_trace, rank_traced
 from bevel_tui.diagnosis.check_outcomes import CONNECTED, is_timed_out, is_unreached_address, is_unreached_backend
 from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.finding import ClusterItem, get_advice, has_no_remedy, replace_remedy
@@ -36,7 +36,6 @@ from bevel_tui.diagnosis.rules.outages import HUNG, OUTAGE, PARTITION, ROUNDS, i
 from bevel_tui.diagnosis.rules.shortages import AT_LIMIT, BUSY_MACHINE
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
-from bevel_tui.records.trace import LOST
 
 #: maximum number of dependency hops between a problem and its cause
 _MAX_HOPS = 12
@@ -138,9 +137,9 @@ class _CauseSearch:
             self._explain_symptoms(ledger)
 
     def _merge_traced_failures(self) -> None:
-        """Give all failures whose traces end at the same fault one root, preferring a response to a lost request."""
+        """Give all failures whose traces end at the same fault one root."""
         traced = [finding for finding in self._ranked if finding.trace is not None and finding.severity == "error"]
-        traced.sort(key=lambda one: (one.id not in self.causes, one.trace is not None and one.trace.outcome in LOST))
+        traced.sort(key=lambda one: (one.id not in self.causes, rank_traced(one)))
         for position, finding in enumerate(traced):
             if finding.id not in self.causes:
                 self._choose(finding, (other for other in traced[:position] if has_same_stop(other, finding)))

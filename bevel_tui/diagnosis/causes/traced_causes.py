@@ -6,6 +6,7 @@ A trace locates a fault, while the cluster's objects may still explain it. A fin
 from __future__ import annotations
 
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.trace import LOST
 
 _IN_FRONT = ("address", "node-port")
 
@@ -34,6 +35,12 @@ def has_same_stop(first: Finding, second: Finding) -> bool:
     return _locate_stop(first) is not None and _locate_stop(first) == _locate_stop(second)
 
 
+def rank_traced(finding: Finding) -> tuple[bool, bool]:
+    """Sort first the findings with a response, which shows more than a lost request, and the hosts that were traced."""
+    trace = finding.trace
+    return (True, True) if trace is None else (trace.outcome in LOST, trace.host != finding.name)
+
+
 def _locate_stop(finding: Finding) -> tuple[object, ...] | None:
     trace = finding.trace
     if trace is None or not trace.cause:
@@ -43,4 +50,7 @@ def _locate_stop(finding: Finding) -> tuple[object, ...] | None:
         return place
     if any(one.is_serving is False for one in trace.get_hop("gateway").attempts):
         return place
+    gateway_outcomes = {one.outcome for one in trace.get_hop("gateway").attempts}
+    if trace.stops_at == "gateway" and "ok" in gateway_outcomes and gateway_outcomes & LOST:
+        return (*place, "between machines")
     return (*place, finding.remedy, finding.command)

@@ -85,7 +85,7 @@ def explain_trace(trace: PathTrace) -> TraceExplanation:
 def advise_on_pod_network(sources: Iterable[str], targets: Iterable[str]) -> str:
     """Return the remedy for packets that are lost between pods on different machines."""
     return (
-        f"Restore pod traffic between {_join(sources)} and {_join(targets)}: check the firewalls and routes of these "
+        f"Restore pod traffic from {_join(sources)} to {_join(targets)}: check the firewalls and routes of these "
         "machines, and the network plugin's pods, tunnel ports and MTU."
     )
 
@@ -119,15 +119,16 @@ def _explain_address(trace: PathTrace) -> TraceExplanation:
     place = "on its node port" if has_node_port else "in its pod"
     cause = f"The gateway in {trace.cluster} responds {place}, but its public address {failure}."
     remedy = _advise_on_front(trace)
+    may_be_machine = trace.outcome in LOST and not trace.facts.is_http_rejected
     if address.status == "untested":
         cause = f"The gateway in {trace.cluster} responds {place}, but admits only clients in {_join(trace.facts.source_ranges)}."
         remedy = f"If this machine is outside these source ranges, add its address to them. Otherwise: {remedy}"
     elif any(one.outcome == "ok" for one in address.attempts):
         cause = f"The gateway in {trace.cluster} responds {place}, but only some requests to {address.name} succeed."
         remedy = f"If this happens again, look for a wrong target or a connection limit at that address. {remedy}"
-    elif not has_node_port and trace.outcome in LOST:
+    elif may_be_machine and not has_node_port:
         remedy += " If the forwarding is correct, check kube-proxy and the firewall on the gateway's machines."
-    elif trace.outcome in LOST and not trace.get_hop("node-port").has_passed_from("here"):
+    elif may_be_machine and not trace.get_hop("node-port").has_passed_from("here"):
         remedy += " The node port was only reached from inside the cluster, so also check the machines' firewalls."
     return _explain_moved_port(trace) or _explain_with_object(cause, remedy, "describe service", trace.facts.gateway)
 

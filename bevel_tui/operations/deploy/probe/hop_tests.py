@@ -154,10 +154,13 @@ class HopTests:
         trace = self.build_trace()
         layout = self._layout
         is_located = find_stop(trace) == "pod" or trace.get_hop("node-port").has_passed_from("here")
-        if trace.outcome not in LOST or is_located or layout.is_gateway_down or self._attempts["service"]:
+        gateway = trace.get_hop("gateway")
+        is_useful = trace.outcome in LOST or (gateway.status == "passed" and find_stop(trace) != "dns")
+        if self._endpoint.protocol == "tcp" and gateway.name and gateway.status == "untested":
+            is_useful = trace.outcome in UNCONNECTED  # an open connection does not show that a proxy reaches the node
+        if not is_useful or is_located or layout.is_gateway_down or self._attempts["service"]:
             return []
         protocol = "tls" if self._request.is_handshake else self._endpoint.protocol.replace("ws", "http")
-        gateway = trace.get_hop("gateway")
         questions = []
 
         def ask(hop: HopKind, address: str, port: int, pod: Pod, pod_port: int) -> None:
@@ -195,6 +198,10 @@ class HopTests:
                 self._attempts[hop].append(
                     HopAttempt("pod", f"{probe.address}:{probe.port}", outcome, pod.pod_spec.node_name)
                 )
+        is_pod_unreached = any(one.sender == "pod" and one.outcome != "ok" for one in self._attempts["pod"])
+        if is_pod_unreached:
+            self._attempts["service"].clear()
+            self._reasons["service"] = "the probe pod cannot reach the node's pod either"
         self._facts = replace(self._facts, probe_machine=log.machine if log else "")
 
     def mark_unneeded_hops(self) -> None:

@@ -64,7 +64,9 @@ class FailureTracer:
         objects = await read_path_objects(self.access.client, namespaces - {""})
         groups = self._group_failures(failures, objects)
         tests = await gather_all(map(self._test_from_here, groups))
-        questions = list(dict.fromkeys(question.probe for test in tests for question in test.list_pod_questions()))
+        wanted = [question for test in tests for question in test.list_pod_questions()]
+        wanted.sort(key=lambda question: question.hop == "gateway")  # port forwards test these too
+        questions = list(dict.fromkeys(question.probe for question in wanted))
         if questions and self.run_pod is not None:
             report = await self.run_pod(questions[:MAX_POD_REQUESTS])
             for test in tests:
