@@ -28,7 +28,7 @@ async def tcp(target: Target) -> ProbeResult:
 async def stays_open(endpoint: Endpoint, target: Target, trust: Trust | None) -> ProbeResult:
     """Open a connection and verify that the server keeps it open.
 
-    Nothing more can be checked on a raw TCP port (RLPx) without speaking its protocol.
+    This does not prove that a node is behind the port, because a proxy may still be trying to reach it.
     """
     phases: dict[str, float] = {}
     async with connected(target, phases) as (reader, _):
@@ -41,7 +41,9 @@ async def stays_open(endpoint: Endpoint, target: Target, trust: Trust | None) ->
     if not first:
         summary = f"port {target.port} accepts the connection, but closes it immediately"
         raise ProbeError("backend", summary, evidence=target.route, phases=phases)
-    return ProbeResult(f"port {target.port} accepts the connection and keeps it open", target.route, phases)
+    return ProbeResult(
+        f"port {target.port} accepts connections; the node behind it was not queried", target.route, phases
+    )
 
 
 #: the probes shared by all platforms, by `Endpoint.probe`

@@ -133,7 +133,7 @@ class Remedies:
             case "timeout" | "unreachable":
                 return (
                     "Check whether the security group or firewall in front of the load balancer allows port "
-                    f"{endpoint.port} ({run}), and whether the load balancer's targets and kube-proxy are healthy. "
+                    f"{endpoint.port} ({run}), and whether the load balancer's targets are healthy. "
                     "With MetalLB, check that the address is announced (L2Advertisement or BGPAdvertisement)."
                 )
             case "default-certificate":

@@ -441,7 +441,7 @@ CASES: dict[str, Case] = {
     "HTTP/1 where gRPC should be": case(
         "protocol", "protocol-answer", "HTTP/1.1 400", FABRIC, gateway(frame=b"HTTP/1.1 400 Bad")),
     "gRPC hangs up": case("protocol", "protocol-closed", "closed the connection after", FABRIC, gateway(frame=b"")),
-    "nobody behind a raw port": case("protocol", "protocol-backend", "closes it immediately", ETHEREUM, gateway(hangs_up=True)),
+    "nobody behind a raw port": case("protocol", "protocol-backend", "but closes it", ETHEREUM, gateway(hangs_up=True)),
     "no network map": case(
         "protocol", "protocol-answer", "HTTP 500", CORDA, site(NMS.host, says(500)), kind="ambassador"),
     "no doorman": case(

@@ -87,6 +87,8 @@ CASES = {
     "kube-proxy": (
         make_trace("closed", (), CLOSING, [probe("timeout")], [node("ok"), probe("ok")]), "service",
         "peer0 responds on its pod's address, but Service carrier/peer0 times out."),
+    "untested node": (
+        make_trace("closed", (), CLOSING, pod=()), "gateway", "The gateway on west-1 gets no response from peer0."),
     "hung node": (
         make_trace("silent", (), [gateway("silent")], pod=[node("silent")]), "pod",
         "peer0 is not responding on port 7051, even to a direct request to its pod."),
@@ -98,9 +100,8 @@ def test_the_cause_is_at_the_failing_hop_nearest_to_the_node(trace, stop, cause)
     assert (find_stop(trace), explain_trace(trace).cause) == (stop, cause)
 
 
-@pytest.mark.parametrize("gateways", [(), CLOSING])
-def test_untested_hops_keep_the_checks_own_remedy(gateways):
-    result = attach_trace(FAILURE, make_trace("closed", (), gateways, pod=[probe("timeout")]), "west")
+def test_untested_hops_keep_the_checks_own_remedy():
+    result = attach_trace(FAILURE, make_trace("closed", pod=[probe("timeout")]), "west")
     assert (result.remedy, result.trace.cause, result.trace.get_hop("pod").status) == ("Own.", "", "untested")
 
 

@@ -5,8 +5,9 @@ from __future__ import annotations
 import pytest
 
 from bevel_tui.reachability.dns.wait import gate
-from bevel_tui.reachability.probe_pod.cluster_paths import PodFailure, PodReport, _choose_remedy
+from bevel_tui.reachability.trace.explain import explain_trace
 from bevel_tui.records.text import address_names
+from bevel_tui.records.trace import Hop, PathTrace
 
 
 @pytest.mark.parametrize(
@@ -30,8 +31,8 @@ def test_domain_of_a_host_begins_with_its_address() -> None:
 
 
 def test_pods_without_an_answer_get_the_setting_against_rebind_protection() -> None:
-    wrong = [PodFailure("name rpc.10-0-0-7.sslip.io", "rpc.10-0-0-7.sslip.io: no address found")]
-    remedy = _choose_remedy("inside", PodReport("east", None), "west", wrong)
+    dns = Hop("dns", "DNS", "failed")
+    remedy = explain_trace(PathTrace("rpc.10-0-0-7.sslip.io", "west", "no-record", (dns,), origin="east")).remedy
     assert "private-domain: sslip.io" in remedy
 
 

@@ -21,6 +21,7 @@ from bevel_tui.records.text.enumerations import join_names
 
 #: maximum number of unrecognized log messages that a finding quotes
 _QUOTED_LOGS = 4
+_SUGGEST_TRACE = " To find out whether the load balancer, kube-proxy or the gateway is at fault, run `bevel-tui check`."
 
 
 def explain_paths(snapshot: Snapshot, findings: Sequence[Finding], candidates: Sequence[Finding]) -> list[Finding]:
@@ -90,6 +91,8 @@ def _add_exclusions(ledger: LedgerCauses, symptom: Finding) -> Finding:
     if busy:
         noun = "machine" if len(busy) == 1 else "machines"
         sentences.append(f"CPU is also exhausted on {noun} {join_names(busy, most=3)}.")
+    if symptom.code == "NET-CLOSED":
+        symptom = replace_remedy(symptom, get_advice(symptom) + _SUGGEST_TRACE)
     return extend_cause(symptom, " ".join(sentences)) if sentences else symptom
 
 

@@ -47,6 +47,7 @@ def document() -> str:
     parts.append("# Parts of events\n")
     for part in (events.PlannedStep, events.DnsRecord, events.DnsChange, events.EndpointSummary, CheckResult, Finding):
         parts.append(f"## {part.__name__}\n\n{_docstring_of(part)}\n\n{_fields_table(part.model_fields)}")
+    parts.append("## PathTrace\n\nThe [reachability reference](reachability.md#traces) lists the fields of a trace.")
     return "\n".join(parts).rstrip() + "\n"
 
 

@@ -27,7 +27,7 @@ _FRONT_ADVICE: dict[HopOutcome, str] = {
     "timeout": "Check that it is running, and that firewalls and security groups allow the connection.",
     "unreachable": "Check that the address is assigned and routed, and that no firewall rejects the connection.",
     "closed": "Check that it can reach that target, accepts this client, and sends no PROXY header.",
-    "silent": f"Check that it is not stalled, and that no firewall drops its packets to that target. {_CHECK_MTU}",
+    "silent": f"Check that it is not stalled, that it sends no PROXY header, and that no firewall drops its packets to that target. {_CHECK_MTU}",
 }
 
 
@@ -157,7 +157,10 @@ def _advise_on_front(trace: PathTrace) -> str:
     device = "Your router or load balancer" if facts.is_forwarded else "The load balancer"
     if trace.outcome == "bad-request" or facts.is_http_rejected:
         return f"{device} probably sends a PROXY header. {_NO_PROXY_HEADER} It must forward {rule}."
-    return f"{device} must forward {rule}. {_FRONT_ADVICE.get(trace.outcome, _PLAIN_TCP)}"
+    remedy = f"{device} must forward {rule}. {_FRONT_ADVICE.get(trace.outcome, _PLAIN_TCP)}"
+    if trace.outcome in ("timeout", "unreachable") and not facts.is_forwarded:
+        remedy += " With MetalLB, check that the address is announced (L2Advertisement or BGPAdvertisement)."
+    return remedy
 
 
 def _explain_moved_port(trace: PathTrace) -> TraceExplanation | None:
@@ -224,6 +227,14 @@ def _explain_gateway(trace: PathTrace) -> TraceExplanation:
         return TraceExplanation(cause, remedy, gateway.partition("/")[0], "get pods -o wide")
     if failure.is_serving is False or trace.outcome in UNCONNECTED:
         return _explain_broken_gateway(trace, failure)
+    if node.status == "untested" and failure.outcome in LOST:
+        cause = f"The gateway on {failure.machine} gets no response from {node.name}."
+        policies = _join(trace.facts.policies_behind_gateway)
+        remedy = f"Allow the gateway in NetworkPolicy {policies}. " if policies else ""
+        remedy += (
+            "Check that the node listens on its Service's targetPort, and that no firewall drops packets to its pod."
+        )
+        return _explain_with_object(cause, remedy, "describe service", trace.facts.service)
     if node.status != "passed" or failure.outcome == "certificate":
         return TraceExplanation()
     if failure.outcome in LOST:

@@ -22,6 +22,7 @@ from bevel_tui.sandbox.gateway import routes
 from bevel_tui.sandbox.gateway.broken_hops import BAD_REQUEST, find_disruption, is_cut_off, is_port_closed
 from bevel_tui.sandbox.gateway.protocol_handlers import (
     Grpc,
+    RlpxServer,
     SilentServer,
     is_tls,
     peek,
@@ -272,6 +273,8 @@ class Gateways:
             context = _create_context(component.certificate, component.key, "h2" if protocol == "grpc" else "http/1.1")
         if protocol == "http" or protocol in self.world.services.http:
             await _serve_http(connection, partial(serve_component_request, self.world, component), context)
+        elif protocol == "rlpx":
+            await _accept(connection, RlpxServer)
         elif (answer := self.world.services.raw.get(protocol)) is not None:
             reader, writer = await asyncio.open_connection(sock=connection)
             try:

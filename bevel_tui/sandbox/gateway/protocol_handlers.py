@@ -148,6 +148,17 @@ class SilentServer(asyncio.Protocol):
         asyncio.get_running_loop().call_later(_IDLE_SECONDS, transport.close)
 
 
+class RlpxServer(SilentServer):
+    """Closes the connection after a handshake, which is always invalid because simulated nodes never send one."""
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        super().connection_made(transport)
+        self._transport = transport
+
+    def data_received(self, data: bytes) -> None:
+        self._transport.close()
+
+
 _PEEK_BYTES = 16384
 _PEEK_ATTEMPTS = 50
 

@@ -62,6 +62,9 @@ class HopTests:
         node_ports = map(self._test_node_port, layout.gateway_pods if layout.node_port else ())
         gateways = map(self._test_gateway, layout.gateway_pods)
         await gather_or_stop(self._test_address(), *node_ports, *gateways, self._test_pod())
+        if layout.pod and not self._attempts["pod"] and any(one.outcome == "ok" for one in self._attempts["gateway"]):
+            target = f"{layout.pod.name}:{layout.pod_port}"  # it has responded through that gateway pod
+            self._attempts["pod"].append(HopAttempt("forward", target, "ok", layout.pod.pod_spec.node_name))
 
     async def _test_address(self) -> None:
         original = self._request.original
@@ -116,7 +119,7 @@ class HopTests:
         attempts = await gather_all(map(self._send_to_pod, dict.fromkeys((layout.pod_port, layout.service_port))))
         attempt = attempts[0]
         planned = attempts[-1]
-        is_target_broken = not layout.pod_port or (attempt is not None and attempt.outcome != "ok")
+        is_target_broken = attempt is None or attempt.outcome != "ok"
         if is_target_broken and planned is not None and planned.outcome == "ok":
             self._attempts["service"].append(HopAttempt("forward", self._facts.service, "wrong-port"))
             attempt = planned
@@ -129,6 +132,10 @@ class HopTests:
             if not local:
                 return None
             outcome = await self._request.send_to_node(_LOOPBACK, local)
+            if outcome == "closed" and self._endpoint.protocol == "tcp":
+                # A port forward connects to localhost, but Besu's peer filter listens only on the pod's address.
+                self._reasons["pod"] = "it does not listen on localhost, which a port forward uses"
+                return None
             return HopAttempt("forward", f"{pod.name}:{port}", outcome, pod.pod_spec.node_name)
 
     @contextlib.asynccontextmanager

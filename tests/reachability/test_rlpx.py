@@ -1,0 +1,51 @@
+"""An open p2p port passes only if a node is behind it."""
+
+import asyncio
+import contextlib
+
+import pytest
+
+from bevel_tui.reachability.protocols.dialer import Dialer
+from bevel_tui.reachability.protocols.rlpx import probe_rlpx
+from bevel_tui.reachability.protocols.streams import ProbeError, Target
+from tests.virtual import play
+
+
+async def node(reader, writer):
+    await reader.read(512)
+
+
+async def proxy_that_gives_up(reader, writer):
+    await asyncio.sleep(3)
+
+
+async def proxy_that_waits(reader, writer):
+    await reader.read()
+
+
+async def web_server(reader, writer):
+    await reader.read(512)
+    writer.write(b"HTTP/1.1 400 Bad request\r\n\r\n")
+
+
+@pytest.mark.parametrize(
+    ("behave", "failure"),
+    [(node, None), (proxy_that_gives_up, "backend"), (proxy_that_waits, "timeout"), (web_server, "answer")],
+)
+def test_only_a_node_passes(behave, failure):
+    async def serve(reader, writer):
+        with contextlib.closing(writer), contextlib.suppress(OSError):
+            await behave(reader, writer)
+
+    async def find_failure():
+        async with await asyncio.start_server(serve, "127.0.0.1", 0) as server:
+            target = Target(
+                "node.test", server.sockets[0].getsockname()[1], "127.0.0.1", Dialer(), 5.0, asyncio.Semaphore()
+            )
+            try:
+                await probe_rlpx(None, target, None)
+            except ProbeError as error:
+                return error.kind
+        return None
+
+    assert play(find_failure()) == failure
