@@ -40,6 +40,11 @@ class RepeatedRequest:
         """Whether the gateway terminates TLS, so that the node receives a different request."""
         return self.endpoint.protocol in ("https", "wss")
 
+    @property
+    def is_for_gateway(self) -> bool:
+        """Whether the gateway responds to the request by itself."""
+        return self.is_terminated and self.is_handshake
+
     def _aim_at(self, address: str, port: int) -> Target:
         address, port = self.dialer.route(address, port)
         endpoint = self.endpoint

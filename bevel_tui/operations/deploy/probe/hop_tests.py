@@ -62,7 +62,8 @@ class HopTests:
         node_ports = map(self._test_node_port, layout.gateway_pods if layout.node_port else ())
         gateways = map(self._test_gateway, layout.gateway_pods)
         await gather_or_stop(self._test_address(), *node_ports, *gateways, self._test_pod())
-        if layout.pod and not self._attempts["pod"] and any(one.outcome == "ok" for one in self._attempts["gateway"]):
+        has_passed_gateway = any(one.outcome == "ok" for one in self._attempts["gateway"])
+        if layout.pod and has_passed_gateway and not (self._attempts["pod"] or self._request.is_for_gateway):
             target = f"{layout.pod.name}:{layout.pod_port}"  # it has responded through that gateway pod
             self._attempts["pod"].append(HopAttempt("forward", target, "ok", layout.pod.pod_spec.node_name))
 
@@ -111,6 +112,9 @@ class HopTests:
         layout = self._layout
         if not layout.pod:
             self._reasons["pod"] = "no running pod was found"
+            return
+        if self._request.is_for_gateway:
+            self._reasons["pod"] = "the TLS handshake ends at the gateway"
             return
         if self._request.is_terminated and self._request.original in ("answer", "bad-request"):
             self._reasons["pod"] = "the request needs the gateway's TLS"
@@ -180,7 +184,7 @@ class HopTests:
             port = layout.find_gateway_port(pod)
             ask("node-port", layout.find_machine_address(pod), layout.node_port, pod, port)
             ask("gateway", pod.status.text("podIP"), port, pod, port)
-        if gateway.status != "passed" and layout.pod:
+        if gateway.status != "passed" and layout.pod and not self._request.is_for_gateway:
             pod_address = layout.pod.status.text("podIP")
             service_address = layout.service.spec.text("clusterIP")
             if service_address == "None":  # a headless Service resolves to the pod
