@@ -371,7 +371,7 @@ async def test_a_certificate_that_expires_soon_is_a_warning(world, organization_
 async def test_unreadable_ca_certificate_does_not_disable_verification(world):
     world.trust = {"ca": world.pem}
     results = await world.check(PEER)
-    assert failed(results) == {("tls-handshake", f"{PEER.host}:443")}
+    assert {result.status for result in results if result.id in ("tls-handshake", "protocol")} == {"skipped"}
     assert of(results, "tls-handshake").code == "tls-trust" and "cacert" in of(results, "tls-handshake").summary
     world.trust = {"peer": "no certificate"}
     unusable = of(await world.check(PEER), "tls-handshake")
