@@ -33,6 +33,9 @@ FIRST_CAUSES = {
     "besu-out-of-memory": "POD-OOM nodes carrier/member-carrier-1",
     # recorded without connection counts, so the lossy link is unknown
     "besu-packet-loss": "LEDGER-OUTAGE nodes supplychain/validator-1 supplychain/validator-2 carrier/validator-carrier-1 carrier/validator-carrier-2",
+    "besu-untraced-proxy-header": "NET-ANSWER gateway west",
+    "fabric-untraced-wrong-port": "TLS-SERVED gateway west",
+    "fabric-chaincode-on-other-machine": "LEDGER-REQUESTS nodes carrier/peer0",
     "besu-removed-peers": "NET-PARTITION link east>west west>east",
     "besu-replaced-key": "LEDGER-VOTE nodes alpha/validator-1",
     "besu-returning-validators": "LEDGER-OUTAGE nodes supplychain/validator-1 supplychain/validator-2 carrier/validator-carrier-1 carrier/validator-carrier-2",
@@ -229,3 +232,19 @@ def test_a_lossy_link_is_not_called_a_partition():
 def test_a_link_whose_requests_got_no_response_is_not_reported_as_working():
     snapshot = load(REAL / "fabric-packet-loss.json.gz")
     assert evaluate_cluster_links(snapshot) == {("west", "east"): "ok"}
+
+
+@pytest.mark.parametrize(
+    ("name", "node_ports"), [("besu-untraced-proxy-header", {80: 30080}), ("fabric-untraced-wrong-port", {443: 30443})]
+)
+def test_a_snapshot_without_traces_points_to_the_forwarder_and_leaves_other_hops_untested(name, node_ports):
+    trace = diagnose(load(SNAPSHOTS[name])).roots[0].trace
+    assert [hop.status for hop in trace.hops] == ["passed", "failed", "untested", "untested", "untested"]
+    assert trace.facts.node_ports == node_ports
+
+
+def test_a_timeout_between_ready_pods_names_both_machines():
+    assert diagnose(load(SNAPSHOTS["fabric-chaincode-on-other-machine"])).roots[0].cause == (
+        "Connections from carrier/peer0 on machine west to pod cc-assets-65d4454ddd-dtvf9 on west2 get no response, "
+        "although both pods are ready."
+    )
