@@ -157,7 +157,7 @@ def import_file(
             f"--context specifies an organization that is not in {file}: {', '.join(unknown_names)}",
             remedy="Organizations: " + ", ".join(o.name for o in imported.network.organizations),
         )
-    first, _, body = dump(imported.network).partition("\n")
+    first, _, body = dump(imported.network, folder=output.parent if output else Path()).partition("\n")
     preset = f"{first}\n#\n{format_header(imported.notes, file.name)}{body}"
     write_preset(preset, output)
     for line in _report_import(imported, output, verbose=verbose):

@@ -111,7 +111,10 @@ def allow_in_new_ledger(effect: Effect) -> Effect:
 
 
 def _find_genesis_changes(founding: Network, wanted: Network) -> Iterator[Effect]:
+    from_file = wanted.platform.unused_when_joining if wanted.platform.joins_chain else ()
     for field in TABLE:
+        if field.path.removeprefix("platform.") in from_file:  # the platform compares the genesis files
+            continue
         old_value = field.of(founding)
         new_value = field.of(wanted)
         if old_value == new_value or (founding.platform.type != wanted.platform.type and field.kind != "never"):
@@ -139,6 +142,8 @@ def _find_moves(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Eff
 def is_in_genesis(recorded_state: PermanentFacts, organization: str) -> bool:
     """Return whether an organization is in the genesis, in which case its keys and location cannot change."""
     founding = recorded_state.founding
+    if founding.platform.joins_chain:
+        return False
     return organization == founder(founding).name or (
         platform(founding.platform.type).members_in_genesis
         and any(member.name == organization for member in founding.organizations)

@@ -96,4 +96,5 @@ def assume_running(network: Network) -> Network:
     if network.defaults is None and network.earlier_settings is not None:
         network = network.model_copy(update={"platform": network.earlier_settings})
     network = keep_full_names(network)
-    return resolve_defaults(network.model_copy(update={"defaults": network.defaults or BEVEL_DEFAULTS}))
+    oldest = CURRENT_DEFAULTS if network.platform.joins_chain else BEVEL_DEFAULTS
+    return resolve_defaults(network.model_copy(update={"defaults": network.defaults or oldest}))

@@ -18,6 +18,7 @@ from bevel_tui.network.permanent_facts import TakenPorts, predict_facts
 from bevel_tui.platforms.common.permanent_facts import Installed, PermanentFacts
 from bevel_tui.platforms.names_and_ports import parse_ports
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.chain_head import ChainHead
 from bevel_tui.records.objects import Object
 from bevel_tui.records.steps import ObjectRef
 
@@ -86,7 +87,7 @@ class RecordedState(PermanentFacts):
         wanted: Network,
         now: float,
         read: Callable[[str, ObjectRef], Object | None],
-        read_height: Callable[[], int | None],
+        read_height: Callable[[], ChainHead | None],
     ) -> RecordedState:
         """Add the cluster state that the platform needs in order to deploy `wanted`. `now` is a Unix timestamp."""
         observe_ledger = getattr(platform(self.founding.platform.type).history(), "observe", None)

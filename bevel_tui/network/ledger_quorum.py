@@ -90,8 +90,9 @@ def _guess_voters(
 
 
 def _make_outsider(service: Service, name: str) -> LedgerNode:
+    role = next((node.role for node in service.quorum.list_nodes()), "validator")
     # the channel takes the place of the namespace, because a voter can be active on only some of its channels
-    return LedgerNode("", "", service.channel, name, next(service.quorum.list_nodes()).role, managed=False)
+    return LedgerNode("", "", service.channel, name, role, managed=False)
 
 
 def add_unnamed_consenters(service: Service, size: int, known_count: int) -> tuple[Service, States]:

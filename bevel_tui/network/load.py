@@ -285,6 +285,8 @@ def _replace_invalid_values(data: object, refused: list[PresetProblem]) -> objec
         path = problem.path
         if problem.code == "missing":  # the path points to the parent
             path = (*path, problem.field)
+        if path == ("platform", "genesis"):  # without it, the rules would ask for validators
+            return None
         pattern = tuple("*" if isinstance(part, int) else part for part in path)
         parent = find_value(patched, path[:-1])
         if not isinstance(parent, dict) or not path:

@@ -128,19 +128,19 @@ class PartnerFile:
 def _parse_object(text: str) -> dict[str, Any]:
     if not text.strip():
         raise ValueError("is empty")
+    if not text.lstrip().startswith("{"):
+        raise ValueError("must contain a JSON object, with no comments or other text before its opening brace")
     try:
-        document = bounded_parsers.load_json(text, max_values=200_000)
+        document: dict[str, Any] = bounded_parsers.load_json(text, max_values=200_000)
     except json.JSONDecodeError as error:
         place = f"line {error.lineno}, column {error.colno}"
-        if text.lstrip().startswith("{") and text.count("{") > text.count("}"):
+        if text.count("{") > text.count("}"):
             raise ValueError(f"is not valid JSON at {place}, and seems to be truncated; ask for a new copy") from None
         raise ValueError(f"is not valid JSON at {place}: {error.msg.removesuffix(' at')}") from None
     except bounded_parsers.TooComplexError:
         raise
     except ValueError:
         raise ValueError("has a number that is too long") from None
-    if not isinstance(document, dict):
-        raise ValueError("must contain a JSON object")
     _check_depth(document, 0)
     return document
 

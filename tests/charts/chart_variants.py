@@ -24,6 +24,7 @@ from tests.charts.long_names import make_longest
 from tests.charts.shipped_presets import PRESETS, read_preset
 from tests.charts.topologies import GROWN, MORE, TOPOLOGIES
 from tests.gateways.pairs import make_pair
+from tests.platforms.besu_partners import make_settings
 from tests.platforms.networks import CLUSTERS, NO_CA, besu, fabric, quorum
 
 _PLAN_CASES = sorted((Path(__file__).parents[1] / "plan" / "cases").glob("*.yaml"))
@@ -96,6 +97,9 @@ def _plan_further_networks() -> Iterator[tuple[str, list[ReleaseStep]]]:
     inside = {"gateway": "none", "clusters": [{"name": "east", "context": "east"}]}
     alone = [{"name": "north", "cluster": "east", "besu": {"validators": 1}}]
     yield "besu with full names", list_releases(besu(platform={"service_names": "full"}, organizations=alone, **inside))
+    members = [{"name": "north", "cluster": "east", "besu": {"archive_members": [1]}}]
+    joined = make_settings(node_allowlist=True)
+    yield "joined chain", list_releases(besu(platform=joined, organizations=members, **inside))
     consortium = load("besu-consortium")
     yield "founded with all validators", list_releases(consortium, RecordedState.of(consortium))
     forked = besu(platform={"evm_version": "osaka", "block_period": 2, "gas_limit": 100_000_000})

@@ -8,6 +8,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from tests.network.documents import BESU, FABRIC, QUORUM, change
+from tests.platforms.besu_partners import AUDITOR, make_file
 
 #: the gate or a rule refuses it, at least without consent
 REFUSED = "refused"
@@ -208,8 +209,14 @@ ACCOUNT = (("platform.accounts", [{"address": f"0x{'a' * 40}"}]),)
 TOKEN = (("exposure", {"rpc": "token", "rpc_token": {"env": "A"}}),)
 TESSERA = (("platform", {"type": "besu", "transaction_manager": "tessera"}), *VAULT)
 PASSWORD = (("platform.account_password", {"env": "A"}),)
+PARTNER = (("platform.external_nodes", [AUDITOR]),)
 
 BESU_CASES = [
+    Case("platform.genesis", make_file(), REFUSED, along=(*PARTNER, ("organizations.0.besu", {"members": 1}))),
+    Case("platform.external_nodes", [AUDITOR], Seen("Release", "192.0.2.7"), apart=True, is_one_way=True),
+    Case("platform.external_nodes.0.name", "other", RUN_ONLY, given=PARTNER),
+    Case("platform.external_nodes.0.enode", AUDITOR["enode"].replace(".7:", ".8:"), Seen("Release", "192.0.2.8"), given=PARTNER),
+    Case("organizations.1.besu.archive_members", [1], Seen("Pod", '"FOREST"'), apart=True),
     Case("platform.version", "26.10.2", Seen("Pod", "besu:26.10.2"), apart=True),
     Case("platform.version", "24.1.0", Seen("Pod", "besu:24.1.0"), given=(*ADOPTED, ("platform.version", "23.10.2"))),
     Case("platform.consensus", "ibft2", REFUSED),

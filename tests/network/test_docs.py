@@ -17,6 +17,7 @@ TEXT = (Path(__file__).parents[2] / "docs" / "reference" / "presets.md").read_te
 HEADINGS = {
     "": "The document",
     "Besu": "platform: Besu",
+    "ExternalNode": "platform.external_nodes[]",
     "FundedAccount": "platform.accounts[]",
     "Quorum": "platform: GoQuorum",
     "Fabric": "platform: Fabric",

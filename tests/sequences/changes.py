@@ -10,6 +10,7 @@ import copy
 from random import Random
 from typing import Any
 
+from tests.platforms.besu_partners import AUDITOR
 from tests.sequences.commands import deploy_edit
 from tests.sequences.operations import Operation, register
 from tests.sequences.operator import Operator
@@ -55,6 +56,8 @@ CHANGES: dict[str, dict[str, Any]] = {
         "platform.gas_limit": 9_000_000,
         "platform.accounts": [{"address": "0x" + "a1" * 20}],
         "platform.transaction_manager": "tessera",
+        "platform.external_nodes": [AUDITOR],
+        "organization.besu.archive_members": [1],
         "platform.bootnodes": True,
         "platform.node_allowlist": True,
         "platform.account_password": _SECRET,

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
+from bevel_tui.sandbox.ledgers.ethereum.partner_chain import parse_joined
 from bevel_tui.sandbox.ledgers.ethereum.programs import key_of
 from bevel_tui.sandbox.ledgers.fabric.ledgers import Ledgers, digest
 from bevel_tui.sandbox.ledgers.fabric.orderers import find_leadership
@@ -86,6 +87,8 @@ def read_voters(world: World) -> dict[str, Voters]:
     chains = world.ledgers[Ledger]
     nodes = list(chains.nodes())
     for node in nodes:
+        if parse_joined(node.genesis):  # the partners hold its voters' keys
+            continue
         keys = chains.current(node.genesis)
         needed = len(keys) // 2 + 1 if '"clique"' in node.genesis else -(-2 * len(keys) // 3)
         voters[node.chain] = Voters(

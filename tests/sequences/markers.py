@@ -43,6 +43,8 @@ class Markers:
     def __init__(self, servers: dict[str, Any], network: str) -> None:
         self._servers = servers
         self._network = network
+        #: whether nodes outside the clusters have all blocks
+        self.has_partner_chain = False
         self._markers_by_archive: dict[bytes, int] = {}
         self._newest: dict[Claim, int] = {}
 
@@ -80,6 +82,8 @@ class Markers:
         return volume.marker == self._newest.get(volume.claim)
 
     def _has_supplier(self, claim: Claim, live: list[_Volume]) -> bool:
+        if self.has_partner_chain:
+            return True
         up_to_date = {volume.claim for volume in live if volume.marker >= self._newest[claim]}
         if "orderer" in claim.name:
             orderers = {other for other in self._newest if "orderer" in other.name}

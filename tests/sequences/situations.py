@@ -16,6 +16,8 @@ from typing import Any
 
 import yaml
 
+from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
+from tests.platforms.besu_partners import make_file, make_genesis, make_settings
 from tests.sequences.cluster_changes import MANUAL_MARK, OFFICE_RANGE
 from tests.sequences.commands import TIMEOUT_OPTION
 from tests.sequences.judge import ViolationError
@@ -67,6 +69,19 @@ SITUATIONS = {
         ),
         ("move-with-early-backup,clean-up-outsider,move",),
     ),
+    "besu-joined-chain": Situation(
+        "besu",
+        1,
+        ("found-on-joined-chain",),
+        ("stop,deploy-file", "move-without-volumes,purge"),
+        (
+            "backup,delete-namespace/1,recover",
+            "move,clean-up-outsider",
+            "delete-records,recover",
+            "stop,purge",
+            "set:platform.node_allowlist,add-node",
+        ),
+    ),
     "fabric-only-cluster": Situation(
         "fabric",
         1,
@@ -103,6 +118,25 @@ SITUATIONS = {
         more=("stop", "set:pods.volume", "set:organization.fabric.ca_admin", "set:pods.network_policy"),
     ),
 }
+
+
+# ---------------------------------------------------------------- a partner's chain
+
+
+def write_joining_preset(operator: Operator) -> None:
+    Path("genesis.json").write_text(json.dumps(make_genesis()))
+    operator.world.ledger(Ledger).partners.genesis = make_file()
+    document = copy.deepcopy(operator.preset) | {"platform": make_settings("genesis.json")}
+    document["organizations"][0]["besu"] = {"members": 1}
+    operator.presets.clear()
+    operator.write_preset(document, "joins a chain")
+
+
+@operation(0)
+async def found_on_joined_chain(operator: Operator, chance: Random) -> bool:
+    write_joining_preset(operator)
+    operator.witness.markers.has_partner_chain = True
+    return await found(operator, chance)
 
 
 # ---------------------------------------------------------------- a node that is down

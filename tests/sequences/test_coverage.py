@@ -31,6 +31,7 @@ UNEDITED = {
     r"apiVersion|kind|platform\.type|organization\.(quorum|indy|corda|substrate)": "other values mean another format or ledger",
     r"name|clusters|organizations|organization\.cluster": "operations add, drop and rename these",
     r"organization\.(state|release_names|release_ports)": "`adopt` writes them",
+    r"platform\.(genesis|external_organizations)": "they need a partner's file, which operations write",
     r"charts|vault": "they need a server that the sandbox lacks",
     r"chaincode\.(source|registry|repository|lang|main_directory|indexes)": "they need a builder of images",
 }

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
-from itertools import chain
+from contextlib import suppress
 
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.clusters.nodes.node_queries import read_figures
 from bevel_tui.network.model import Network
 from bevel_tui.plan.observed.node_roles import list_consensus_sets
 from bevel_tui.platforms.common.node_metrics import NodeMetrics
 from bevel_tui.platforms.registry import platform
+from bevel_tui.records.chain_head import ChainHead
 from bevel_tui.records.snapshot import LedgerMetrics
-from bevel_tui.records.steps import ReleaseStep, Step
+from bevel_tui.records.steps import ObjectRef, ReleaseStep, Step
 from bevel_tui.tasks import gather_all
 
 #: allowed clock skew between this machine and a node, in seconds
@@ -21,26 +23,32 @@ _CLOCK_TOLERANCE = 30
 
 async def read_chain_height(
     network: Network, steps: Iterable[Step], clusters: Mapping[str, ConnectedCluster]
-) -> int | None:
-    """Return the highest block number among the nodes in `steps`.
+) -> ChainHead | None:
+    """Return the highest block among the nodes in `steps`.
 
-    Return None if none of them has a recent block, because the rest of the network may then be far ahead.
+    Return None if none of them has a recent block, because the rest of the network may then be far ahead. On a
+    joined chain, what matters is how far our own nodes have come, so return None unless all with a volume respond.
     """
     metrics = platform(network.platform.type).checks().node_metrics(network)
     if metrics is None:
         return None
 
-    async def read_heights(step: ReleaseStep, pod: str) -> list[int]:
+    is_joined = network.platform.joins_chain
+
+    async def read_head(step: ReleaseStep, pod: str) -> ChainHead | None:
         client = clusters[step.cluster].client
-        seconds = network.probe.timeout
-        readings = await read_figures(client, str(step.namespace), pod, metrics, seconds) or ()
-        return [reading.height or 0 for reading in readings if _is_recent(reading, metrics)]
+        for reading in await read_figures(client, str(step.namespace), pod, metrics, network.probe.timeout) or ():
+            if is_joined or _is_recent(reading, metrics):
+                return ChainHead(reading.height or 0, round(reading.asked - (reading.block_age or 0)))
+        claim = ObjectRef("v1", "PersistentVolumeClaim", f"data-{pod}", step.namespace)
+        with suppress(ApiError):
+            if is_joined and await client.get(claim) is None:
+                return ChainHead(0)
+        return None
 
     releases = [step for step in steps if isinstance(step, ReleaseStep) and step.cluster in clusters]
-    heights = await gather_all(
-        read_heights(step, f"{ref.name}-0") for step in releases for ref in list_consensus_sets(step)
-    )
-    return max(chain(*heights), default=None)
+    heads = await gather_all(read_head(step, f"{ref.name}-0") for step in releases for ref in list_consensus_sets(step))
+    return None if is_joined and None in heads else max(filter(None, heads), default=None)
 
 
 def _is_recent(figures: LedgerMetrics, metrics: NodeMetrics) -> bool:

@@ -97,6 +97,8 @@ async def _has_started(node: NodePods, pod: Pod, waited: float | None) -> bool:
     A pod that has been ready for a long time is assumed to have joined, because its log may no longer include the
     startup messages.
     """
+    if node.network is not None and node.network.platform.joins_chain:
+        return True  # admission is up to the partners, and a sync can take days
     ready_since = pod.condition("Ready").changed_at or 0.0
     if waited is None and time.time() - ready_since > STARTUP_LOG_TIMEOUT:
         return True

@@ -144,7 +144,7 @@ def _read_network(reading: YamlImport, source: str) -> Network | None:
     _check_statuses(reading)
     part = PLATFORMS[kind].bevel_yaml().read(reading)
     built, origins = _build_document(reading, part)
-    preset_network = _validate_document(reading, built, origins)
+    preset_network = None if part.is_incomplete else _validate_document(reading, built, origins)
     if preset_network is not None:
         _note_renamed_nodes(reading, preset_network, part)
     reading.source.notes += contradictions.find_contradictions(reading)

@@ -35,7 +35,7 @@ class Exported:
 
 
 def write_network_yaml(network: Network) -> Exported:
-    """Export a Network as a network.yaml. This never raises an error for a valid Network."""
+    """Export a Network as a network.yaml. Raise BevelError if the network depends on partners who use other tools."""
     writing = YamlWriting(network)
     kind = network.platform.type
     platform_writer = PLATFORMS[kind].bevel_yaml()

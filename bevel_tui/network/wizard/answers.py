@@ -400,6 +400,8 @@ class Draft:
         if self.is_new:
             settings |= {key: self.get(("platform", key)) for key in proposals.new_settings(self)}
             self._add_proposed_settings(settings)
+        for key in proposals.list_unused_settings(self):
+            settings.pop(key, None)
         return _without_empty(settings)
 
     def _add_proposed_settings(self, settings: dict[str, Any]) -> None:
@@ -466,7 +468,7 @@ class Draft:
         for other_key in dict.fromkeys(record.roles_field for record in PLATFORMS.values()):
             if other_key != roles_key:
                 entry.pop(other_key, None)
-        proposed = proposals.roles(self.platform, index, len(self.organizations))
+        proposed = proposals.propose_nodes(self, index)
         entry[roles_key] = {**proposed, **entry.get(roles_key, {})}
         root = ("organizations", index, roles_key)
         if all(field((*root, key)).default == value for key, value in entry[roles_key].items()):
@@ -517,7 +519,7 @@ def _add_node_counts(network: Network, entries: Sequence[dict[str, Any]]) -> Non
     record = platform(network.platform.type)
     key = record.roles_field
     for entry, organization in zip(entries, network.organizations, strict=True):
-        answers = organization.nodes(key, record.roles).model_dump(mode="json")
+        answers = organization.nodes(key, record.roles).model_dump(mode="json", exclude={"archive_members"})
         if key not in entry:  # an empty list would count as an answer, and add the section to the preset
             answers = {name: value for name, value in answers.items() if value != []}
         entry[key] = {**answers, **entry.get(key, {})}

@@ -5,6 +5,7 @@ A field converts between user input and values. Validation is left to `network.w
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass
 from functools import cache
 from typing import Literal
@@ -17,6 +18,7 @@ from bevel_tui.records.preset_problem import YamlPath
 
 Kind = Literal["choice", "text", "number", "flag", "secret", "list", "map"]
 
+_ENODES = ("platform", "external_nodes")
 _FLAGS = {"yes": True, "y": True, "true": True, "no": False, "n": False, "false": False}
 #: labels that differ from the field's name
 _LABELS = {
@@ -102,7 +104,9 @@ class Field:
         if isinstance(value, bool):
             return "yes" if value else "no"
         if isinstance(value, list | tuple):
-            return ", ".join(str(item) for item in value)
+            return ", ".join(f"{item['name']}={item['enode']}" if self.path == _ENODES else str(item) for item in value)
+        if isinstance(value, dict) and self.kind == "text" and "path" in value:  # a partner's file
+            return str(value["path"])
         if isinstance(value, dict):
             sign = ":" if self.kind == "secret" else "="
             return ", ".join(f"{key}{sign}{item}" for key, item in value.items())
@@ -125,7 +129,7 @@ class Field:
                 source, _, reference = text.partition(":")
                 return {source: reference.strip()} if source in {"env", "file"} and reference else text
             case "list":
-                return _split_items(text)
+                return _parse_enodes(text) if self.path == _ENODES else _split_items(text)
             case "map":
                 return _parse_pairs(text)
         return text
@@ -133,6 +137,12 @@ class Field:
 
 def _split_items(text: str) -> list[str]:
     return [item.strip() for item in text.split(",") if item.strip()]
+
+
+def _parse_enodes(text: str) -> list[dict[str, str]]:
+    """Parse URLs that may each start with ``name=``. The content of a static-nodes.json can be pasted too."""
+    entries = re.findall(r"""(?:([\w-]+)=)?([^\s,"']+)""", text.strip("[]"))
+    return [{"name": name or f"partner-{number}", "enode": url} for number, (name, url) in enumerate(entries, 1)]
 
 
 def _parse_pairs(text: str) -> dict[str, str] | str:

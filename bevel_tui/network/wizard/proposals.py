@@ -142,6 +142,18 @@ def roles(platform: str, index: int, count: int) -> dict[str, object]:
     return dict(registry.platform(platform).proposed_nodes(index, count))
 
 
+def propose_nodes(draft: Answers, index: int) -> dict[str, object]:
+    """Return the `roles` of a draft's organization. A network that joins a chain has no validators."""
+    nodes = roles(draft.platform, index, len(draft.organizations))
+    return {**nodes, "validators": 0} if list_unused_settings(draft) else nodes
+
+
+def list_unused_settings(draft: Answers) -> tuple[str, ...]:
+    """Return the platform's settings that do not apply because the network joins an existing chain."""
+    is_joining = draft.find_answer(("platform", "genesis"))
+    return registry.platform(draft.platform).settings.unused_when_joining if is_joining else ()
+
+
 def proposal(draft: Answers, path: YamlPath) -> object:
     """Return the proposed value for a path, or None if there is none."""
     match path:
@@ -154,7 +166,7 @@ def proposal(draft: Answers, path: YamlPath) -> object:
         case ("organizations", int(i), str(key)):
             return _propose_for_organization(draft, i, key)
         case ("organizations", int(i), str(role), str(key)) if role == role_field(draft.platform):
-            return roles(draft.platform, i, len(draft.organizations)).get(key)
+            return propose_nodes(draft, i).get(key)
     return _propose_for_network(draft, path)
 
 

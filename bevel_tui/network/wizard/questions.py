@@ -13,7 +13,7 @@ from bevel_tui.network.wizard import tables
 from bevel_tui.network.wizard.answers import RPC_ANSWERS, SWITCH, SWITCHES, Draft, place
 from bevel_tui.network.wizard.fields import Field, field
 from bevel_tui.network.wizard.labels import find_question
-from bevel_tui.network.wizard.proposals import role_field
+from bevel_tui.network.wizard.proposals import list_unused_settings, role_field
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.platforms.registry import platform as record_of
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath
@@ -77,7 +77,8 @@ def platform(draft: Draft) -> tuple[FieldGroup, ...]:
     """Return the questions about the ledger and its settings."""
     kind = draft.platform
     record = record_of(kind)
-    names = [n for n in schema.list_settings(kind) if n not in ("type", *record.settings_not_asked)]
+    skipped = ("type", *record.settings_not_asked, *list_unused_settings(draft))
+    names = [name for name in schema.list_settings(kind) if name not in skipped]
     names.sort(key=lambda name: name not in record.main_settings)
     settings = [field(("platform", name), kind, advanced=name not in record.main_settings) for name in names]
     settings.sort(key=lambda setting: bool(setting.question))
@@ -209,7 +210,8 @@ _COUNTED = {
 
 
 def _list_role_keys(field_name: str) -> list[str]:
-    return [key for key in schema.at(("organizations", 0, field_name))[0].part("properties") if key != "users"]
+    keys = schema.at(("organizations", 0, field_name))[0].part("properties")
+    return [key for key in keys if key not in ("users", "archive_members")]
 
 
 def counted(draft: Draft) -> tuple[str, ...]:

@@ -21,6 +21,7 @@ from bevel_tui.plan.observed.observed_state import NoAnswer, ObservedState, OneO
 from bevel_tui.plan.observed.questions import ChainHeight, FormerCluster, HasDnsRecords, NewestBlocks, OtherCluster
 from bevel_tui.plan.observed.step_questions import UnpackedRecord
 from bevel_tui.plan.observed.stored_records import founding_ref, inventory_ref
+from bevel_tui.records.chain_head import ChainHead
 from bevel_tui.records.errors import Code
 
 #: The timeout for inspecting a cluster that the run does not otherwise need.
@@ -41,7 +42,7 @@ def list_readers(clusters: dict[str, ConnectedCluster], options: RunOptions, bac
     async def read_blocks(question: NewestBlocks) -> Mapping[str, int]:
         return await read_newest_blocks(backends.reach(question.network, options), clusters, question)
 
-    async def read_height(question: ChainHeight) -> int | None:
+    async def read_height(question: ChainHeight) -> ChainHead | None:
         return await read_chain_height(question.network, question.steps, clusters)
 
     async def read_dns(question: HasDnsRecords) -> bool:

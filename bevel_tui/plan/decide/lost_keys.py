@@ -223,7 +223,8 @@ def _examine_organization(
     makes_genesis = organization.name == founder(recorded_state.founding).name and list_founder_ids(
         recorded_state.founding, "genesis"
     )
-    if makes_genesis and not has_genesis(recorded_state.founding, proposal.running):
+    is_in_preset = recorded_state.founding.platform.joins_chain
+    if makes_genesis and not is_in_preset and not has_genesis(recorded_state.founding, proposal.running):
         return [_describe_loss(proposal, recorded_state, organization, "the genesis is", "is missing the genesis")]
     if proposal.network.vault is not None or organization.state != "new":
         return []  # keys that bevel-tui did not create in Secrets may have different names

@@ -54,6 +54,8 @@ def describe_contents(network: Network, step: ReleaseStep, claim: str) -> str:
 
 def has_all_blocks(network: Network, steps: Iterable[Step], has_ledger: Callable[[ReleaseStep], bool]) -> bool:
     """Return whether every committed block is on a voter for which `has_ledger` is true, and can be fetched from it."""
+    if network.platform.joins_chain:  # the partners run the voters
+        return True
     releases = {step.id: step for step in select_releases(steps)}
     for service in list_services(network):
         if service.kind != "consensus":

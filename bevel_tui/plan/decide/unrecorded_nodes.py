@@ -37,7 +37,7 @@ def list_forgotten_nodes(proposal: Proposal) -> list[Effect]:
         for claim in claims[cluster]
         if not _is_planned(proposal, cluster, claim)
     ]
-    if not subjects and any(claims.values()):
+    if not subjects and any(claims.values()) and not proposal.network.platform.joins_chain:
         subjects = _describe_unknown_members(proposal, proposal.former_state or proposal.new_state)
     words = {"network": proposal.network.name}
     return [

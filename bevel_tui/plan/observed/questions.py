@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from bevel_tui.plan.observed.observed_state import ObservedState, Question
+from bevel_tui.records.chain_head import ChainHead
 from bevel_tui.records.network import Network
 from bevel_tui.records.steps import AddressStep, DnsStep, Step
 
@@ -61,8 +62,8 @@ class NewestBlocks(Question[Mapping[str, int]]):
 
 
 @dataclass(frozen=True, slots=True)
-class ChainHeight(Question[int | None]):
-    """Query the nodes among `steps` for the latest block number. The result is None if no node has a recent block."""
+class ChainHeight(Question[ChainHead | None]):
+    """Query the nodes among `steps` for the latest block. The result is None if it is unknown."""
 
     network: Network = field(compare=False, repr=False)
     steps: tuple[Step, ...] = field(compare=False, repr=False)

@@ -41,9 +41,10 @@ _POD_DEFAULTS = PodDefaults(
 
 
 def _list_notes(network: Network) -> tuple[str, ...]:
+    from bevel_tui.platforms.besu.partners.rules import list_partner_notes
     from bevel_tui.platforms.ethereum.consensus_limits import describe_cluster_loss
 
-    return tuple(describe_cluster_loss(network))
+    return (*describe_cluster_loss(network), *list_partner_notes(network))
 
 
 PLATFORM = describe_platform(
@@ -60,6 +61,7 @@ PLATFORM = describe_platform(
     # Checks and restarts wait for a new block, so an idle chain should still produce one every ten seconds.
     proposed_settings={"block_period": 2, "empty_block_period": 10},
     settings_not_asked=("accounts", "service_names"),
+    labels={"genesis": "Join a chain: genesis"},
     roles=BesuRoles,
     roles_field="besu",
     roles_description="The organization's nodes in a Besu network.",
@@ -77,6 +79,8 @@ PLATFORM = describe_platform(
         "change_rules": "bevel_tui.platforms.besu.change_rules",
         "planner": "bevel_tui.platforms.besu.planner",
         "history": "bevel_tui.platforms.besu.history",
+        "partners": "bevel_tui.platforms.besu.partners.occasions",
+        "tool_files": "bevel_tui.platforms.besu.partners.partner_files",
         "keys": "bevel_tui.platforms.besu.keys",
         "changes": "bevel_tui.platforms.besu.network_changes",
     },

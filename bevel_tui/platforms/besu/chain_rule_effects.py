@@ -124,7 +124,7 @@ def _find_rollout_obstacle(recorded_state: PermanentFacts, network: Network, new
             "A node that misses it would fork off. A single operator with access to all clusters must deploy it"
         )
     ledger = read_history(recorded_state)
-    if new.evm_version == FORKS[0] and ledger.observed_at and ledger.newest_block is None:
+    if new.evm_version == FORKS[0] and ledger.observed_at and ledger.head is None:
         return (
             "the change requires the latest block number, but no running node reported it. Deploy when "
             "`bevel-tui status` shows new blocks; you need permission for pods/portforward"

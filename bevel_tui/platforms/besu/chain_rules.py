@@ -76,7 +76,7 @@ class RuleChange:
     @property
     def secret(self) -> str:
         """The name of the Secret that confirms the change in a namespace."""
-        return f"besu-rules-{self.time}"
+        return name_confirmation(self.time)
 
     @property
     def confirm_by(self) -> int:
@@ -87,6 +87,11 @@ class RuleChange:
     def withdraw_at(self) -> int:
         """The Unix time at which a node that has no confirmation restarts without the change."""
         return self.time - _WITHDRAWAL_LEAD
+
+
+def name_confirmation(time: int) -> str:
+    """Return the name of the Secret that confirms the change with this activation time."""
+    return f"besu-rules-{time}"
 
 
 def find_change_time(withdraw_at: int) -> int:

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 
 from bevel_tui.platforms.besu.chain_rule_effects import list_rule_effects
 from bevel_tui.platforms.besu.history import read_history
+from bevel_tui.platforms.besu.partners.effects import list_partner_effects
 from bevel_tui.platforms.besu.versions import has_change, read_settings, read_version
 from bevel_tui.platforms.common.membership import Member
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
@@ -29,6 +30,7 @@ from bevel_tui.records.network import Network
 def list_effects(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:
     """Yield the effects of deploying `wanted`, both those common to all Ethereum ledgers and those specific to Besu."""
     yield from change_rules.list_effects(recorded_state, wanted)
+    yield from list_partner_effects(recorded_state, wanted)
     yield from list_rule_effects(recorded_state, wanted)
     yield from _find_account_changes(read_settings(recorded_state.founding), read_settings(wanted))
     yield from _find_stopped_departing_validators(recorded_state, wanted)

@@ -6,6 +6,7 @@ hyperledger-besu/charts in Bevel v1.3.0.
 
 from __future__ import annotations
 
+import base64
 import hashlib
 import json
 
@@ -13,6 +14,7 @@ from bevel_tui.platforms.besu import allowlist, chain_rules, corrections, versio
 from bevel_tui.platforms.besu.containers import UNREADY_ADDRESSES
 from bevel_tui.platforms.besu.founding import ADDRESS_FOLDER, ADDRESS_VARIABLE
 from bevel_tui.platforms.besu.genesis import ADDITIONS_VALUE, GENESIS_ADDITIONS
+from bevel_tui.platforms.besu.partners import joined_chain
 from bevel_tui.platforms.common import manifest_builders, shared_charts
 from bevel_tui.platforms.common.chart_values import Chart
 from bevel_tui.platforms.common.container_changes import COPY_CONTAINER
@@ -64,13 +66,14 @@ def manifests(step: ReleaseStep) -> tuple[Object, ...]:
 
 
 def _make_genesis(chart: Chart) -> list[MutableObject]:
+    peers = chart.text("initialPeers")
     objects = ethereum.genesis(
         chart,
         BESU,
         script=_genesis_script(chart),
         handed={
-            "besu-peers": {"static-nodes.json": ChartFile("files/static-nodes.json")},
-            "besu-genesis": {"genesis.json": ChartFile("files/genesis.json")},
+            "besu-peers": {"static-nodes.json": peers or ChartFile("files/static-nodes.json")},
+            "besu-genesis": {"genesis.json": joined_chain.GENESIS_NOTE if peers else ChartFile("files/genesis.json")},
             "besu-bootnodes": {"bootnodes-json": ChartFile("files/bootnodes.json"), "bootnodes-string": ""},
         },
         removed=("besu-genesis", "besu-peers"),
@@ -123,6 +126,9 @@ def _make_node(chart: Chart) -> list[MutableObject]:
         node_set,
         *ethereum.routes(chart, name),
     ]
+    if joined_chain.JOINED_GENESIS in chart.step.patches:
+        genesis = base64.b64decode(chart.text("joinedChain.genesis")).decode()
+        objects.append(manifest_builders.config_map(f"{name}-chain", namespace, {"genesis.json": genesis}))
     if DROP_WS_MAPPING not in chart.step.patches:  # the chart renders it for every provider
         ws = {
             "hostname": f"{release}ws.{chart.suffix}",
@@ -205,6 +211,9 @@ def _start_script(chart: Chart, name: str) -> list[str]:
     if CHAIN_RULES in chart.step.patches:
         former, latest, withdraw_at = (chart.text(f"chainRules.{name}") for name in ("former", "latest", "withdrawAt"))
         lines.append(chain_rules.format_call(former, latest, withdraw_at, "/data/besu"))
+    if joined_chain.JOINED_GENESIS in chart.step.patches:
+        identity = chart.text("joinedChain.identity")
+        lines.append(joined_chain.format_call("/data/besu", identity, chart.text("joinedChain.digest")))
     if GAS_TARGET in chart.step.patches:
         lines.append(f"export BESU_TARGET_GAS_LIMIT={chart.text('gasTarget')}")
     if NO_BALANCE_CHECK in chart.step.patches:
@@ -243,9 +252,10 @@ def _node_set(chart: Chart, name: str, privacy: bool) -> MutableObject:
         besu["livenessProbe"] = dict(corrections.LIVENESS)
     if STARTUP_PROBE in chart.step.patches:
         besu["startupProbe"] = dict(corrections.STARTUP)
+    genesis = f"{name}-chain" if joined_chain.JOINED_GENESIS in chart.step.patches else "besu-genesis"
     volumes = [
         *([confirmation] if has_changes else []),
-        manifest_builders.from_config_map("genesis", "besu-genesis", "genesis.json"),
+        manifest_builders.from_config_map("genesis", genesis, "genesis.json"),
         manifest_builders.from_config_map("static-nodes", "besu-peers", "static-nodes.json"),
         manifest_builders.from_config_map("besu-config", f"{name}-besu-config"),
         manifest_builders.from_secret("besu-keys", f"{name}-keys"),

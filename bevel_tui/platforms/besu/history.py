@@ -26,12 +26,14 @@ from bevel_tui.platforms.ethereum.besu_settings import FORKS, Besu
 from bevel_tui.platforms.ethereum.consensus_limits import count_validators, quorum
 from bevel_tui.platforms.ethereum.history import ValidatorHistory
 from bevel_tui.platforms.ethereum.names import besu_roles, releases
+from bevel_tui.records.chain_head import ChainHead
 from bevel_tui.records.kubernetes.readiness import evaluate_readiness
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import JsonView, Object, Workload
 from bevel_tui.records.steps import ObjectRef
 
 _CHANGES_KEY = "rule-changes.json"
+_EXTERNAL_NODES_KEY = "external-nodes"
 _GAS_TARGET_KEY = "gas-target"
 #: Older versions of bevel-tui would undo rule changes that they don't know about. They parse this entry as a number, so
 #: appending the remark makes them stop with an error.
@@ -54,16 +56,18 @@ class BesuHistory(ValidatorHistory):
 
     changes: tuple[RuleChange, ...] = ()
     has_gas_target: bool = False
+    #: once set, the Job for external nodes stays in the plan, because it also removes the last one
+    had_external_nodes: bool = False
     #: whether this run creates the genesis with the validators of all organizations; not stored
     has_shared_genesis: bool = field(default=False, compare=False)
     #: the time of a change that took effect, but whose rules are missing from both the records and the nodes; not
     #: stored
     unrecorded_change_time: int = field(default=0, compare=False)
-    #: The results of `observe`, which are not stored: the Unix time of the observation, the latest block number if a
+    #: The results of `observe`, which are not stored: the Unix time of the observation, the latest block if a
     #: change requires it, the minimum rollout time for a new change in seconds, and the departing validators that are
     #: missing or not ready.
     observed_at: int = field(default=0, compare=False)
-    newest_block: int | None = field(default=None, compare=False)
+    head: ChainHead | None = field(default=None, compare=False)
     min_rollout_seconds: int = field(default=0, compare=False)
     absent_leavers: tuple[Member, ...] = field(default=(), compare=False)
     failed_leavers: tuple[Member, ...] = field(default=(), compare=False)
@@ -98,7 +102,7 @@ def plan_change(recorded_state: PermanentFacts, network: Network) -> RuleChange 
         return RuleChange(earliest + room, rules, room)
     # the next block may already be due
     most_blocks = math.ceil((earliest + room - ledger.observed_at) / read_rules(recorded_state).block_period) + 1
-    return RuleChange(earliest + room, rules, room, block=(ledger.newest_block or 0) + most_blocks)
+    return RuleChange(earliest + room, rules, room, block=(ledger.head.number if ledger.head else 0) + most_blocks)
 
 
 def _estimate_rollout_seconds(network: Network) -> int:
@@ -116,6 +120,8 @@ def after(recorded_state: PermanentFacts, network: Network) -> BesuHistory:
     ledger = _with_validators(read_history(recorded_state), history.after(recorded_state, network))
     if network.platform.type != recorded_state.founding.platform.type:  # `change_rules` refuses a change of platform
         return ledger
+    if read_settings(network).external_nodes:
+        ledger = replace(ledger, had_external_nodes=True)
     if (
         recorded_state.ledger is None
         and recorded_state.applied is recorded_state.founding
@@ -273,20 +279,21 @@ def observe(
     wanted: Network,
     now: float,
     read: Read,
-    read_height: Callable[[], int | None] = lambda: None,
+    read_height: Callable[[], ChainHead | None] = lambda: None,
 ) -> BesuHistory:
     """Return the history, updated from the state of the clusters before `wanted` is deployed.
 
-    `now` is the current Unix time. `read_height` returns the latest block number, or None if no node that has the block
+    `now` is the current Unix time. `read_height` returns the latest block, or None if no node that has the block
     responds.
     """
     ledger = _settle_last_change(recorded_state, now, read)
     change = plan_change(replace(recorded_state, ledger=ledger), wanted)
+    has_new_genesis = read_settings(wanted).genesis != read_settings(recorded_state.applied).genesis
     leavers = _find_departing_validators(recorded_state, wanted, read)
     return replace(
         ledger,
         observed_at=int(now),
-        newest_block=read_height() if change is not None and change.block else None,
+        head=read_height() if has_new_genesis or (change is not None and change.block) else None,
         absent_leavers=tuple(leaver for leaver, workload in leavers.items() if workload is None),
         failed_leavers=tuple(leaver for leaver, workload in leavers.items() if workload and not _is_ready(workload)),
     )
@@ -388,6 +395,8 @@ def to_data(ledger: BesuHistory) -> dict[str, str]:
     data = history.to_data(ledger)
     if ledger.changes:
         data[_CHANGES_KEY] = json.dumps([asdict(change) for change in ledger.changes], sort_keys=True)
+    if ledger.had_external_nodes:
+        data[_EXTERNAL_NODES_KEY] = "yes"
     if ledger.has_gas_target:
         data[_GAS_TARGET_KEY] = "yes"
     if ledger.changes or ledger.has_gas_target:
@@ -398,7 +407,9 @@ def to_data(ledger: BesuHistory) -> dict[str, str]:
 def of_data(data: Mapping[str, str], founding: Network) -> BesuHistory:
     """Parse the history from ConfigMap data. Raise ValueError, KeyError or TypeError if the data is invalid."""
     changes = tuple(_read_change(JsonView(entry)) for entry in json.loads(data.get(_CHANGES_KEY) or "[]"))
-    ledger = BesuHistory(changes=changes, has_gas_target=_GAS_TARGET_KEY in data)
+    ledger = BesuHistory(
+        changes=changes, has_gas_target=_GAS_TARGET_KEY in data, had_external_nodes=_EXTERNAL_NODES_KEY in data
+    )
     count = data.get(_COUNT_KEY, "").partition(";")[0]
     return _with_validators(ledger, history.of_data({**data, _COUNT_KEY: count}, founding))
 

@@ -218,7 +218,7 @@ class _AdmissionRound:
         self, organization: Organization, sources: Mapping[str, Organization]
     ) -> dict[str, str]:
         """Return the admission Job's environment. `sources` maps each announcement's variable to its organization."""
-        consensus = read_settings(self.network).consensus
+        consensus = read_settings(self.network).with_genesis_settings().consensus
         nodes = [*self._list_nodes(organization), *self._list_removed_validators(organization)]
         return {
             "SOURCES": json.dumps(

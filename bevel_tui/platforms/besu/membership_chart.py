@@ -1,8 +1,8 @@
 """bevel-tui's own chart for the Jobs that manage a Besu network's members and chain rules.
 
-Each release has a single Job, which announces an organization's nodes, admits the network's nodes, or confirms new
-rules. See `membership` and `chain_rules` for the design. The values become the Job's environment, so the Job reruns
-when they change.
+Each release has a single Job, which announces an organization's nodes, admits the network's nodes, connects to
+partners, or confirms new rules. See `membership`, `partners.external_nodes` and `chain_rules` for the design. The values
+become the Job's environment, so the Job reruns when they change.
 """
 
 from __future__ import annotations
@@ -24,7 +24,12 @@ VERSION = "1.0.0"
 NODES_KEY = "nodes.json"
 #: the environment variable that holds the organization's own announcement
 OWN_VARIABLE = "ANNOUNCED_OWN"
-_SCRIPTS = {"announce": "announce_nodes.sh", "admit": "admit_nodes.sh", "confirm": "confirm_rules.sh"}
+_SCRIPTS = {
+    "announce": "announce_nodes.sh",
+    "admit": "admit_nodes.sh",
+    "confirm": "confirm_rules.sh",
+    "connect": "connect_partners.sh",
+}
 
 behaviours: Mapping[str, ChartBehaviour] = {
     CHART: describe_pods(
@@ -32,6 +37,7 @@ behaviours: Mapping[str, ChartBehaviour] = {
         job_container(r"announce-(?:validators|nodes)", r"announce", 0.5, "besu-announce"),
         job_container(r"admit-(?:validators|nodes)", r"admit", 1.0, "besu-admit"),
         job_container(r"confirm-rules", r"confirm", 1.0, "besu-confirm"),
+        job_container(r"connect-partners", r"connect", 0.5, "besu-connect"),
     )
 }
 

@@ -15,7 +15,9 @@ from bevel_tui.platforms.besu.expected_objects import BEHAVIOURS
 from bevel_tui.platforms.besu.genesis import build_additions
 from bevel_tui.platforms.besu.history import read_history
 from bevel_tui.platforms.besu.membership import plan_membership
+from bevel_tui.platforms.besu.partners import external_nodes, joined_chain
 from bevel_tui.platforms.besu.patches import table
+from bevel_tui.platforms.besu.storage_format import ARCHIVE_VARIABLES
 from bevel_tui.platforms.common.monitoring import monitoring_chart
 from bevel_tui.platforms.common.naming import NamedRelease
 from bevel_tui.platforms.common.organizations import Ports, founder, is_joining
@@ -25,7 +27,7 @@ from bevel_tui.platforms.common.shared_names import full_name
 from bevel_tui.platforms.ethereum import monitoring, passwords
 from bevel_tui.platforms.ethereum.besu_settings import HIGHEST_GAS_LIMIT, Besu
 from bevel_tui.platforms.ethereum.history import list_voters
-from bevel_tui.platforms.ethereum.names import has_tessera, releases
+from bevel_tui.platforms.ethereum.names import besu_roles, has_tessera, releases
 from bevel_tui.platforms.ethereum.patch_names import PEER_RETRY
 from bevel_tui.platforms.ethereum.planner import EthereumPlanner, FounderFile
 from bevel_tui.platforms.ethereum.rpc_interfaces import BESU_PUBLIC_APIS
@@ -61,6 +63,9 @@ def steps(
         *_BesuPlanner.plan(network, ports, recorded_state),
         *plan_membership(network, list_voters(recorded_state, network)),
     )
+    if network.platform.list_external_nodes() or read_history(recorded_state).had_external_nodes:
+        own = (organization for organization in network.organizations if organization.state == "new")
+        planned += tuple(external_nodes.plan_connection(network, organization) for organization in own)
     return tuple(add_confirmations(network, recorded_state, planned))
 
 
@@ -111,10 +116,14 @@ class _BesuPlanner(EthereumPlanner):
         step = super().node(organization, release, needs)
         if organization.state == "existing":
             return step
+        if release.role == "member" and release.index + 1 in besu_roles(organization).archive_members:
+            step = replace(step, env=ARCHIVE_VARIABLES)
         role: Role = "validator" if release.role == "validator" else "member"
         return correct_node(self.network, step, role, has_tessera=has_tessera(self.network, release))
 
     def adapt_genesis(self, step: ReleaseStep) -> ReleaseStep:
+        if self.besu.genesis and not step.files:
+            step = joined_chain.add_initial_peers(step, external_nodes.format_entries(self.besu))
         additions = build_additions(self.in_genesis)
         if additions and "rawGenesisConfig" in step.values:
             values = {**step.values, "rawGenesisConfig": {**step.values["rawGenesisConfig"], "additions": additions}}
@@ -124,6 +133,8 @@ class _BesuPlanner(EthereumPlanner):
         )
 
     def adapt_node(self, release: NamedRelease, step: ReleaseStep) -> ReleaseStep:
+        if self.besu.genesis:
+            step = joined_chain.add_genesis(step, self.besu.genesis)
         if not self.network.has_current_defaults:
             return step
         return containers.change_node_containers(step, has_tessera=has_tessera(self.network, release))

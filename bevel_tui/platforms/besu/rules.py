@@ -7,6 +7,7 @@ from itertools import product
 
 from bevel_tui.platforms import names_and_ports
 from bevel_tui.platforms.besu import versions
+from bevel_tui.platforms.besu.partners.rules import check_external_nodes, check_joined_forks, check_joining
 from bevel_tui.platforms.common import organizations
 from bevel_tui.platforms.common.naming import NamedRelease, PortMap
 from bevel_tui.platforms.common.service_names import choose_service_suffix
@@ -32,6 +33,16 @@ def check_node_counts(network: Network) -> Iterator[PresetProblem]:
             yield error("validators-many", (*path, "validators"), text)
         if roles.members > MAX_NODES_PER_ROLE:
             yield error("members-many", (*path, "members"), _explain_limit(f"member-{organization.name}"))
+
+
+def check_archive_members(network: Network) -> Iterator[PresetProblem]:
+    """Check that each archive member exists."""
+    for i, organization in enumerate(network.organizations):
+        roles = ethereum.besu_roles(organization)
+        highest = max(roles.archive_members, default=0)
+        if highest > roles.members:
+            message = f"{organization.name} has no member {highest}; set `members` to at least {highest}"
+            yield error("archive-member-unknown", ("organizations", i, "besu", "archive_members"), message)
 
 
 def _explain_limit(prefix: str) -> str:
@@ -187,4 +198,15 @@ def check_allowlist(network: Network) -> Iterator[PresetProblem]:
         )
 
 
-RULES = (*rules.RULES, check_node_counts, check_release_names, check_fork, check_accounts, check_allowlist)
+RULES = (
+    *rules.RULES,
+    check_node_counts,
+    check_release_names,
+    check_fork,
+    check_accounts,
+    check_allowlist,
+    check_archive_members,
+    check_joining,
+    check_joined_forks,
+    check_external_nodes,
+)

@@ -18,6 +18,8 @@ if TYPE_CHECKING:
     from bevel_tui.records.objects import PodSpec
 
 _VARIABLE = "BESU_DATA_STORAGE_FORMAT"
+#: Forest keeps every state, and a node with its own genesis file replays all blocks [besu: BesuCommand.java]
+ARCHIVE_VARIABLES = {_VARIABLE: "FOREST"}
 _FOREST_PROFILES = ("ENTERPRISE", "PRIVATE")
 
 

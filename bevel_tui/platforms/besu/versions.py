@@ -88,8 +88,12 @@ def choose_new_settings(network: Network) -> dict[str, object]:
     last = min((limit.version for limit in limits if limit.side == "last"), default=None)
     newest = version_facts.read_current("besu") if last is None else format_version(last)
     version = (parse_version(besu.version) if "version" in besu.model_fields_set else None) or parse_version(newest)
-    # private transactions have not been tested with later forks
-    fork = FORKS[0] if besu.transaction_manager == "tessera" else list_working_forks(version, besu.consensus)[-1]
+    # private transactions have not been tested with later forks, and a joined chain has its forks in its genesis
+    fork = (
+        FORKS[0]
+        if besu.transaction_manager == "tessera" or besu.joins_chain
+        else list_working_forks(version, besu.consensus)[-1]
+    )
     return {"version": newest, "evm_version": fork, "service_names": "short"}
 
 

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from typing import Annotated, Literal, get_args
 
-from pydantic import Field
+from pydantic import Field, ValidationInfo, field_validator
 
 from bevel_tui.platforms.common.service_names import ServiceNames
 from bevel_tui.platforms.common.versions.image_tags import ImageTag
-from bevel_tui.records.fields import Model, SecretRef
+from bevel_tui.platforms.ethereum.enodes import Enode, parse_enode
+from bevel_tui.platforms.ethereum.genesis_file import GenesisFile
+from bevel_tui.records.fields import Model, Name, SecretRef
 from bevel_tui.records.network import Network, PlatformSettings
 
 EvmVersion = Literal["london", "shanghai", "cancun", "prague", "osaka"]
@@ -16,6 +18,7 @@ EvmVersion = Literal["london", "shanghai", "cancun", "prague", "osaka"]
 FORKS: tuple[str, ...] = get_args(EvmVersion)
 #: the genesis gas limit if the preset does not set one [besu-genesis/values.yaml]
 HIGHEST_GAS_LIMIT = 0x1FFFFFFFFFFFFF
+_FROM_GENESIS = ("block_period", "empty_block_period", "evm_version", "gas_limit", "accounts")
 
 
 class FundedAccount(Model):
@@ -27,14 +30,43 @@ class FundedAccount(Model):
     ether: Annotated[int, Field(ge=1, le=10**15)] = Field(1_000_000, description="The account's balance, in ether.")
 
 
+class ExternalNode(Model):
+    """A node that a partner runs with other tools."""
+
+    name: Name = Field(description="A name for the node, used in messages.")
+    enode: Annotated[str, Field(max_length=512)] = Field(
+        description="The node's enode URL.", examples=["enode://PUBLIC-KEY@node.example.com:30303"]
+    )
+
+    @field_validator("enode")
+    @classmethod
+    def _normalize_enode(cls, text: str) -> str:
+        return str(parse_enode(text))
+
+    @property
+    def url(self) -> Enode:
+        """The parsed `enode`."""
+        return parse_enode(self.enode)
+
+
 class Besu(PlatformSettings):
     """Hyperledger Besu."""
+
+    unused_when_joining = (*_FROM_GENESIS, "consensus", "chain_id", "transaction_manager", "bootnodes")
 
     type: Literal["besu"]
     version: ImageTag = Field(
         "23.10.2",
         description="Image tag for hyperledger/besu, 23.10.0 or later. If omitted, a running network keeps its version, and a new one gets the "
         "latest version that supports its consensus and transaction manager.",
+    )
+    genesis: GenesisFile | None = Field(
+        None,
+        description="To join an existing QBFT or IBFT 2.0 chain, the path of its genesis.json, relative to the preset. "
+        "Requires `version` and `external_nodes`. Omit it to create a new chain.",
+    )
+    external_nodes: Annotated[tuple[ExternalNode, ...], Field(max_length=50)] = Field(
+        (), description="Partners' nodes that your nodes connect to, and that `node_allowlist` admits."
     )
     consensus: Literal["qbft", "ibft2", "clique"] = Field(
         "qbft", description="Consensus protocol that the validators use."
@@ -78,6 +110,29 @@ class Besu(PlatformSettings):
     )
     service_names: ServiceNames = "full"
 
+    @field_validator(*_FROM_GENESIS)
+    @classmethod
+    def _refuse_with_genesis(cls, value: object, info: ValidationInfo) -> object:
+        if info.data.get("genesis") and value != cls.model_fields[str(info.field_name)].default:
+            raise ValueError("is determined by the file in `genesis`; remove this field")
+        return value
+
+    @property
+    def joins_chain(self) -> bool:
+        """Whether the preset has the genesis of an existing chain."""
+        return self.genesis is not None
+
+    def list_external_nodes(self) -> list[tuple[str, str, int]]:
+        """Return the name, host and port of each entry in `external_nodes`."""
+        return [(node.name, node.url.host, node.url.port) for node in self.external_nodes]
+
+    def with_genesis_settings(self) -> Besu:
+        """Return the settings with the consensus, chain ID and block period of the joined chain, if there is one."""
+        if self.genesis is None:
+            return self
+        names = ("consensus", "chain_id", "block_period")
+        return self.model_copy(update={name: getattr(self.genesis, name) for name in names})
+
     def choose_probe_image(self, network: Network) -> str | None:
         """Return the image of the network's Jobs if probe pods can use it too, otherwise None.
 
@@ -98,4 +153,9 @@ class BesuRoles(Model):
     )
     members: Annotated[int, Field(ge=0, le=100)] = Field(
         1, description="Number of nodes that serve applications (at most 9). These nodes do not create blocks."
+    )
+    archive_members: Annotated[tuple[Annotated[int, Field(ge=1, le=100)], ...], Field(max_length=100)] = Field(
+        (),
+        description="Numbers of the members that keep the state of every block, such as [2] for the second member. "
+        "A member that already has data keeps its storage format.",
     )

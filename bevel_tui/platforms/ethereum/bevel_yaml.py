@@ -21,8 +21,11 @@ from bevel_tui.platforms.common.versions.supported_node_versions import find_obs
 from bevel_tui.platforms.common.versions.version_facts import read_limits
 from bevel_tui.platforms.ethereum import node_versions
 from bevel_tui.platforms.ethereum.besu_settings import Besu
+from bevel_tui.platforms.ethereum.bevel_yaml_joining import read_joined_chain
+from bevel_tui.platforms.ethereum.names import besu_roles
 from bevel_tui.platforms.ethereum.quorum_settings import Quorum
 from bevel_tui.platforms.ethereum.settings import read_settings
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Organization
 from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.text import spelling_suggestions
@@ -59,12 +62,9 @@ def read(reading: YamlImport) -> ImportedPlatform:
         config.get("accounts").note("changed", "these accounts are not prefunded in the genesis")
     if reading.network.get("permissioning").on("enabled"):
         reading.network.get("permissioning").note("refused", "on-chain permissioning is not supported")
-    for running_nodes in (config.get("bootnode"), config.get("besu_nodes")):
-        if running_nodes:
-            running_nodes.whole()
-            running_nodes.note("refused", _JOIN_NOT_SUPPORTED)
     for organization in reading.organizations:
         _read_organization(reading, part, organization)
+    _read_running_nodes(reading, part, config)
     if raft:
         _add_validators_for_raft(reading, part, config)
     return part
@@ -74,6 +74,16 @@ _JOIN_NOT_SUPPORTED = (
     "this file joins a running network, but a preset describes a whole network; import the file for the whole "
     "network, then add the organization to the preset (docs/day-two.md)"
 )
+
+
+def _read_running_nodes(reading: YamlImport, part: ImportedPlatform, config: YamlValue) -> None:
+    can_join = part.platform["type"] == "besu" and not any(roles["validators"] for roles in part.roles.values())
+    for running_nodes in filter(None, (config.get("bootnode"), config.get("besu_nodes"))):
+        running_nodes.whole()
+        if can_join:
+            read_joined_chain(reading, part, running_nodes)
+        else:
+            running_nodes.note("refused", _JOIN_NOT_SUPPORTED)
 
 
 def _read_version(reading: YamlImport, part: ImportedPlatform) -> None:
@@ -202,8 +212,14 @@ _UNWRITTEN = {
 
 
 def write_network(writing: YamlWriting) -> dict[str, object]:
-    """Return the `version` and `config` fields of network.yaml."""
+    """Return the `version` and `config` fields of network.yaml. Raise BevelError for a network with partners."""
     network = writing.network
+    if network.platform.list_external_nodes():
+        raise BevelError(
+            Code.USAGE,
+            "A network.yaml cannot describe a joined chain or external nodes.",
+            remedy="Export to a GitOps format instead, such as --format flux.",
+        )
     platform = read_settings(writing.network)
     version = _write_version(writing)
     for setting, reason in _list_lost_settings(platform):
@@ -257,6 +273,8 @@ def write_organization(writing: YamlWriting, index: int) -> dict[str, object]:
         writing.lose(("organizations", index, "subject"), "requires a member node, but this organization has none")
     if validators and index:
         writing.lose(("organizations", index, kind, "validators"), "Bevel's playbooks do not vote these validators in")
+    if kind == "besu" and besu_roles(organization).archive_members:
+        writing.lose(("organizations", index, kind, "archive_members"), "Bevel's playbooks use Besu's default format")
     services = {}
     if validators:
         services["validators"] = [

@@ -106,6 +106,8 @@ def _has_several_clusters(network: Network) -> bool:
 def _choose_node_checks(network: Network, together: bool, ours: bool) -> NodeQueries:
     """Return the checks to run on each node. GoQuorum with raft gets no growth check, as it creates no empty blocks."""
     platform = network.platform
+    if platform.joins_chain:  # the Ledger line tells a syncing node from one without peers
+        return NodeQueries(RPC)
     nodes = _list_node_clusters(network, ours=ours)
     if not nodes or not isinstance(platform, Besu | Quorum) or (_has_several_clusters(network) and not together):
         return NodeQueries(RPC)
@@ -201,7 +203,7 @@ CHECKS = Checks(
         "ws": ProtocolProbe(partial(_probe_node, websocket)),
         "tessera": ProtocolProbe(_probe_tessera),
     },
-    pod_probes=lambda network: pod_probes(len(_list_node_clusters(network)) - 1),
+    pod_probes=lambda network: pod_probes(0 if network.platform.joins_chain else len(_list_node_clusters(network)) - 1),
     nodes=_choose_node_checks,
     asked_again=lambda network: frozenset({RPC} if _has_several_clusters(network) else ()),
     compare=(compare_ledgers, compare_nodes, mesh),

@@ -15,6 +15,7 @@ from bevel_tui.records.network import Network
 EMPTY_BLOCK_PERIOD = 60
 #: the maximum seconds before validators first switch to another proposer (both genesis charts, requesttimeoutseconds)
 REQUEST_TIMEOUT = 20
+_MOST_FAILED_ROUNDS = 2
 
 
 def count_validators(network: Network) -> int:
@@ -24,6 +25,8 @@ def count_validators(network: Network) -> int:
 
 def idle_period(platform: Besu | Quorum) -> float:
     """Return the number of seconds between blocks when there are no transactions."""
+    if isinstance(platform, Besu) and platform.genesis:
+        return float(platform.genesis.idle_period)
     empty_period = (platform.empty_block_period or 0) if isinstance(platform, Besu) else EMPTY_BLOCK_PERIOD
     return float(max(platform.block_period, empty_period if platform.consensus == "qbft" else 0))
 
@@ -36,8 +39,12 @@ def longest_pause(network: Network) -> float:
     """
     if not isinstance(network.platform, Besu | Quorum):
         return 0.0
-    failing = max(min((count_validators(network) - 1) // 3, 2), 0)
-    return idle_period(network.platform) + REQUEST_TIMEOUT * ((1 << failing) - 1)
+    failing = max(min((count_validators(network) - 1) // 3, _MOST_FAILED_ROUNDS), 0)
+    timeout = REQUEST_TIMEOUT
+    if isinstance(network.platform, Besu) and network.platform.genesis:
+        failing = _MOST_FAILED_ROUNDS  # the partners can add validators at any time
+        timeout = network.platform.genesis.request_timeout
+    return idle_period(network.platform) + timeout * ((1 << failing) - 1)
 
 
 def quorum(validators: int, consensus: str) -> int:
@@ -50,7 +57,7 @@ def describe_cluster_loss(network: Network) -> Iterator[str]:
     counts: Counter[str] = Counter()
     for organization in network.organizations:
         counts[organization.cluster] += ethereum_roles(network, organization).validators
-    if len(counts) < 2:
+    if len(counts) < 2 or network.platform.joins_chain:
         return
     total = counts.total()
     needed = quorum(total, read_settings(network).consensus)

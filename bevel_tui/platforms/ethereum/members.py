@@ -27,6 +27,9 @@ _ADVICE = "first vote out the validators that were voted in manually, or keep mo
 
 def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Membership]:
     """Yield two sets of validators: those that vote on a removal, and those that create blocks afterwards."""
+    if recorded_state.applied.platform.joins_chain:
+        yield _describe_joined_validators(read_settings(recorded_state.applied).consensus)
+        return
     staying = {organization.name for organization in wanted.organizations}
     first = founder(recorded_state.applied).name
     voters = tuple(list_voters(recorded_state, staying))
@@ -57,6 +60,20 @@ def list_memberships(recorded_state: PermanentFacts, wanted: Network) -> Iterato
         readers=_list_readers(recorded_state),
         removed=tuple(voter for voter in voters if voter.node not in nodes),
         advice=_ADVICE,
+        keeps_departed_members=False,
+    )
+
+
+def _describe_joined_validators(consensus: str) -> Membership:
+    """Return the validators of a joined chain. Only the ledger can show that the partners have voted our nodes in."""
+    return Membership(
+        service="the ledger",
+        role="validator",
+        members=(),
+        needed=0,
+        list_name=VALIDATORS,
+        count_needed=partial(quorum, consensus=consensus),
+        advice="first ask the chain's operators to vote your nodes out",
         keeps_departed_members=False,
     )
 

@@ -15,6 +15,8 @@ from bevel_tui.records.network import Network
 from bevel_tui.records.snapshot import LedgerMetrics, RequestCounts
 
 _HEIGHT = "ethereum_blockchain_height"
+#: the highest block of the node or any peer [hyperledger/besu: DefaultSynchronizer.java]
+_BEST_HEIGHT = "ethereum_best_known_block_number"
 _PEERS = "ethereum_peer_count"
 _TIME = "besu_blockchain_chain_head_timestamp"
 _WAITING = "besu_transaction_pool_number_of_transactions"
@@ -45,7 +47,7 @@ def describe_metrics(network: Network) -> NodeMetrics | None:
         read_requests=_read_requests,
         block_period=idle_period(network.platform),
         longest_pause=longest_pause(network),
-        longest_wait=2.0 * network.platform.block_period + 0.5,
+        longest_wait=2.0 * network.platform.with_genesis_settings().block_period + 0.5,
         tolerated_lag=_IN_SYNC_TOLERANCE,
         other_programs=tuple(proxies) if network.exposure.rpc == "token" else (),
     )
@@ -66,10 +68,11 @@ def _read_numbers(page: str, *names: str) -> dict[str, int]:
 
 
 def _read_page(page: str, node: LedgerMetrics) -> list[LedgerMetrics]:
-    numbers = _read_numbers(page, _HEIGHT, _PEERS, _TIME, _WAITING, _COMMITTED)
+    numbers = _read_numbers(page, _HEIGHT, _BEST_HEIGHT, _PEERS, _TIME, _WAITING, _COMMITTED)
     if _HEIGHT not in numbers or _TIME not in numbers:
         return []
     node = replace(node, height=numbers[_HEIGHT], peers=numbers.get(_PEERS), block_age=node.asked - numbers[_TIME])
+    node = replace(node, best_height=numbers.get(_BEST_HEIGHT))
     # the "sparse" layer holds transactions that are stuck behind a nonce gap [hyperledger/besu:
     # layered/SparseTransactions.java]
     gapped = sum(sample.value for sample in read_samples(page, _WAITING) if sample.has_labels(layer="sparse"))

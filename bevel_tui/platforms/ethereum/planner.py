@@ -198,9 +198,10 @@ class EthereumPlanner(NetworkPlanner):
     ) -> ReleaseStep:
         """Return the step for a namespace's genesis release, which creates the chain or installs the founder's files."""
         network = self.network
-        password_secrets = () if handoffs else passwords.plan_secrets(network, organization)
+        is_copy = bool(handoffs) or network.platform.joins_chain
+        password_secrets = () if is_copy else passwords.plan_secrets(network, organization)
         validators = ethereum_roles(network, organization).validators
-        values = self.genesis_values(organization, is_copy=bool(handoffs))
+        values = self.genesis_values(organization, is_copy=is_copy)
         step = self.start_step(
             organization,
             release,
@@ -211,15 +212,15 @@ class EthereumPlanner(NetworkPlanner):
             values=shared_chart_values.with_images(network, values, "bevel-vault-mgmt"),
             files=tuple(h.target_file for h in handoffs if h.target_file),
             patches=select_patches(
-                self.genesis_rows, {**self.list_traits(organization, release), table.FOUNDER: not handoffs}
+                self.genesis_rows, {**self.list_traits(organization, release), table.FOUNDER: not is_copy}
             ),
-            produces=() if handoffs else self.genesis_products(organization, validators),
+            produces=() if is_copy else self.genesis_products(organization, validators),
         )
         step = self.adapt_genesis(step)
         if password_secrets:
             step = apply_pod_policy(step, passwords=passwords.list_variables(network, "generate-genesis"))
         finished = self.finish_step(step)
-        if handoffs:
+        if is_copy:
             return finished
         # The genesis Job has already run, so a patch to its script is no reason to rerun it.
         previous_patches = (

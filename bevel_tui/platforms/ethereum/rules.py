@@ -25,6 +25,8 @@ def check_validators(network: Network) -> Iterator[PresetProblem]:
 
     Fewer than four validators is a warning for Besu, but an error for GoQuorum, where Bevel requires four.
     """
+    if network.platform.joins_chain:
+        return
     platform = read_settings(network)
     first = names.ethereum_roles(network, organizations.founder(network)).validators
     path = ("organizations", 0, platform.type, "validators")
@@ -76,7 +78,8 @@ def check_later_validators(network: Network) -> Iterator[PresetProblem]:
 
 def check_nodes(network: Network) -> Iterator[PresetProblem]:
     """Check that every organization has at least one node."""
-    for i, organization in enumerate(network.organizations[1:], start=1):
+    start = 0 if network.platform.joins_chain else 1  # `check_validators` covers a founder
+    for i, organization in enumerate(network.organizations[start:], start=start):
         roles = names.ethereum_roles(network, organization)
         if roles.members + roles.validators == 0:
             path = ("organizations", i, network.platform.type, "members")

@@ -11,4 +11,6 @@ from bevel_tui.records.network import Network
 
 def read_settings(network: Network) -> Besu | Quorum:
     """Return the platform settings of a Besu or GoQuorum network."""
+    if isinstance(network.platform, Besu):
+        return network.platform.with_genesis_settings()
     return cast("Besu | Quorum", network.platform)

@@ -35,12 +35,15 @@ ONLY_IN_NODE_VOLUMES = {"tessera": "private payloads that no other participant h
 def _list_services(network: Network, nodes: Sequence[LedgerNode]) -> Iterator[Service]:
     """Yield the network's services, each with the nodes that it requires.
 
-    Consensus requires a quorum of validators, and an organization's access to the ledger requires its member nodes.
+    Consensus requires a quorum of validators, and an organization's access to the ledger requires its member nodes. A
+    joined chain needs none of our nodes.
     """
     from bevel_tui.platforms.ethereum.consensus_limits import quorum  # avoids an import cycle via the registry
 
     consensus = read_settings(network).consensus
-    yield build_consensus(nodes, "validator", lambda total: quorum(total, consensus))
+    yield build_consensus(
+        nodes, "validator", lambda total: 0 if network.platform.joins_chain else quorum(total, consensus)
+    )
     yield from list_access_services(nodes, "member")
 
 

@@ -96,7 +96,7 @@ def ledger_line(found: CheckResult | None, canvas: Canvas, *, is_explained: bool
     sign = canvas.sign(state)
     lines = wrap(canvas, sign, f"Ledger {found.summary}")
     answer = {"yes": "accepts transactions", "no": "is not accepting transactions"}.get(found.facts.get("answer", ""))
-    if len(lines) == 1 or answer is None or not (is_explained or state == "ok"):
+    if len(lines) == 1 or answer is None or "joined" in found.facts or not (is_explained or state == "ok"):
         return lines
     blocked = join_names(found.facts.get("not-from", "").split())
     return wrap(canvas, sign, f"Ledger {answer}", f", but not from {blocked}" if blocked else "")

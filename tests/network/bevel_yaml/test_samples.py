@@ -52,7 +52,7 @@ PLANNED = {
 }
 #: sample -> (line, word) of each obstacle that must be told
 REFUSED = {
-    "hyperledger-besu/network-besu-new-memberorg.yaml": [(76, "joins a running network")],
+    "hyperledger-besu/network-besu-new-memberorg.yaml": [(76, "genesis.json")],
     "hyperledger-besu/network-besu-new-validatornode.yaml": [(92, "--as-new"), (74, "joins")],
     "hyperledger-besu/network-besu-new-validatororg.yaml": [(74, "joins")],
     "hyperledger-fabric/network-fabric-add-cli.yaml": [(244, "--as-new")],

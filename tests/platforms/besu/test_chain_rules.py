@@ -21,6 +21,7 @@ from bevel_tui.network.permanent_facts import resolve_network
 from bevel_tui.network.save import dump
 from bevel_tui.plan.build import build
 from bevel_tui.platforms.besu import chain_rules, history
+from bevel_tui.records.chain_head import ChainHead
 from bevel_tui.records.text.shell import read_script
 from tests.platforms.networks import besu
 
@@ -144,7 +145,8 @@ def test_london_gets_a_block_that_comes_after_the_restarts():
     recorded_state, wanted = RecordedState.of(chain(**OLD)), chain(block_period=2)
     assert evaluate(observe(recorded_state, wanted), wanted) == [("block_period", "never")]  # no node answers
     seen = replace(
-        recorded_state, ledger=history.observe(recorded_state, wanted, NOW, lambda cluster, ref: None, lambda: 5000)
+        recorded_state,
+        ledger=history.observe(recorded_state, wanted, NOW, lambda cluster, ref: None, lambda: ChainHead(5000)),
     )
     assert evaluate(seen, wanted) == [("block_period", "note")]
     forked = complete(seen.after(wanted).settle({}, "complete"), chain(evm_version="shanghai"), NOW + 9000)

@@ -8,7 +8,8 @@ In-cluster checks need a Job, so they only run if this run changed something, or
 interrupted before its checks (see `interrupted_checks`). That way, a run without changes writes nothing. `bevel-tui
 check` can run them at any time.
 
-A network's first deployment also sends a test transaction, like `bevel-tui check --transaction`.
+A network's first deployment also sends a test transaction, like `bevel-tui check --transaction`, unless the
+chain belongs to others.
 
 If nothing has failed so far, all checks run concurrently. This saves time because an idle chain may produce only one
 block per minute, and the transaction triggers a block. The pods start even earlier, as soon as every component has
@@ -61,11 +62,12 @@ def plan_final_checks(proposal: Proposal, steps: Iterable[Step]) -> CheckProgres
     running = proposal.running
     marks = running.pending_checks if final_steps else {}
     is_first = not running.has_inventory and all(each.state == "new" for each in proposal.network.organizations)
+    is_owed = is_first or stored_records.TRANSACTION in marks.values()
     common_checks = platform(proposal.network.platform.type).checks().common
     return CheckProgress(
         final_steps=final_steps,
         pending_clusters=frozenset(marks),
-        needs_transaction=bool(final_steps) and (is_first or stored_records.TRANSACTION in marks.values()),
+        needs_transaction=bool(final_steps) and is_owed and not proposal.network.platform.joins_chain,
         results=CheckRounds((step.id for step in final_steps), common_checks),
     )
 
@@ -224,9 +226,9 @@ class _FinalCheck:
 
 async def _check_ledger(ctx: RunContext, step: CheckStep) -> CheckResult | None:
     total = ctx.checks.results.proof(step.cluster, ctx.plan.network_name)
-    if total is None:
+    if total is None and not ctx.network.platform.joins_chain:
         return None
-    results = [*ctx.checks.results.list_results(), total]
+    results = [*ctx.checks.results.list_results(), *filter(None, [total])]
     retry = choose_retry_time(ctx.network)
     line = await check_ledger_health(ctx.proposal, ctx.clusters, results, retry, holds_lease=True)
     if line.status == "failed":

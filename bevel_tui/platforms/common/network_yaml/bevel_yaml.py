@@ -227,6 +227,8 @@ class ImportedPlatform:
     addresses: dict[str, YamlValue] = field(default_factory=dict)
     #: the nodes' p2p ports in the file: (organization, role, index) -> source
     ports: dict[tuple[str, str, int], YamlValue] = field(default_factory=dict)
+    #: a note has refused the file for a missing input, without which the rules would only mislead
+    is_incomplete: bool = False
     #: the nodes' release names in the file, with the same keys
     names: dict[tuple[str, str, int], YamlValue] = field(default_factory=dict)
 

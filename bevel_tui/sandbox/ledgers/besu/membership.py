@@ -1,8 +1,9 @@
-"""Simulates the Jobs of `besu.membership_chart`, which run announce_nodes.sh and admit_nodes.sh."""
+"""Simulates the Jobs of `besu.membership_chart`, which announce nodes, admit them, and connect to partners."""
 
 from __future__ import annotations
 
 import json
+from itertools import product
 from typing import Any
 
 from bevel_tui.platforms.besu.membership_chart import NODES_KEY
@@ -118,3 +119,34 @@ async def admit(context: PodContext) -> None:
         if stored == []:
             return
         await context.world.clock.sleep(_POLL_SECONDS)
+
+
+async def connect_partners(context: PodContext) -> None:
+    """Replace the external nodes in the list of peers, and report the progress of the sync for a limited time."""
+    enodes = json.loads(context.env["ENODES"])
+    clock = context.world.clock
+
+    def update_peers(data: dict[str, str]) -> dict[str, str]:
+        others = [peer for peer in json.loads(data["static-nodes.json"]) if not peer.endswith(context.env["MARK"])]
+        return {**data, "static-nodes.json": json.dumps(sorted({*others, *enodes}))}
+
+    while not await context.edit("besu-peers", update_peers):
+        await clock.sleep(_POLL_SECONDS)
+    urls = context.env["URLS"].split()
+    for url, enode in product(urls, enodes):
+        while _call(context, url, "admin_addPeer", enode) is None:
+            await clock.sleep(_POLL_SECONDS)
+    deadline = clock.now() + int(context.env["SYNC_SECONDS"])
+    for url in urls:
+        while clock.now() < deadline and (progress := _describe_unfinished_sync(context, url)):
+            await context.log_and_flush(progress)
+            await clock.sleep(_POLL_SECONDS)
+
+
+def _describe_unfinished_sync(context: PodContext, url: str) -> str:
+    name = url.partition("besu-node-")[2].partition(".")[0]
+    height = int(_call(context, url, "eth_blockNumber") or "0x0", 16)
+    if sync := _call(context, url, "eth_syncing"):
+        target = int(sync["highestBlock"], 16)
+        return f"{name} is syncing: block {height} of {target} ({100 * height // target}%)."
+    return "" if height else f"{name} is waiting for a peer that has the chain."

@@ -282,6 +282,7 @@ CONTAINERS = {
     "besu-node": start_node,
     "besu-announce": membership.announce,
     "besu-admit": membership.admit,
+    "besu-connect": membership.connect_partners,
     "besu-confirm": confirm_rules,
     "besu-genesis": genesis,
     "besu-node-keys": create_node_keys,

@@ -27,6 +27,7 @@ from bevel_tui.platforms.ethereum.rpc_interfaces import ADMINISTRATION_PORT, for
 from bevel_tui.records.objects import JsonView, MutableObject, Object, Pod
 from bevel_tui.sandbox.ledgers.common.blocks import Blocks, Branch, NodeVolumes
 from bevel_tui.sandbox.ledgers.ethereum import accounts, managers, transactions
+from bevel_tui.sandbox.ledgers.ethereum.partner_chain import INITIAL_HEIGHT, VOLUME, PartnerChain, parse_joined
 from bevel_tui.sandbox.ledgers.ethereum.programs import NodeKey, extra_data, key_of, parse_integer, validators_of
 from bevel_tui.sandbox.ledgers.ethereum.rule_changes import RuleClock
 from bevel_tui.sandbox.ledgers.ethereum.votes import Tally
@@ -56,6 +57,14 @@ def _parse_key(private: str) -> NodeKey | None:
 def _parse_genesis(text: str) -> tuple[dict[str, Any], frozenset[str]]:
     try:
         genesis = json.loads(text)
+        if joined := parse_joined(text):
+            fields = joined.normalized
+            config = {**fields["config"], "chainId": joined.chain_id}
+            genesis |= {
+                "config": config,
+                "timestamp": hex(fields.get("timestamp", 0)),
+                "extraData": f"0x{fields['extradata']}",
+            }
         return genesis, frozenset(validators_of(genesis))
     except ValueError:
         return {}, frozenset()
@@ -64,6 +73,8 @@ def _parse_genesis(text: str) -> tuple[dict[str, Any], frozenset[str]]:
 @lru_cache(maxsize=64)
 def _identify_chain(text: str) -> str:
     """Return the hash that identifies a chain, computed from its genesis regardless of whitespace."""
+    if joined := parse_joined(text):
+        return joined.identity
     with contextlib.suppress(ValueError):
         text = json.dumps(json.loads(text), sort_keys=True)
     return hashlib.sha256(text.encode()).hexdigest()
@@ -136,6 +147,7 @@ class _NodeGroup:
     addresses: frozenset[str]
     voters: frozenset[str]
     rules: dict[str, int]
+    has_partner: bool
 
 
 @dataclass(slots=True)
@@ -159,6 +171,7 @@ class Ledger:
         self._volumes = NodeVolumes()
         self._tallies: dict[str, Tally] = {}
         self.rule_clock = RuleClock()
+        self.partners = PartnerChain()
         #: Transactions by chain and hash, in order of arrival.
         self._sent: dict[str, dict[str, SentTransaction]] = {}
         self._connections = _Connections()
@@ -235,6 +248,9 @@ class Ledger:
             known_groups[chain] = [self._describe_group(chain, nodes) for nodes in self._group_connected_nodes(chain)]
         groups = known_groups[chain]
         now = self.world.clock.now()
+        if parse_joined(genesis):
+            _follow_partners(blocks, groups, now)
+            return blocks
         if blocks.front:
             newest = blocks.copy(next(iter(blocks.front)))[0].newest(now, blocks.period)
             tally.count_blocks(int(newest), {address for group in groups for address in group.addresses})
@@ -279,6 +295,7 @@ class Ledger:
             addresses=frozenset(node.key.address for node in nodes),
             voters=frozenset(node.key.address for node in voting),
             rules=self.read_rules(nodes[0]),
+            has_partner=any(map(self.list_external_peers, nodes)),
         )
 
     def _group_connected_nodes(self, chain: str) -> Iterator[list[SimulatedNode]]:
@@ -352,7 +369,8 @@ class Ledger:
     def _find_newest_block(self, node: SimulatedNode) -> tuple[Branch, int]:
         """Return the node's current branch and the number of its latest block."""
         self._mine_pending_transactions(node)
-        return self.update(node.genesis).copy(self._identify_volume(node.chain, node))
+        branch, number = self.update(node.genesis).copy(self._identify_volume(node.chain, node))
+        return branch, max(number - self.count_missing_blocks(node), 0)
 
     def _mine_pending_transactions(self, node: SimulatedNode) -> None:
         """Create a block for each pending transaction on the node's chain that has reached the validators."""
@@ -447,6 +465,15 @@ class Ledger:
         """
         return self._find_connections().peers.get(node.key.public, [])
 
+    def list_external_peers(self, node: SimulatedNode) -> list[str]:
+        """Return the public keys of the partners' nodes that the node is connected to."""
+        height = self._blocks[node.chain].copy(VOLUME)[1] if node.chain in self._blocks else 0
+        return self.partners.list_peers(node.key.public, node.genesis, node.static, height or INITIAL_HEIGHT)
+
+    def count_missing_blocks(self, node: SimulatedNode) -> int:
+        """Return how many blocks the node still has to download from the partners."""
+        return self.partners.backlog if self.list_external_peers(node) else 0
+
     def _find_connections(self) -> _Connections:
         started_at = self.world.clock.now()
         if started_at >= self._connections.expires:
@@ -522,6 +549,16 @@ class Ledger:
         return None
 
 
+def _follow_partners(blocks: Blocks, groups: list[_NodeGroup], now: float) -> None:
+    """Advance a joined chain, which grows whether or not our nodes are connected."""
+    if VOLUME not in blocks.copies:
+        blocks.first.made = INITIAL_HEIGHT
+        blocks.copies[VOLUME] = (blocks.first, INITIAL_HEIGHT)
+    connected = frozenset({VOLUME}).union(*(group.volumes for group in groups if group.has_partner))
+    isolated = [(group.volumes, False) for group in groups if not group.has_partner]
+    blocks.update([(connected, True), *isolated], now)
+
+
 def _dials_directly(node: SimulatedNode, other: SimulatedNode) -> bool:
     """Return whether the startup script of `node` replaces the public hostname of `other` with its Service name."""
     is_same_namespace = (
@@ -589,6 +626,14 @@ def build_error(request_id: object, code: int, message: str, **fields: str) -> d
     return {"jsonrpc": "2.0", "id": request_id, "error": {"code": code, "message": message, **fields}}
 
 
+def _describe_sync(ledger: Ledger, node: SimulatedNode) -> dict[str, str] | bool:
+    missing = ledger.count_missing_blocks(node)
+    if not missing:
+        return False
+    height = ledger.block_number(node)
+    return {"startingBlock": "0x0", "currentBlock": hex(height), "highestBlock": hex(height + missing)}
+
+
 #: Methods that ignore their parameters.
 _PARAMETERLESS_METHODS: Mapping[str, Callable[[Ledger, SimulatedNode], object]] = {
     "debug_metrics": lambda *_: {},
@@ -596,9 +641,9 @@ _PARAMETERLESS_METHODS: Mapping[str, Callable[[Ledger, SimulatedNode], object]] 
     "eth_chainId": lambda ledger, node: hex(ledger.chain_id(node)),
     "eth_coinbase": lambda _, node: f"0x{node.key.address}",
     "eth_getLogs": lambda *_: [],  # Simulated contracts emit no events.
-    "eth_syncing": lambda *_: False,
+    "eth_syncing": _describe_sync,
     "net_listening": lambda *_: True,
-    "net_peerCount": lambda ledger, node: hex(len(ledger.peers(node))),
+    "net_peerCount": lambda ledger, node: hex(len(ledger.peers(node)) + len(ledger.list_external_peers(node))),
     "net_version": lambda ledger, node: str(ledger.chain_id(node)),
     "web3_clientVersion": lambda _, node: _read_client_version(node),
 }
@@ -614,7 +659,8 @@ def _call_method(ledger: Ledger, node: SimulatedNode, method: str, params: list[
     if method == "admin_addPeer" and params:
         return ledger.add_peer(node, str(params[0]))
     if method == "admin_peers":
-        return [{"id": f"0x{peer.key.public}", "name": _read_client_version(peer)} for peer in ledger.peers(node)]
+        own = [{"id": f"0x{peer.key.public}", "name": _read_client_version(peer)} for peer in ledger.peers(node)]
+        return [*own, *({"id": f"0x{key}", "name": "besu"} for key in ledger.list_external_peers(node))]
     if method == "admin_nodeInfo" or (method == "net_enode" and node.config):
         enode = f"enode://{node.key.public}@0.0.0.0:30303"
         return enode if method == "net_enode" else {"enode": enode, "id": node.key.public}

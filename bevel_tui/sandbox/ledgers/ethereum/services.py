@@ -126,6 +126,7 @@ def _list_peers(world: World, component: Component) -> str | None:
 _METRICS_BY_PATH = {
     "/metrics": {
         "ethereum_blockchain_height": "height",
+        "ethereum_best_known_block_number": "best height",
         "ethereum_peer_count": "peers",
         "besu_blockchain_chain_head_timestamp": "timestamp",
         "besu_blockchain_chain_head_transaction_count": "transactions",
@@ -150,12 +151,18 @@ def answer_metrics(world: World, component: Component, method: str, path: str, b
 def _read_metric_values(world: World, component: Component) -> dict[str, int] | None:
     """Return the node's state as reported over JSON-RPC, or None if the node has no chain yet."""
     newest_block = build_request("eth_getBlockByNumber", "latest", False)
-    calls = [build_request("eth_blockNumber"), build_request("net_peerCount"), newest_block]
-    height, peers, block = (reply.get("result") for reply in answer(world.ledger(Ledger), component, calls))
+    calls = [
+        build_request("eth_blockNumber"),
+        build_request("net_peerCount"),
+        newest_block,
+        build_request("eth_syncing"),
+    ]
+    height, peers, block, sync = (reply.get("result") for reply in answer(world.ledger(Ledger), component, calls))
     if height is None or peers is None or block is None:
         return None
     return {
         "height": int(height, 16),
+        "best height": int(sync["highestBlock"] if sync else height, 16),
         "peers": int(peers, 16),
         "timestamp": int(block["timestamp"], 16),
         "transactions": len(block.get("transactions") or ()),

@@ -1,0 +1,34 @@
+"""Describe what stopping, purging or restoring a network means for its partners."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bevel_tui.platforms.common.module_protocols import Occasion
+from bevel_tui.platforms.common.permanent_facts import PermanentFacts
+from bevel_tui.records.effects import Effect, make_effect
+from bevel_tui.records.network import Network
+from bevel_tui.records.text.enumerations import join_names
+
+_ON_OWN_CHAIN = {
+    "create": "these external nodes can copy the whole ledger and send transactions: {names}",
+    "stop": "these external nodes get no blocks from your nodes until the next deployment: {names}",
+    "purge": "these external nodes never get another block from your nodes: {names}",
+    "restore": "the backup's preset admits these external nodes, which may have newer blocks than the backup: {names}",
+}
+_ON_JOINED_CHAIN = {
+    "purge": "the joined chain continues, but your enodes are lost, so its operators would have to admit new ones",
+}
+
+
+def describe_occasion(network: Network, occasion: Occasion) -> Iterator[Effect]:
+    """Yield a warning if the occasion affects external nodes, or our admission to a joined chain."""
+    names = join_names([name for name, _, _ in network.platform.list_external_nodes()])
+    sentence = (_ON_JOINED_CHAIN if network.platform.joins_chain else _ON_OWN_CHAIN).get(occasion)
+    if names and sentence:
+        yield make_effect(f"external-nodes-{occasion}", names, sentence.format(names=names), "warning")
+
+
+def is_ledger_compared(recorded_state: PermanentFacts) -> bool:
+    """Return False, because the ledger does not list external nodes."""
+    return False

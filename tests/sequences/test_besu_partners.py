@@ -1,0 +1,106 @@
+"""Joining a partner's Besu chain, and letting a partner follow ours."""
+
+from __future__ import annotations
+
+import copy
+import json
+from pathlib import Path
+
+import pytest
+
+from bevel_tui.sandbox.ledgers.ethereum.chain import Ledger
+from tests.platforms.besu_partners import BANK, KEYS, make_file, make_genesis
+from tests.sequences.operator import PRESET, Operator
+from tests.sequences.situations import write_joining_preset
+from tests.sequences.story_steps import read_data, refuse, starting_from, succeed, told
+
+pytestmark = [pytest.mark.sandbox, pytest.mark.timeout(900)]
+
+STATUS = "bevel-tui status trade"
+PURGE = "bevel-tui destroy trade --purge-data --yes"
+
+
+async def expect(operator: Operator, command: str, code: int, words: str) -> None:
+    result = await operator.run(command)
+    assert result.code == code and words in " ".join(result.output.split()), str(result)
+
+
+def write_genesis(header: dict | None = None, **config: object) -> None:
+    Path("genesis.json").write_text(json.dumps(make_genesis(header, **config)))
+
+
+def edit_preset(operator: Operator, members: int = 1, **settings: object) -> None:
+    preset = copy.deepcopy(operator.preset)
+    preset["platform"] |= settings
+    preset["organizations"][1]["besu"]["members"] = members
+    operator.write_preset(preset, f"{settings}")
+
+
+def is_bank_listed(operator: Operator) -> bool:
+    maps = operator.objects("east", "ConfigMap", "beta-bes")
+    return KEYS[0].public in next(str(one["data"]) for one in maps if one["metadata"]["name"] == "besu-peers")
+
+
+async def join_with_wrong_genesis_first(operator: Operator) -> None:
+    deploy = f"bevel-tui deploy {PRESET} --yes"
+    write_joining_preset(operator)
+    write_genesis({"gasLimit": "0x2000000"})
+    await expect(operator, deploy, 5, "waiting for admission or has the wrong genesis")
+    await succeed(operator, "bevel-tui connect trade --folder use")
+    enodes = json.loads(Path("use/partner/static-nodes.json").read_text())
+    partners = operator.world.ledger(Ledger).partners
+    partners.allowlist = {enode[8:136] for enode in enodes}
+    assert len(partners.allowlist) == 2
+    data = read_data(operator, "east", "alpha-bes")
+    write_genesis()
+    partners.backlog = 900
+    await expect(operator, deploy, 0, "is syncing (block")
+    assert read_data(operator, "east", "alpha-bes") == data
+    partners.backlog = 0
+
+
+@starting_from(join_with_wrong_genesis_first, "besu", 1)
+async def test_a_node_catches_up_after_a_missed_fork(operator: Operator) -> None:
+    ledger = operator.world.ledger(Ledger)
+    await expect(operator, STATUS, 0, "follows the chain")
+    assert not ledger._sent
+    ledger.partners.allowlist = set()
+    await operator.wait(5)
+    fork = ledger.block_number(next(ledger.nodes())) + 1
+    await operator.wait(120)
+    await expect(operator, STATUS, 1, "stopped at block")
+    ledger.partners.genesis = make_file(londonBlock=fork)
+    ledger.partners.allowlist = None
+    write_genesis(londonBlock=fork - 1)
+    await refuse(operator, "--allow-destructive joined-chain")
+    write_genesis(londonBlock=fork)
+    assert "follows the chain" in await succeed(operator)
+
+
+@starting_from(join_with_wrong_genesis_first, "besu", 1)
+async def test_purging_a_node_that_was_voted_in_needs_consent(operator: Operator) -> None:
+    ledger = operator.world.ledger(Ledger)
+    node = next(ledger.nodes())
+    ledger._find_tally(node.genesis).validators |= {node.key.address}
+    Path("genesis.json").unlink()
+    await expect(operator, PURGE, 2, "the validators of the joined chain include")
+    await expect(operator, f"{PURGE} --allow-destructive quorum", 0, "your enodes are lost")
+
+
+@told("besu", 1)
+async def test_a_follower_gets_the_current_genesis_and_can_be_removed(operator: Operator) -> None:
+    edit_preset(operator, members=2, version="26.8.0", external_nodes=[BANK])
+    await succeed(operator)
+    edit_preset(operator, block_period=3)
+    await refuse(operator, "external-nodes")
+    assert (await operator.deploy("--allow-destructive external-nodes --allow-destructive member-beta-2")).code == 0
+    assert is_bank_listed(operator)
+    await succeed(operator, "bevel-tui connect trade --folder use")
+    config = json.loads(Path("use/partner/genesis.json").read_text())["config"]
+    assert [one["blockperiodseconds"] for one in config["transitions"]["qbft"]] == [3]
+    ledger = operator.world.ledger(Ledger)
+    pods = {node.pod["metadata"]["uid"] for node in ledger.nodes()}
+    edit_preset(operator, external_nodes=[])
+    await succeed(operator)
+    assert not is_bank_listed(operator)
+    assert {node.pod["metadata"]["uid"] for node in ledger.nodes()} == pods
