@@ -9,6 +9,7 @@ from dataclasses import dataclass
 
 from tests.network.documents import BESU, FABRIC, QUORUM, change
 from tests.platforms.besu_partners import AUDITOR, make_file
+from tests.platforms.fabric_partner import make_entry
 
 #: the gate or a rule refuses it, at least without consent
 REFUSED = "refused"
@@ -275,7 +276,16 @@ PRICES = f"{CODE}.collections.0"
 NEW_DEFINITION = Seen("Release", '"sequence": 2')
 POLICY = "OR('carrierMSP.peer')"
 
+WITH_BANK = (
+    ("platform.external_organizations", [make_entry()]),
+    ("platform.channels.1", {"name": "bills", "participants": ["supplychain", "carrier", "bank"]}),
+)
+
 FABRIC_CASES = [
+    Case(*WITH_BANK[0], Seen("Release", "BankMSP"), along=WITH_BANK[1:], apart=True),
+    Case("platform.external_organizations.0.name", "lender", REFUSED, given=WITH_BANK, along=(("platform.channels.1.participants.2", "lender"),)),
+    Case("platform.external_organizations.0.definition", make_entry("OtherMSP")["definition"], REFUSED, given=WITH_BANK),
+    Case("platform.external_organizations.0.anchor_peer", "peer:7051", Announced("partner-unchanged"), given=WITH_BANK),
     Case("platform.version", "2.5.16", Seen("Pod", "fabric-peer:2.5.16"), apart=True),
     Case("platform.version", "2.5.16", REFUSED, given=(*ADOPTED, ("platform.version", "2.5.4"))),
     Case("platform.state_database", "leveldb", REFUSED),

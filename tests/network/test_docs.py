@@ -21,6 +21,7 @@ HEADINGS = {
     "FundedAccount": "platform.accounts[]",
     "Quorum": "platform: GoQuorum",
     "Fabric": "platform: Fabric",
+    "ExternalOrganization": "platform.external_organizations[]",
     "Channel": "platform.channels[]",
     "Batch": "platform.channels[].batch",
     "Chaincode": "platform.chaincodes[]",

@@ -68,7 +68,7 @@ async def test_a_node_catches_up_after_a_missed_fork(operator: Operator) -> None
     await operator.wait(5)
     fork = ledger.block_number(next(ledger.nodes())) + 1
     await operator.wait(120)
-    await expect(operator, STATUS, 1, "stopped at block")
+    await expect(operator, STATUS, 7, "stopped at block")
     ledger.partners.genesis = make_file(londonBlock=fork)
     ledger.partners.allowlist = None
     write_genesis(londonBlock=fork - 1)
