@@ -31,6 +31,7 @@ from bevel_tui.reachability.ledger_probes import Ask, NodeInterface, NodeQueries
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.service_checks import PodProbe, PodProbes, ResponseResult, unhealthy_component
 from bevel_tui.reachability.protocols.http import http, quote_response, raise_for_gateway_error
+from bevel_tui.reachability.protocols.rlpx import probe_rlpx
 from bevel_tui.reachability.protocols.streams import ProbeError, ProbeResult, Target
 from bevel_tui.reachability.protocols.tls import Trust
 from bevel_tui.records.checks import CheckResult
@@ -201,6 +202,7 @@ CHECKS = Checks(
     probes={
         RPC: ProtocolProbe(partial(_probe_node, json_rpc)),
         "ws": ProtocolProbe(partial(_probe_node, websocket)),
+        "tcp": ProtocolProbe(probe_rlpx),
         "tessera": ProtocolProbe(_probe_tessera),
     },
     pod_probes=lambda network: pod_probes(0 if network.platform.joins_chain else len(_list_node_clusters(network)) - 1),
