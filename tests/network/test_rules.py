@@ -34,6 +34,7 @@ from tests.network.documents import (
     organization,
 )
 from tests.network.strategies import networks
+from tests.platforms.besu_partners import BANK, make_file, make_settings
 from tests.platforms.fabric_partner import make_entry
 
 SERVER: Json = {"name": "asset", "external": {"address": "asset.example.test:7052"}, "version": "1"}
@@ -258,6 +259,13 @@ CASES: list[tuple[Json, list[tuple[str, Any]], set[tuple[str, str, str]]]] = [
         (E, "fork-unsupported", "platform.evm_version")
     }),
     (BESU, [("platform.evm_version", "osaka")], set()),
+    (BESU, [("organizations.1.besu.archive_members", [2])], {
+        (E, "archive-member-unknown", "organizations[1].besu.archive_members")
+    }),
+    (BESU, [("platform.external_nodes", [BANK, BANK])], {(E, "external-node-twice", "platform.external_nodes[1].name")}),
+    (BESU, [("platform", make_settings(make_file(osakaTime=0), version="25.5.0"))], {
+        (E, "join-conflict", "organizations[0].besu.validators"), (W, "fork-unsupported", "platform.version")
+    }),
     (BESU, [("platform.accounts", [ACCOUNT, ACCOUNT])], {(E, "account-twice", "platform.accounts[1].address")}),
     (BESU, [("platform.node_allowlist", True), ("platform.bootnodes", True)], {
         (E, "allowlist-conflict", "platform.node_allowlist")
