@@ -43,6 +43,7 @@ _SHORT_ANSWERS = {
     "lb-no-address": "gateway has no address",
     "lb-no-service": "gateway has no Service",
     "port-missing": "gateway port missing",
+    "tcp-closed": "connection closed",
     "tcp-refused": "connection refused",
     "tcp-timeout": "no response",
     "tcp-unreachable": "no route to host",

@@ -97,6 +97,17 @@ def test_a_node_that_never_had_peers_is_restarted():
     assert read_health(snapshot).blocked == ("fund",)
 
 
+def test_an_egress_policy_explains_an_isolated_node():
+    snapshot = take_isolated_member(block_age=400)
+    east, west = snapshot.clusters
+    policy = {
+        "metadata": {"name": "deny", "namespace": "fund-bes"},
+        "spec": {"podSelector": {}, "policyTypes": ["Egress"]},
+    }
+    west = replace(west, objects={**west.objects, "NetworkPolicy": (policy,)})
+    assert [root.code for root in diagnose(replace(snapshot, clusters=(east, west))).roots] == ["NET-EGRESS"]
+
+
 def test_lost_peers_or_a_failed_probe_pod_show_a_partition():
     probed = add_failure(
         take_isolated_member(400), "cluster-path", "west -> east", "path-inside", "east", vantage="west"
