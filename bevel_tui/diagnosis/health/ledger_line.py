@@ -38,7 +38,7 @@ def _build_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
     if health.answer == "yes" and health.blocked:
         facts["not-from"] = " ".join(health.blocked)
     if health.is_joined:
-        facts["joined"] = "syncing" if health.broken_links and not health.is_impaired else "yes"
+        facts["joined"] = "syncing" if health.is_only_syncing else "yes"
     if health.note:
         facts["note"] = health.note
     if health.answer == "unknown" and health.has_certain_fault:

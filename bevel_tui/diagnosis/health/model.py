@@ -155,6 +155,8 @@ class Health:
     @property
     def sentence(self) -> str:
         """The answer and its reason, worded to follow the label "Ledger"."""
+        if self.is_joined and self.answer == "no" and self.is_only_syncing:
+            return f"is catching up: {self.reason}"
         if self.is_joined:
             return _JOINED_SENTENCES[self.answer].format(self.reason) if self.reason else "follows the chain"
         if self.answer == "yes":
@@ -187,6 +189,11 @@ class Health:
         """Whether a path is or may be broken. A node that is still syncing does not count."""
         has_broken_link = any(broken.link != "download" for broken in self.broken_links)
         return bool(self.stopped or self.is_split or self.stuck_pools or self.packet_losses or has_broken_link)
+
+    @property
+    def is_only_syncing(self) -> bool:
+        """Whether some nodes are still downloading the chain, and nothing else is wrong."""
+        return bool(self.broken_links) and not self.is_impaired
 
     @property
     def has_certain_fault(self) -> bool:
