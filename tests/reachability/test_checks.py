@@ -158,9 +158,11 @@ async def test_all_is_well(world):
     asked_of_chains = {"ledger-peers", "ledger-grows", "tcp-choice"} | {
         kind for kind in BY_ID if kind.startswith(("route-", "exposure-"))
     }
-    assert {r.id for r in results} == set(BY_ID) - one_cluster_alone - asked_of_chains - {"dns-zone", "external-dns"}, (
-        "no delegation is looked at: the authority was given"
-    )
+    assert {r.id for r in results} == set(BY_ID) - one_cluster_alone - asked_of_chains - {
+        "dns-zone",
+        "external-dns",
+        "external-node",
+    }, "no delegation is looked at: the authority was given"
     rpc_check = of(results, "protocol", "http://validatorrpc.east.test")
     assert rpc_check.summary == "the node is responding: block 42 of chain 1337"
     assert "ca.carrier-net" in of(results, "protocol", "https://ca.carrier-net.east.test").summary

@@ -79,9 +79,9 @@ async def _http(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> N
     writer.close()
 
 
-async def _keeps(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+async def _reject_handshake(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
     with contextlib.suppress(ConnectionError):
-        await reader.read()
+        await reader.read(512)
     writer.close()
 
 
@@ -101,7 +101,7 @@ async def behind(organization_ca, gateway_ca, tmp_path: Path) -> AsyncIterator[B
             context.set_alpn_protocols([alpn])
             await serve(name, _http, context)
         await serve("ops", _http)
-        await serve("p2p", _keeps)
+        await serve("p2p", _reject_handshake)
         made.ports["closed"] = free_ports(1)[0]
         default = gateway_ca.issue_cert("ingress.local", organization_name="Ingress Controller Fake Certificate")
         (tmp_path / "chain.pem").write_bytes(default.cert_chain_pems[0].bytes())
