@@ -10,6 +10,7 @@ import pytest
 
 from bevel_tui import api
 from bevel_tui.diagnosis.diagnose import diagnose
+from bevel_tui.reachability.trace.failures import is_traceable
 from bevel_tui.records.events import CheckDone
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.sandbox.apiserver.errors import ApiRefusal
@@ -30,11 +31,15 @@ async def inject(deployed, fault):
     await activate_fault(deployed.sandbox.runtime.world, {}, f"{fault}:{get_site(deployed).name}")
 
 
-async def check(deployed, run=api.check):
-    """Return the trace of the first problem."""
+async def list_results(deployed, run=api.check):
     await asyncio.sleep(1)
     events = run(deployed.network, replace(deployed.options, vantage="both" if run is api.check else None))
-    return list_check_problems([event.result async for event in events if isinstance(event, CheckDone)])[0].trace
+    return [event.result async for event in events if isinstance(event, CheckDone)]
+
+
+async def check(deployed, run=api.check):
+    """Return the trace of the first problem."""
+    return list_check_problems(await list_results(deployed, run))[0].trace
 
 
 def read_statuses(trace):
@@ -52,7 +57,8 @@ def read_statuses(trace):
 @with_deployed_copy("fabric-one-cluster")
 async def test_check_traces_tls_passthrough_on_haproxy(deployed, fault, statuses):
     await inject(deployed, fault)
-    assert read_statuses(await check(deployed)) == statuses
+    failures = filter(is_traceable, await list_results(deployed))
+    assert {tuple(read_statuses(result.trace)) for result in failures if result.trace} == {tuple(statuses)}
 
 
 @with_deployed_copy(SMALL)
@@ -117,9 +123,7 @@ async def test_a_changed_target_port_stops_at_the_service(deployed):
 @with_deployed_copy(SMALL)
 async def test_a_failure_that_only_pods_see_is_traced_from_their_cluster(deployed, data, stop, outcome):
     await get_site(deployed).client.apply(build_object("ConfigMap", INSIDE_NAMESPACE, INSIDE, data=data))
-    await asyncio.sleep(1)
-    events = api.check(deployed.network, replace(deployed.options, vantage="both"))
-    results = {event.result.target: event.result async for event in events if isinstance(event, CheckDone)}
+    results = {result.target: result for result in await list_results(deployed)}
     trace = results["west -> east"].trace
     assert (trace.origin, trace.stops_at, trace.outcome) == ("west", stop, outcome)
     assert trace.get_hop("gateway").status == "passed"

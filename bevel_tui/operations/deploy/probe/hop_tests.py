@@ -49,6 +49,8 @@ class HopTests:
         self._request = request
         self._endpoint = request.endpoint
         self._address = address
+        #: the hostname in the probe pod's requests
+        self.pod_host = request.endpoint.host
         self._attempts: dict[HopKind, list[HopAttempt]] = defaultdict(list)
         self._reasons: dict[HopKind, str] = {"node-port": NEEDS_POD, "service": NEEDS_POD}
 
@@ -177,7 +179,7 @@ class HopTests:
         def ask(hop: HopKind, address: str, port: int, pod: Pod, pod_port: int) -> None:
             is_changed = self._request.is_terminated and hop in ("service", "pod")
             if is_ip(address) and port:
-                probe = HopProbe("tcp" if is_changed else protocol, self._endpoint.host, address, port)
+                probe = HopProbe("tcp" if is_changed else protocol, self.pod_host, address, port)
                 questions.append(PodQuestion(hop, probe, pod, pod_port))
 
         for pod in layout.gateway_pods if find_stop(trace) != "gateway" else ():

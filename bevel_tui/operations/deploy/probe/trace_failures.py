@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from itertools import chain
 from typing import NamedTuple
 
 from bevel_tui.clusters.ca_certificates import read_ca_certificates, read_tokens
@@ -62,20 +63,26 @@ class FailureTracer:
         namespaces = {Backend.planned(endpoint.service).namespace for endpoint in self.endpoints}
         namespaces |= {self._gateway_service.partition("/")[0], self.probe_pod.namespace or ""}
         objects = await read_path_objects(self.access.client, namespaces - {""})
-        groups = self._group_failures(failures, objects)
+        all_groups = self._group_failures(failures, objects)
+        groups = all_groups[:_MAX_GROUPS]
         tests = await gather_all(map(self._test_from_here, groups))
-        wanted = [question for test in tests for question in test.list_pod_questions()]
-        wanted.sort(key=lambda question: question.hop == "gateway")  # port forwards test these too
-        questions = list(dict.fromkeys(question.probe for question in wanted))
+        questions = _plan_pod_requests(tests)
         if questions and self.run_pod is not None:
-            report = await self.run_pod(questions[:MAX_POD_REQUESTS])
+            report = await self.run_pod(questions)
             for test in tests:
                 test.add_pod_report(report, self.probe_pod)
         results = list(failures)
+        in_front: dict[tuple[str, str], PathTrace] = {}
         for group, trace in zip(groups, _share_address_facts([test.build_trace() for test in tests]), strict=True):
+            if find_stop(trace) in ("address", "node-port"):
+                in_front.setdefault((trace.get_hop("address").name, trace.outcome), trace)
             for path in group:
                 if path.endpoint.service == group[0].endpoint.service or not _is_about_one_node(trace):
                     results[path.position] = attach_trace(path.result, trace, self.access.context)
+        for path in chain(*all_groups[_MAX_GROUPS:]):  # a fault in front of the gateway affects every host on its port
+            shared = in_front.get((f"{path.address}:{path.endpoint.port}", read_outcome(path.result)))
+            if shared is not None:
+                results[path.position] = attach_trace(path.result, shared, self.access.context)
         return results
 
     @property
@@ -94,7 +101,7 @@ class FailureTracer:
             if outcome in LOST - UNCONNECTED:  # behind the gateway, paths differ in their policies and machines
                 key += (path.layout.backend.namespace, path.layout.pod.pod_spec.node_name)
             groups.setdefault(key, []).append(path)
-        return list(groups.values())[:_MAX_GROUPS]
+        return list(groups.values())
 
     def _locate(self, position: int, result: CheckResult, objects: PathObjects) -> _FailedPath | None:
         host, port = split_target(result.target)
@@ -133,6 +140,22 @@ class FailureTracer:
         await tests.test_from_here()
         tests.mark_unneeded_hops()
         return tests
+
+
+def _plan_pod_requests(tests: Sequence[HopTests]) -> list[HopProbe]:
+    """Choose the probe pod's requests, so that each trace gets its most important ones.
+
+    Up to a working gateway, all hostnames on a port take the same path, so their tests are set to share one hostname.
+    """
+    shared_hosts: dict[str, str] = {}
+    ranks: dict[HopProbe, tuple[bool, int]] = {}
+    for test in tests:
+        trace = test.build_trace()
+        if trace.get_hop("gateway").status == "passed":
+            test.pod_host = shared_hosts.setdefault(trace.get_hop("address").name, trace.host)
+        for position, question in enumerate(test.list_pod_questions()):
+            ranks.setdefault(question.probe, (question.hop == "gateway", position))  # port forwards test gateways too
+    return sorted(ranks, key=lambda probe: ranks[probe])[:MAX_POD_REQUESTS]
 
 
 def _rank_for_tracing(path: _FailedPath) -> tuple[bool, bool, str]:
