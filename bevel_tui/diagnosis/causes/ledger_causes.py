@@ -240,7 +240,7 @@ class LedgerCauses:
             return
         yield from map(self._find_root, self._list_blamed(reported, [parse_key("", key) for key in outage.blames]))
         for broken in self.health.broken_links:
-            if broken.state in self.health.failed_nodes:
+            if broken.state in self.health.failed_nodes or not self.health.stopped:
                 cause = self.find_link_cause(broken, reported)
                 if cause:
                     yield cause
