@@ -48,7 +48,7 @@ _SHORT_ANSWERS = {
     "tcp-timeout": "no response",
     "tcp-unreachable": "no route to host",
     "tls-timeout": "handshake timed out",
-    "tls-closed": "no certificate",
+    "tls-closed": "connection closed",
     "tls-other": "wrong certificate",
     "tls-expired": "certificate expired",
     "tls-expires-soon": "certificate expires soon",

@@ -15,7 +15,7 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views import host_rows
 from bevel_tui.views.checks import cells, place
-from bevel_tui.views.host_rows import GATEWAY_ONLY, HERE, PENDING, STAGES, HostRow, is_bad
+from bevel_tui.views.host_rows import HERE, PENDING, STAGES, HostRow, is_bad
 from bevel_tui.views.problems import draw_problem, from_check
 from bevel_tui.views.state_labels import Line, Span, few, glyph, plural, style
 from bevel_tui.views.tally import CheckTally, count_outcomes
@@ -96,10 +96,15 @@ def summarize_reachability(rows_by_origin: RowsByOrigin, *, is_running: bool = F
     if tally.failed:
         return "warning", f"{tally.failed} of {plural(names, 'hostname')} cannot be reached{untested}"
     if tally.passed:
-        return tally.state, _describe_success(rows_by_origin, tally.passed, names) + untested
+        state = "unknown" if _list_untested_origins(rows_by_origin) else tally.state
+        return state, _describe_success(rows_by_origin, tally.passed, names) + untested
     if names and not tally.untested:
         return "skipped", "No hostname can be checked from outside its cluster"
     return "skipped", "No hostnames were checked"
+
+
+def _list_untested_origins(rows_by_origin: RowsByOrigin) -> list[str]:
+    return [origin for origin, rows in rows_by_origin.items() if rows and not count_hostnames(rows).passed]
 
 
 def _describe_success(rows_by_origin: RowsByOrigin, reached: int, names: int) -> str:
@@ -109,7 +114,7 @@ def _describe_success(rows_by_origin: RowsByOrigin, reached: int, names: int) ->
     passed = {origin: count_hostnames(rows).passed for origin, rows in rows_by_origin.items()}
     complete = [origin for origin in passed if passed[origin] == reached]
     partial = [origin for origin in passed if 0 < passed[origin] < reached]
-    untested = [origin for origin in passed if not passed[origin] and rows_by_origin[origin]]
+    untested = _list_untested_origins(rows_by_origin)
     if complete:
         sentence += f" from {_name_origins(complete)}"
     if partial:
@@ -149,14 +154,11 @@ def draw_reachability_summary(rows_by_origin: RowsByOrigin, canvas: Canvas) -> l
 def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas, *, is_brief: bool = False) -> Span:
     """Draw an origin's state symbol and name.
 
-    Unless `is_brief` is true, add a note about what it did not test.
+    Unless `is_brief` is true, add a note if some hostnames were not fully tested.
     """
     state = evaluate_origin(rows)
     state = _SHOWN_AS.get(state, state)
-    scope = ""
-    if state == "unknown" and not is_brief:
-        has_gateways = any(row.answer == GATEWAY_ONLY for row in rows)
-        scope = " (gateways only)" if has_gateways else " (partly)"
+    scope = " (partly)" if state == "unknown" and not is_brief else ""
     return (f"{glyph(state, unicode=canvas.unicode)} {name_origin(origin)}{scope}", style(state))
 
 

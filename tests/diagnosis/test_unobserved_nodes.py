@@ -9,6 +9,7 @@ from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links, evaluate
 from bevel_tui.reachability.check_kind import category_of
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.snapshot import ProcessQueryResult
+from bevel_tui.records.trace import Hop, HopAttempt, PathTrace
 from bevel_tui.views.network_state import evaluate_networks
 from tests.diagnosis.ledger_snapshots import (
     BESU,
@@ -87,6 +88,21 @@ def test_a_halted_chain_confirms_a_lost_machine_on_a_ledger_without_metrics():
 def test_an_organization_can_commit_only_if_it_reaches_its_endorsers(id, code, read, answer, blocked):
     health = read_health(add_failure(add_read(take(describe(*TWO), HEALTHY), read), id, PEER, code))
     assert (health.answer, health.blocked) == (answer, blocked)
+
+
+@pytest.mark.parametrize(("sender", "may_be_local"), [("here", True), ("pod", False)])
+def test_the_trace_decides_which_link_is_broken(sender, may_be_local):
+    hop = Hop("address", "address", "failed", (HopAttempt(sender, "address", "closed"),))
+    trace = PathTrace(PEER, "west", "closed", (hop,), stops_at="address")
+    snapshot = add_failure(take(describe(*TWO), HEALTHY), "tls-handshake", PEER, "tls-closed", trace=trace)
+    (broken,) = read_health(snapshot).broken_links
+    assert (broken.link, broken.may_be_local) == ("load balancer", may_be_local)
+
+
+def test_a_missing_peer_count_does_not_confirm_a_lost_machine():
+    snapshot = take(describe(*TWO), HEALTHY, lost=["carrier/peer0"])
+    snapshot = replace(snapshot, ledgers=tuple(replace(one, peers=None) for one in snapshot.ledgers))
+    assert [state.state for state in read_health(snapshot).nodes if str(state.node) == "carrier/peer0"] == ["unseen"]
 
 
 def test_a_node_that_never_had_peers_is_restarted():

@@ -49,7 +49,7 @@ def add_objects(snapshot, **kinds):
         ([path("skipped", a="- - -")], "skipped", "No hostnames were checked"),
         (
             [check("protocol"), check("cluster-pod", "skipped", vantage="west")],
-            "ok",
+            "unknown",
             "The hostname can be reached from this machine; not tested from west",
         ),
         (

@@ -77,7 +77,12 @@ class BrokenLink:
     @property
     def may_be_local(self) -> bool:
         """Whether the link may be broken only from this machine, for example if it is outside a private network."""
-        return self.check is not None and self.link in {"name", "load balancer"} and self.check.category != "gateway"
+        if self.check is None or self.check.category == "gateway":
+            return False
+        trace = self.check.trace
+        if trace is not None and any(hop.list_failures("pod", "forward") for hop in trace.hops):
+            return False
+        return self.link in {"name", "load balancer"}
 
 
 @dataclass(frozen=True, slots=True)

@@ -36,6 +36,8 @@ _FAILURES = {
     "dns-resolves": "the hostname of {node} does not resolve",
     "dns-zone": "the DNS zone for {node} is not working",
 }
+#: for the hops at which a trace can stop, the check in `_LINKS` that tests the same link
+_TRACED_STAGES = {"address": "tcp-connect", "node-port": "tcp-connect", "service": "route-backend"}
 #: the code of a TLS check that could not run, because it had no usable CA certificate
 _UNVERIFIED = "tls-trust"
 
@@ -171,10 +173,12 @@ class PathEvaluator:
         for check, endpoint in product(self._failures, list_client_endpoints(self._shape, state)):
             if not _is_test_of(check, endpoint):
                 continue
-            link = _LINKS[check.id]
-            failure = _FAILURES[check.id].format(node=state.node)
+            stops_at = check.trace.stops_at if check.trace else None
+            stage = _TRACED_STAGES.get(stops_at or "", check.id)
+            link = _LINKS[stage]
+            failure = _FAILURES[stage].format(node=state.node)
             reason = f"{failure} ({check.summary.rstrip('.')})"
-            if check.code == "protocol-backend" and state.has_answered:
+            if check.code == "protocol-backend" and link != "load balancer" and state.has_answered:
                 # both the gateway and the node responded, so the fault lies between them
                 link = "Service"
                 reason = f"{state.node} {UNREACHED_POD}"

@@ -223,7 +223,7 @@ def _is_missed(shape: LedgerShape, state: NodeState, states: Sequence[NodeState]
     """Return whether a request to a node was lost, or the nodes that should be connected to it see only each other."""
     node = state.node
     reads = [read for other in states for read in other.relayed if read.partner == node.organization]
-    if state.unresponsive_processes or any(read.state == "silent" for read in reads):
+    if state.unresponsive_processes or (node.role == "peer" and any(read.state == "silent" for read in reads)):
         return True
     if node.role == "chaincode":
         own_counts = (one for other in states if other.node.organization == node.organization for one in other.requests)
@@ -233,7 +233,9 @@ def _is_missed(shape: LedgerShape, state: NodeState, states: Sequence[NodeState]
     for channel in shape.metrics.list_channels(node) or ("",):
         witnesses = [other for other in states if not channel or other.node.role == node.role]
         readings = list(filter(None, (other.find_figures(channel) for other in witnesses)))
-        if readings and all((one.peers or 0) < len(readings) or shape.is_overdue(one.block_age) for one in readings):
+        is_halted = all(shape.is_overdue(one.block_age) for one in readings)
+        counts = [one.peers for one in readings if one.peers is not None]
+        if (readings and is_halted) or (counts and max(counts) < len(readings)):
             return True
     return False
 
