@@ -11,6 +11,7 @@ from contextlib import AbstractAsyncContextManager
 from pathlib import Path
 from typing import Any, Protocol
 
+from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.clusters.kube.client import Change, Objects, PatchType, Propagation
 from bevel_tui.clusters.kube.exec_streams import ExecStream
 from bevel_tui.records.located_chart import LocatedChart
@@ -99,6 +100,8 @@ class ClusterClient(Protocol):
         self, namespace: str, pod: str, container: str, *, tail: int = 50, timestamps: bool = False
     ) -> AsyncIterator[str]: ...
 
-    def forward_port(self, namespace: str, pod: str, port: int) -> AbstractAsyncContextManager[int]: ...
+    def forward_port(
+        self, namespace: str, pod: str, port: int, errors: list[ApiError] | None = None
+    ) -> AbstractAsyncContextManager[int]: ...
 
     async def close(self) -> None: ...

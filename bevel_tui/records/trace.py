@@ -88,6 +88,9 @@ class PathFacts:
     #: for a gateway without a load balancer: the node port of each failing port, and the one that the preset expects
     node_ports: dict[int, int] = field(default_factory=dict, hash=False)
     planned_node_ports: dict[int, int] = field(default_factory=dict, hash=False)
+    #: all node ports that fail in the same run
+    failing_node_ports: tuple[int, ...] = ()
+    gateway_selector: str = ""
     #: the machines with a ready gateway pod, as ``name (address)``, and whether only these serve the node ports
     gateway_machines: tuple[str, ...] = ()
     is_traffic_local: bool = False
@@ -121,6 +124,12 @@ class PathTrace:
     origin: str = "here"
     stops_at: HopKind | None = None
     cause: str = ""
+
+    @property
+    def is_independent_of_node(self) -> bool:
+        """Whether a hop fails although the node works, so that waiting for the node to start would not help."""
+        is_reached = any(one.outcome == "ok" for one in self.get_hop("gateway").attempts)
+        return self.stops_at is not None and (is_reached or bool(self.get_hop("service").list_failures("forward")))
 
     def get_hop(self, kind: HopKind) -> Hop:
         """Return a hop, or an untested hop without a name if the path has none of this kind."""

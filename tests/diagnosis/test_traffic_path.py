@@ -130,7 +130,7 @@ def test_timeout_beside_a_working_host_is_behind_the_gateway(port, is_behind_gat
     timeout = failed_check("tls-handshake", "tls-timeout", "no response within 5 s", "node.east.example.test:443")
     passed = timeout.model_copy(update={"status": "ok", "target": f"other.east.example.test:{port}"})
     description = describe_cluster(build.behind_gateway(), checks=(timeout, passed))
-    assert ("kubectl port-forward" in description) == is_behind_gateway
+    assert ("directly to the pod" in description) == is_behind_gateway
 
 
 @pytest.mark.parametrize(("reason", "is_cause"), [("ConntrackFull", True), ("ImageGCFailed", False)])

@@ -63,7 +63,6 @@ async def test_check_traces_tls_passthrough_on_haproxy(deployed, fault, statuses
 
 @with_deployed_copy(SMALL)
 async def test_diagnose_traces_without_a_pod_and_reports_one_cause(deployed):
-    await asyncio.sleep(130)  # failures right after a deployment count as part of the rollout
     await inject(deployed, "forwarder-proxy-protocol")
     writes = []
     server = deployed.sandbox.clusters[get_site(deployed).name]
@@ -127,3 +126,33 @@ async def test_a_failure_that_only_pods_see_is_traced_from_their_cluster(deploye
     trace = results["west -> east"].trace
     assert (trace.origin, trace.stops_at, trace.outcome) == ("west", stop, outcome)
     assert trace.get_hop("gateway").status == "passed"
+
+
+@with_deployed_copy(SMALL)
+async def test_a_failure_that_ends_before_the_trace_blames_no_hop(deployed):
+    site = get_site(deployed)
+    heal = await activate_fault(deployed.sandbox.runtime.world, {}, f"forwarder-proxy-protocol:{site.name}")
+
+    async def heal_when_traced(request):
+        if request.path.endswith("/ambassador/networkpolicies"):
+            await heal()
+            await asyncio.sleep(0.5)
+
+    deployed.sandbox.clusters[site.name].faults.append(heal_when_traced)
+    trace = await check(deployed)
+    assert (trace.stops_at, trace.get_hop("address").status) == (None, "passed")
+
+
+@with_deployed_copy(SMALL)
+async def test_a_port_forward_that_breaks_is_not_a_failing_gateway(deployed):
+    opened = set()
+
+    def reject_second_connection(request):
+        if request.path.endswith("/portforward") and request.path_qs in opened:
+            raise ApiRefusal(403, "forbidden", reason="Forbidden")
+        opened.add(request.path_qs)
+
+    deployed.sandbox.clusters[get_site(deployed).name].faults.append(reject_second_connection)
+    await inject(deployed, "forwarder-proxy-protocol")
+    traces = [result.trace for result in await list_results(deployed) if is_traceable(result)]
+    assert {trace.get_hop("gateway").status for trace in traces} == {"untested"}

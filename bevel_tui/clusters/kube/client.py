@@ -316,9 +316,11 @@ class KubeClient(Transport):
         """Run a command in a container, streaming its output and optionally its input. May raise ApiError."""
         return exec_streams.run(self, namespace, pod, container, command, stdin=stdin)
 
-    def forward_port(self, namespace: str, pod: str, port: int) -> AbstractAsyncContextManager[int]:
+    def forward_port(
+        self, namespace: str, pod: str, port: int, errors: list[ApiError] | None = None
+    ) -> AbstractAsyncContextManager[int]:
         """Forward a port on 127.0.0.1 to the pod's port. Raise ApiError if the cluster rejects the request."""
-        return port_forward.forward_port(self, namespace, pod, port)
+        return port_forward.forward_port(self, namespace, pod, port, errors)
 
     # ------------------------------------------------------------ watching
 

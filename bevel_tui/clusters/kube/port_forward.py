@@ -24,18 +24,26 @@ ERROR = b"\1"
 
 
 @contextlib.asynccontextmanager
-async def forward_port(client: Transport, namespace: str, pod: str, port: int) -> AsyncIterator[int]:
+async def forward_port(
+    client: Transport, namespace: str, pod: str, port: int, errors: list[ApiError] | None = None
+) -> AsyncIterator[int]:
     """Yield a port on 127.0.0.1 that is forwarded to the pod's port.
 
-    Raise ApiError if the cluster rejects the request.
+    Raise ApiError if the cluster rejects the request. If it rejects a later connection, that connection is closed, and
+    the error is added to `errors`.
     """
     # Open the first socket right away, so that the caller sees any error.
     unused_sockets = [await _open_socket(client, namespace, pod, port)]
     connections: list[asyncio.Task[None]] = []
 
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        with contextlib.closing(writer), contextlib.suppress(ApiError):
-            socket = unused_sockets.pop() if unused_sockets else await _open_socket(client, namespace, pod, port)
+        with contextlib.closing(writer):
+            try:
+                socket = unused_sockets.pop() if unused_sockets else await _open_socket(client, namespace, pod, port)
+            except ApiError as error:
+                if errors is not None:
+                    errors.append(error)
+                return
             await relay(socket, reader, writer, skipped=1)
 
     server = await asyncio.start_server(

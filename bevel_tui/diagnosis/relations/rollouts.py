@@ -98,6 +98,8 @@ def is_transient(snapshot: Snapshot, finding: Finding) -> bool:
     """Return whether a finding is a transient failure to connect to a component that is being replaced, in any cluster."""
     if finding.code not in ANSWERS and not is_transient_connection_code(finding.code):
         return False
+    if finding.trace is not None and finding.trace.is_independent_of_node:
+        return False
     services = list(list_blamed_services(snapshot, finding.cluster, finding.blames))
     if finding.facts.check_code in WRONG_CERTIFICATE:  # waiting does not change a ready server's certificate
         services = [service for service in services if not _has_only_ready_pods(*service)]

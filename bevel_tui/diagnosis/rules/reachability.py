@@ -99,7 +99,7 @@ _NEW_KEY = LazyRegex(r"(?i)\bgenerated (?:a )?new .{0,30}\bkey\b")
 #: unlike 502 or 503, which a gateway returns if no pod is ready
 _GATEWAY_TIMEOUT = 504
 _CHECK_BACKEND = (
-    "Send the request directly to the pod (kubectl port-forward). "
+    "Run `bevel-tui check`, which also sends the request directly to the pod. "
     "If the response is slow, check the pod's load, or raise the route's timeout. "
     "If it is fast, check network policies and firewalls between the gateway and the pod."
 )
@@ -223,7 +223,7 @@ def is_outdated(snapshot: Snapshot, result: CheckResult, seconds_ago: float) -> 
     when the diagnosis still treats the failure as part of a rollout.
     """
     code = choose_finding_code(result)
-    if code not in ANSWERS:
+    if code not in ANSWERS or (result.trace is not None and result.trace.is_independent_of_node):
         return False
     services = list_blamed_services(snapshot, result.cluster, _list_blames(_locate_check(snapshot, result, code)))
     return any(has_newly_settled_pod(*service, within=seconds_ago) for service in services)

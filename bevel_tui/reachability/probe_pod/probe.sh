@@ -15,20 +15,22 @@ query() { # getent cannot tell a name that does not exist from a server that doe
   said=$(LC_ALL=C timeout 3 nslookup -type=a "$1." 2>&1)
   case "$?,$said" in
     *SERVFAIL*|*REFUSED*) echo failed ;;
-    *NXDOMAIN*|*Name:*|*'No answer'*) echo answered ;;
+    *Name:*) echo found ;;
+    *NXDOMAIN*|*'No answer'*) echo missing ;;
     124,*|137,*|143,*|*'timed out'*|*'no servers'*|*refused*|*unreachable*) echo silent ;;
-    *) echo answered ;;
+    *) echo unknown ;;
   esac
 } 2>/dev/null
 why() { # host, seconds that its lookup took
-  if ! have nslookup || ! have timeout; then
-    [ "$2" -lt 4 ] || say resolver "$1" no-resolver
-  elif [ "$(query "$1")" != answered ]; then
-    case "$(query "kubernetes.default.${services:-svc.cluster.local}")" in
-      answered) say resolver "$1" no-upstream ;;
-      *) say resolver "$1" no-resolver ;;
-    esac
-  fi
+  case "$(query "$1")" in
+    missing) ;;
+    found) say resolver "$1" no-resolver ;; # the record exists, so the first query was lost
+    unknown) [ "$2" -lt 4 ] || say resolver "$1" no-resolver ;;
+    *) case "$(query "kubernetes.default.${services:-svc.cluster.local}")" in
+         found|missing) say resolver "$1" no-upstream ;;
+         *) say resolver "$1" no-resolver ;;
+       esac ;;
+  esac
 }
 whole() { case "$1" in *:*) printf '[%s]:%s' "$1" "$2" ;; *) printf '%s:%s' "$1" "$2" ;; esac; }
 connect() {

@@ -67,6 +67,11 @@ def explain_trace(trace: PathTrace) -> TraceExplanation:
     stop = find_stop(trace)
     if trace.origin != "here":
         return _explain_pod_lookup(trace) if stop == "dns" else _explain_pod_connection(trace)
+    if stop is None and trace.get_hop("address").status == "passed":
+        cause = f"A request for {trace.host} failed, but succeeded when it was repeated."
+        return TraceExplanation(
+            cause, "If this happens again, look for restarting pods, and for a bad target in the load balancer."
+        )
     match stop:
         case "dns":
             return TraceExplanation()  # the DNS checks have already queried each name server
@@ -120,8 +125,11 @@ def _explain_address(trace: PathTrace) -> TraceExplanation:
     cause = f"The gateway in {trace.cluster} responds {place}, but its public address {failure}."
     remedy = _advise_on_front(trace)
     may_be_machine = trace.outcome in LOST and not trace.facts.is_http_rejected
-    if address.status == "untested":
-        cause = f"The gateway in {trace.cluster} responds {place}, but admits only clients in {_join(trace.facts.source_ranges)}."
+    if address.status == "untested" and not trace.facts.source_ranges:
+        cause = f"The gateway in {trace.cluster} responds {place}, but this machine cannot reach its private address {address.name}."
+        remedy = f"Check that this machine is on the cluster's network or VPN. If it is: {remedy}"
+    elif address.status == "untested":
+        cause += f" It admits only clients in {_join(trace.facts.source_ranges)}."
         remedy = f"If this machine is outside these source ranges, add its address to them. Otherwise: {remedy}"
     elif any(one.outcome == "ok" for one in address.attempts):
         cause = f"The gateway in {trace.cluster} responds {place}, but only some requests to {address.name} succeed."
@@ -135,6 +143,8 @@ def _explain_address(trace: PathTrace) -> TraceExplanation:
 
 def _explain_error_alone(trace: PathTrace, failure: str) -> TraceExplanation:
     """Explain a failure at the public address when the gateway could not be tested."""
+    if trace.get_hop("address").status == "untested":
+        return TraceExplanation()
     if not trace.facts.is_forwarded or trace.outcome not in {*UNCONNECTED, "not-tls", "bad-request"}:
         return TraceExplanation()
     cause = f"The public address of the gateway in {trace.cluster} is not working: {failure}."
@@ -184,7 +194,16 @@ def _explain_own_node_port(trace: PathTrace, failure: str) -> TraceExplanation:
 def _explain_closed_gateway(trace: PathTrace) -> TraceExplanation | None:
     policies = trace.facts.policies_before_gateway
     is_open = trace.get_hop("node-port").has_passed_from("here")
-    if not policies or is_open or trace.outcome not in LOST or trace.get_hop("gateway").status != "passed":
+    is_forwarder_down = (
+        trace.facts.is_forwarded and trace.outcome == "refused" and trace.get_hop("node-port").status == "passed"
+    )
+    if (
+        not policies
+        or is_open
+        or is_forwarder_down
+        or trace.outcome not in LOST
+        or trace.get_hop("gateway").status != "passed"
+    ):
         return None
     cause = f"The gateway in {trace.cluster} responds in its pod, but NetworkPolicy {_join(policies)} restricts who can connect to it."
     remedy = f"Allow the clients in that policy. If it already does: {_advise_on_front(trace)}"
@@ -211,6 +230,8 @@ def _explain_node_port(trace: PathTrace) -> TraceExplanation:
         remedy = f"The port works from inside the cluster. Allow it in the firewall or security group of {machines}."
     elif failures[0].outcome == "silent":
         remedy += f" {_CHECK_MTU}"
+    if len(trace.facts.failing_node_ports) > 1:
+        remedy += f" This applies to node ports {', '.join(map(str, trace.facts.failing_node_ports))}."
     return TraceExplanation(cause, remedy, "kube-system", "get pods -o wide")
 
 
@@ -222,8 +243,8 @@ def _explain_gateway(trace: PathTrace) -> TraceExplanation:
     failure = trace.get_hop("gateway").list_failures()[0]
     node = trace.get_hop("pod")
     if failure.outcome == "not-ready":
-        cause = f"The gateway in {trace.cluster} has no ready pod."
-        remedy = "Find out why its pods are missing or not ready; `bevel-tui diagnose` shows the reason."
+        cause = f"The gateway's Service in {trace.cluster} selects no ready pod."
+        remedy = f"Check that the gateway's pods are ready and match {trace.facts.gateway_selector}; `bevel-tui diagnose` shows the reason."
         return TraceExplanation(cause, remedy, gateway.partition("/")[0], "get pods -o wide")
     if failure.is_serving is False or trace.outcome in UNCONNECTED:
         return _explain_broken_gateway(trace, failure)
@@ -320,15 +341,20 @@ def _explain_pod(trace: PathTrace) -> TraceExplanation:
 # ---------------------------------------------------------------- failures that only pods see
 
 
-def _explain_egress(policies: Sequence[str], remedy: str) -> TraceExplanation:
+def _add_egress_advice(explanation: TraceExplanation, policies: Sequence[str], traffic: str) -> TraceExplanation:
+    """Mention egress policies first. They restrict the probe pod, but are not known to block this traffic."""
+    if not policies:
+        return explanation
     names = [policy.partition("/")[2] for policy in policies]
-    remedy = f"Update NetworkPolicy {', '.join(names)} to allow {remedy}."
-    return TraceExplanation("", remedy, policies[0].partition("/")[0], f"describe networkpolicy {' '.join(names)}")
+    remedy = f"Check that NetworkPolicy {', '.join(names)} allows {traffic}. If it does: {explanation.remedy}"
+    return TraceExplanation(
+        explanation.cause, remedy, policies[0].partition("/")[0], f"describe networkpolicy {' '.join(names)}"
+    )
 
 
 def _explain_pod_lookup(trace: PathTrace) -> TraceExplanation:
     if trace.outcome == "no-resolver":
-        return _explain_silent_resolver(trace)
+        return _add_egress_advice(_explain_silent_resolver(trace), trace.facts.policies_before_gateway, "DNS queries")
     cause = ""
     remedy = (
         f"The resolver in {trace.origin} returns different answers: "
@@ -349,10 +375,6 @@ def _explain_pod_lookup(trace: PathTrace) -> TraceExplanation:
 def _explain_silent_resolver(trace: PathTrace) -> TraceExplanation:
     facts = trace.facts
     cause = f"The DNS of cluster {trace.origin} is not responding to its pods."
-    if facts.policies_before_gateway:
-        return _explain_egress(facts.policies_before_gateway, "DNS queries (port 53, UDP and TCP)")._replace(
-            cause=cause
-        )
     remedy = "Check that the CoreDNS pods are ready, and that kube-proxy and firewalls let pods reach them on port 53."
     if facts.probe_machine and facts.resolver_machines:
         cause = f"The DNS of cluster {trace.origin} is ready on {_join(facts.resolver_machines)}, but is not responding to a pod on {facts.probe_machine}."
@@ -366,8 +388,6 @@ def _explain_pod_connection(trace: PathTrace) -> TraceExplanation:
     facts = trace.facts
     source = trace.origin
     target = trace.cluster
-    if facts.policies_before_gateway and trace.outcome in UNCONNECTED:
-        return _explain_egress(facts.policies_before_gateway, f"connections from pods in {source} to the gateway")
     if facts.is_hairpin and facts.is_forwarded:
         remedy = (
             "Enable hairpin NAT (NAT loopback) on the router, so that it also forwards connections from inside. Or use split "
@@ -392,4 +412,6 @@ def _explain_pod_connection(trace: PathTrace) -> TraceExplanation:
         remedy = f"Allow connections from the nodes in {source} to {target}: check egress rules, security groups, and the firewall in front of {target}."
     if facts.source_ranges and trace.outcome in UNCONNECTED:
         remedy = f"The gateway admits only {_join(facts.source_ranges)}, so add the addresses of {source} to its source ranges. Otherwise: {remedy}"
-    return TraceExplanation("", remedy, facts.probe_namespace, "" if facts.is_hairpin else "get networkpolicy")
+    explanation = TraceExplanation("", remedy, facts.probe_namespace, "" if facts.is_hairpin else "get networkpolicy")
+    policies = facts.policies_before_gateway if trace.outcome in UNCONNECTED else ()
+    return _add_egress_advice(explanation, policies, f"connections from pods in {source} to the gateway")

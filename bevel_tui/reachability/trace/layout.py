@@ -91,6 +91,7 @@ class PathLayout:
             behind += self.objects.policies.list_blocking(pod, self.pod, self.pod_port) if self.pod else ()
         node_ports = {port: _find_port(self.gateway, port).number("nodePort") for port in sorted(failing_ports)}
         machines = (f"{pod.pod_spec.node_name} ({self.find_machine_address(pod)})" for pod in self._ready_gateway_pods)
+        ranges = self.gateway.spec.texts("loadBalancerSourceRanges")
         has_balancer = self.gateway.type == "LoadBalancer"
         return PathFacts(
             gateway=f"{self.gateway.namespace}/{self.gateway.name}" if self.gateway else "",
@@ -99,7 +100,8 @@ class PathLayout:
             node_ports=node_ports if self.gateway.type == "NodePort" else {},
             gateway_machines=tuple(dict.fromkeys(machines)),
             is_traffic_local=self.gateway.spec.text("externalTrafficPolicy") == "Local",
-            source_ranges=self.gateway.spec.texts("loadBalancerSourceRanges") if has_balancer else (),
+            source_ranges=ranges if has_balancer and "0.0.0.0/0" not in ranges else (),
+            gateway_selector=",".join(f"{key}={value}" for key, value in self.gateway.selector.items()),
             policies_before_gateway=tuple(dict.fromkeys(before)),
             policies_behind_gateway=tuple(dict.fromkeys(behind)),
         )

@@ -168,7 +168,9 @@ class MemoryCluster:
                 self._remove(inner)
         return True
 
-    def forward_port(self, namespace: str, pod: str, port: int) -> AbstractAsyncContextManager[int]:
+    def forward_port(
+        self, namespace: str, pod: str, port: int, errors: object = None
+    ) -> AbstractAsyncContextManager[int]:
         raise ApiError(403, "Forbidden", "the pods of this cluster run no programs")
 
     async def logs(

@@ -110,6 +110,7 @@ FOUND = "Name: kubernetes.default.svc.cluster.local"
         (f"** server can't find {HOST}.: NXDOMAIN", FOUND, None),
         (f"** server can't find {HOST}.: SERVFAIL", FOUND, "no-upstream"),
         (SILENT, FOUND, "no-upstream"),
+        (f"Name: {HOST}", FOUND, "no-resolver"),
         (SILENT, SILENT, "no-resolver"),
     ],
 )

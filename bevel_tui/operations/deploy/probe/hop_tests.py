@@ -12,6 +12,7 @@ from typing import NamedTuple
 from bevel_tui.clusters.interfaces import ClusterClient
 from bevel_tui.clusters.kube.api_errors import ApiError
 from bevel_tui.reachability.dns_records import is_ip
+from bevel_tui.reachability.gateway_addresses import is_private
 from bevel_tui.reachability.probe_pod.cluster_paths import PodReport
 from bevel_tui.reachability.probe_pod.script import HopProbe
 from bevel_tui.reachability.trace.hops import NEEDS_POD, evaluate_hop, find_stop
@@ -52,6 +53,8 @@ class HopTests:
         #: the hostname in the probe pod's requests
         self.pod_host = request.endpoint.host
         self._attempts: dict[HopKind, list[HopAttempt]] = defaultdict(list)
+        self._forward_errors: dict[HopKind, list[ApiError]] = defaultdict(list)
+        self._has_recovered = False
         self._reasons: dict[HopKind, str] = {"node-port": NEEDS_POD, "service": NEEDS_POD}
 
     async def test_from_here(self) -> None:
@@ -64,10 +67,24 @@ class HopTests:
         node_ports = map(self._test_node_port, layout.gateway_pods if layout.node_port else ())
         gateways = map(self._test_gateway, layout.gateway_pods)
         await gather_or_stop(self._test_address(), *node_ports, *gateways, self._test_pod())
+        self._discard_unproven_failures()
         has_passed_gateway = any(one.outcome == "ok" for one in self._attempts["gateway"])
         if layout.pod and has_passed_gateway and not (self._attempts["pod"] or self._request.is_for_gateway):
             target = f"{layout.pod.name}:{layout.pod_port}"  # it has responded through that gateway pod
             self._attempts["pod"].append(HopAttempt("forward", target, "ok", layout.pod.pod_spec.node_name))
+
+    def _discard_unproven_failures(self) -> None:
+        for hop, errors in self._forward_errors.items():
+            if errors:  # a broken tunnel looks like a closed connection
+                self._attempts[hop].clear()
+                self._reasons[hop] = "the port forward failed"
+        is_unreached = {one.outcome for one in self._attempts["address"]} in ({"timeout"}, {"unreachable"})
+        if is_unreached and is_private(self._address) and not self._attempts["node-port"]:
+            self._attempts["address"].clear()
+            self._reasons["address"] = "this machine may be outside that private network"
+        inner_attempts = (*self._attempts["node-port"], *self._attempts["gateway"])
+        if self._has_recovered and all(one.outcome == "ok" for one in inner_attempts):
+            self._attempts["address"] = [one for one in self._attempts["address"] if one.outcome == "ok"]
 
     async def _test_address(self) -> None:
         original = self._request.original
@@ -78,6 +95,7 @@ class HopTests:
         connection = await self._request.connect(self._address, port)
         if connection == "ok":
             outcomes += await gather_all(self._request.send(self._address, port) for _ in range(_ADDRESS_REQUESTS))
+            self._has_recovered = outcomes.count("ok") == _ADDRESS_REQUESTS
         elif connection == "timeout" and self._facts.source_ranges:
             self._reasons["address"] = "the gateway's source ranges may exclude this machine"
             return
@@ -152,7 +170,7 @@ class HopTests:
             try:
                 async with asyncio.timeout(_FORWARD_SECONDS):
                     local = await stack.enter_async_context(
-                        self._client.forward_port(pod.namespace or "", pod.name, port)
+                        self._client.forward_port(pod.namespace or "", pod.name, port, self._forward_errors[hop])
                     )
             except (ApiError, TimeoutError) as error:
                 is_denied = isinstance(error, ApiError) and error.status == 403
@@ -166,7 +184,9 @@ class HopTests:
         """
         trace = self.build_trace()
         layout = self._layout
-        is_located = find_stop(trace) == "pod" or trace.get_hop("node-port").has_passed_from("here")
+        is_located = (
+            self._has_recovered or find_stop(trace) == "pod" or trace.get_hop("node-port").has_passed_from("here")
+        )
         gateway = trace.get_hop("gateway")
         is_useful = trace.outcome in LOST or (gateway.status == "passed" and find_stop(trace) != "dns")
         if self._endpoint.protocol == "tcp" and gateway.name and gateway.status == "untested":
@@ -222,7 +242,7 @@ class HopTests:
         needed = {question.hop for question in self.list_pod_questions()}
         for hop, reason in self._reasons.items():
             if reason is NEEDS_POD and hop not in needed:
-                self._reasons[hop] = "not reachable from this machine"
+                self._reasons[hop] = "it would not narrow down the cause"
 
     def build_trace(self) -> PathTrace:
         """Return the trace with the attempts so far."""

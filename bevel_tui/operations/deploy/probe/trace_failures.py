@@ -73,7 +73,7 @@ class FailureTracer:
                 test.add_pod_report(report, self.probe_pod)
         results = list(failures)
         in_front: dict[tuple[str, str], PathTrace] = {}
-        for group, trace in zip(groups, _share_address_facts([test.build_trace() for test in tests]), strict=True):
+        for group, trace in zip(groups, _share_port_facts([test.build_trace() for test in tests]), strict=True):
             if find_stop(trace) in ("address", "node-port"):
                 in_front.setdefault((trace.get_hop("address").name, trace.outcome), trace)
             for path in group:
@@ -135,6 +135,7 @@ class FailureTracer:
         )
         is_forwarded = self.gateway is not None and self.gateway.public_address is not None
         facts = layout.describe({path.endpoint.port for path in group}, is_forwarded=is_forwarded)
+        facts = replace(facts, failing_node_ports=tuple({path.layout.node_port for path in group}))
         facts = replace(facts, planned_node_ports=dict(self.gateway.node_ports) if self.gateway else {})
         tests = HopTests(self.access.client, layout, facts, request, address)
         await tests.test_from_here()
@@ -167,13 +168,16 @@ def _is_about_one_node(trace: PathTrace) -> bool:
     return find_stop(trace) == "pod" or bool(trace.get_hop("service").list_failures("forward"))
 
 
-def _share_address_facts(traces: Sequence[PathTrace]) -> list[PathTrace]:
-    """Combine the facts of all traces that stop at the public address, so that the first remedy covers all ports."""
+def _share_port_facts(traces: Sequence[PathTrace]) -> list[PathTrace]:
+    """Combine the facts of all traces that stop in front of the gateway, so that the first remedy covers all ports."""
     at_address = [trace for trace in traces if find_stop(trace) == "address"]
     ports = {port: node_port for trace in at_address for port, node_port in trace.facts.node_ports.items()}
     is_http_rejected = any(trace.outcome == "bad-request" for trace in at_address)
+    closed = {port for one in traces if find_stop(one) == "node-port" for port in one.facts.failing_node_ports}
     shared = []
     for trace in traces:
-        facts = replace(trace.facts, node_ports=ports, is_http_rejected=is_http_rejected)
-        shared.append(replace(trace, facts=facts) if trace in at_address else trace)
+        facts = replace(trace.facts, failing_node_ports=tuple(sorted(closed)))
+        if trace in at_address:
+            facts = replace(facts, node_ports=ports, is_http_rejected=is_http_rejected)
+        shared.append(replace(trace, facts=facts))
     return shared
