@@ -36,10 +36,12 @@ IDENTITY = "identity/"
 CERTIFICATE = "certificate/"
 #: `Effect.code`: a certificate gives a user permissions that the preset does not grant
 USER_STAYS = "user-stays-valid"
-#: `Effect.code`: the ledger and the records disagree about whether a partner is a member
+#: `Effect.code`: the ledger and the records disagree about a partner
 PARTNER_DIFFERS = "partner-differs"
+#: `Effect.code`: the preset changes something that only the partner can change
+PARTNER_UNCHANGED = "partner-unchanged"
 #: effects that describe the current state, so they are shown even if nothing would change
-STANDING_EFFECTS = frozenset({USER_STAYS, PARTNER_DIFFERS})
+STANDING_EFFECTS = frozenset({USER_STAYS, PARTNER_DIFFERS, PARTNER_UNCHANGED})
 #: `Notice.code`: the preset omits a setting, and the network keeps the value of an earlier preset
 SETTING_KEPT = "setting-kept"
 #: `Notice.code`: a removal affected only some of the network's organizations

@@ -12,8 +12,10 @@ from bevel_tui.network import rules
 from bevel_tui.network.change_rules import list_effects
 from bevel_tui.network.services import list_services
 from bevel_tui.platforms.common.permanent_facts import LedgerLists
+from bevel_tui.platforms.fabric.definitions.ledger_messages import read_channel_policy
 from bevel_tui.platforms.fabric.organization_file import OrganizationFile
 from bevel_tui.platforms.fabric.settings import Fabric
+from bevel_tui.protobuf import encode
 from tests.platforms.fabric_partner import make_certificate, make_definition
 from tests.platforms.networks import fabric
 from tests.platforms.test_fabric_facts import assets, deployed, failed, leaving, releases
@@ -95,6 +97,9 @@ def test_a_wrong_value_anywhere_is_refused_or_cleaned():
         ({"admins": [base64.b64encode(b"-----BEGIN EC PRIVATE KEY-----").decode()]}, "contains a private key"),
         ({"fabric_node_ous": None}, "has no administrator"),
         ({"admins": [make_certificate("stranger")]}, "none of its CAs issued"),
+        ({"root_certs": [make_certificate("issuing", "root")], "intermediate_certs": []}, "not self-signed"),
+        ({"admins": [make_certificate("root")]}, "CA certificate in `admins`"),
+        ({"admins": [make_certificate("admin", "issuing", is_ca=False)], "fabric_node_ous": None}, "need NodeOUs"),
         ({"tls_root_certs": []}, "has no `tls_root_certs`"),
         ({"root_certs": [make_certificate("leaf", is_ca=False)]}, "is not a CA"),
         ({"root_certs": [make_certificate("other")]}, "does not lead to `root_certs`"),
@@ -136,7 +141,7 @@ def test_an_admission_only_adds_its_own_releases():
     changed = [step.release for name, step in releases(wanted, state.after(wanted)).items() if before.get(name) != step]
     assert changed == ["main-update-1"] * 2
     codes = [effect.code for effect in list_effects(state, wanted)]
-    assert codes == ["majority-changes", "partner-joins", "partner-root", "partner-root"]
+    assert codes == ["majority-changes", "partner-joins", "partner-root", "partner-root", "partner-expiry"]
 
 
 def test_the_ledger_decides_whether_we_keep_the_majority():
@@ -219,3 +224,30 @@ def test_all_members_sign_if_the_channel_requires_it():
 def test_a_service_only_relies_on_a_partner_if_it_must(policy, is_needed):
     services = list_services(network("a b bank", chaincodes=assets(1, endorsement=policy)))
     assert [service.needs_partners for service in services if service.contract] == [is_needed]
+
+
+def test_a_member_that_was_admitted_by_hand_counts_when_ours_leaves():
+    state = with_ledger(leaving(deployed(network("a b")), "b"), "a b Stranger")
+    assert list_refusals(state, network("a")) == [("partner-majority", "majority/main")]
+
+
+def test_a_channel_that_leaves_the_preset_still_needs_our_keys():
+    state = leaving(deployed(network("a b", side="a b")), "b")
+    assert list_refusals(state, network("a")) == []
+    state = with_ledger(leaving(deployed(network("a b bank", side="a b bank")), "b"), "a b Bank")
+    assert ("partner-majority", "majority/side") in list_refusals(state, network("a"))
+
+
+def test_a_policy_that_names_a_certificate_is_not_taken_for_the_default():
+    identity = encode((1, 2), (2, encode((1, "BankMSP"), (2, "certificate"))))
+    policy = read_channel_policy(encode((1, 1), (2, encode((3, identity)))))
+    state = with_ledger(deployed(network("a b bank")), "a b Bank", policies={"Admins": policy})
+    assert list_refusals(state, network("a b")) == [("partner-still-named", "")]
+    state = with_ledger(deployed(network("a b")), "a b", policies={"Admins": policy, "Endorsement": policy})
+    assert list_refusals(state, network("a b bank")) == [("partner-majority", "")]
+    assert "policy-unknown" in [one.code for one in list_effects(state, network("a b", chaincodes=assets(1)))]
+
+
+def test_other_roots_on_the_ledger_are_reported_without_a_change():
+    state = with_ledger(deployed(network("a b bank")), "a b Bank", bank=make_definition(root="new"))
+    assert [effect.code for effect in list_effects(state, state.applied)] == ["partner-differs"]

@@ -68,6 +68,8 @@ async def test_connect_writes_files_for_tools_and_partners(operator: Operator) -
 @starting_from(found_with_bank, "fabric", 1)
 async def test_a_removal_needs_consent(operator: Operator) -> None:
     await succeed(operator, f"{DIFF} --exit-code")
+    purge = await operator.run("bevel-tui destroy trade --as beta --purge-data --yes")
+    assert (purge.code, "majority/goods" in purge.output, "orderers" in purge.output) == (2, True, False), purge
     drop_bank(operator)
     await refuse(operator, "--allow-destructive bank")
     assert (await operator.deploy("--allow-destructive bank")).code == 0

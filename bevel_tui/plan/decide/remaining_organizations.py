@@ -13,7 +13,7 @@ from functools import partial
 from typing import NamedTuple
 
 from bevel_tui.network.membership import list_memberships, needs_ledger_lists
-from bevel_tui.network.model import Organization
+from bevel_tui.network.model import Network, Organization
 from bevel_tui.network.services import list_ledger_nodes, list_services
 from bevel_tui.plan.decide.destructive_changes import is_harmless
 from bevel_tui.plan.decide.joined_validators import list_lost_validators
@@ -85,10 +85,16 @@ def list_departure_effects(proposal: Proposal) -> list[Effect]:
     """Return the effects on other organizations and on partners when this operator's are stopped or purged."""
     network = proposal.former_state.applied if proposal.former_state else proposal.network
     effects = _list_effects_on_organizations(proposal)
-    if proposal.former_state and (effects or network.platform.joins_chain or not proposal.command.left_alone):
+    if proposal.former_state and (network.platform.joins_chain or _is_consensus_stopped(proposal, network)):
         kind = platform(network.platform.type)
         effects += kind.list_partner_effects(network, "purge" if proposal.command.purge else "stop")
     return effects
+
+
+def _is_consensus_stopped(proposal: Proposal, network: Network) -> bool:
+    leaving = {step.organization for step in select_releases(proposal.all_steps) if step.managed}
+    staying = {node for node in list_ledger_nodes(network) if node.organization not in leaving}
+    return any(one.kind == "consensus" and not one.quorum.is_met(staying) for one in list_services(network))
 
 
 def _list_effects_on_organizations(proposal: Proposal) -> list[Effect]:
@@ -197,7 +203,10 @@ def _list_lost_quorums(
 
     A purge deletes the members' keys, but does not remove the members from the ledger's configuration.
     """
-    if proposal.former_steps and needs_ledger_lists(recorded_state, recorded_state.applied, purged):
+    list_majorities = platform(recorded_state.applied.platform.type).list_lost_majorities
+    if proposal.former_steps and (
+        list_majorities or needs_ledger_lists(recorded_state, recorded_state.applied, purged)
+    ):
         with contextlib.suppress(NoAnswer):  # `list_unread_lists` decides whether the records are enough
             former_plan = replace(proposal.plan, steps=proposal.former_steps)
             recorded_state = replace(
@@ -212,6 +221,8 @@ def _list_lost_quorums(
         )
         working = (one for one in lasting if len(_list_present(one, gone)) >= one.needed)
         risks = list_unread_lists(proposal, recorded_state, voters, working)
+    if list_majorities and not risks:
+        return list(list_majorities(recorded_state, gone, purged))
     return [replace(risk, action="delete-keys", name=QUORUM, consents=frozenset({QUORUM})) for risk in risks]
 
 

@@ -179,6 +179,8 @@ class Platform(PlatformNaming):
 
     Access it through `network.services`.
     """
+    list_lost_majorities: Callable[[PermanentFacts, Collection[str], Collection[str]], Iterable[Effect]] | None = None
+    """(facts, organizations without keys, organizations that lose theirs) -> risks that outsiders gain a veto."""
     pod_defaults: PodDefaults | None = None
     """Pod sizes and quorum. If set, new networks get restricted pods, a NetworkPolicy and a disruption budget."""
     job_images: Callable[[Network], Sequence[str]] = lambda network: ()

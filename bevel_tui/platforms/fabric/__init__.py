@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.platforms.common.platform import Platform
@@ -13,7 +13,9 @@ from bevel_tui.platforms.fabric.pod_defaults import POD_DEFAULTS
 from bevel_tui.platforms.fabric.settings import Fabric, FabricRoles
 
 if TYPE_CHECKING:
+    from bevel_tui.platforms.common.permanent_facts import PermanentFacts
     from bevel_tui.platforms.common.quorums import LedgerNode, Service
+    from bevel_tui.records.effects import Effect
     from bevel_tui.records.network import Network, Organization
 
 
@@ -27,6 +29,12 @@ def _list_genesis_objects(network: Network) -> Sequence[str]:
     from bevel_tui.platforms.fabric.names import channels
 
     return [f"{channel.name}-genesis" for channel in channels(network)]
+
+
+def _list_lost_majorities(facts: PermanentFacts, gone: Collection[str], deleted: Collection[str]) -> Iterable[Effect]:
+    from bevel_tui.platforms.fabric.partners.majority import list_lost_majorities
+
+    return list_lost_majorities(facts, gone, deleted)
 
 
 def _list_notes(network: Network) -> Sequence[str]:
@@ -72,6 +80,7 @@ PLATFORM = Platform(
     gateway="haproxy",
     protocols=frozenset({"tls", "http"}),
     vault_ca=True,
+    list_lost_majorities=_list_lost_majorities,
     list_notes=_list_notes,
     list_services=_list_services,
     proposed_nodes=lambda index, count: {"orderers": 0 if index else 3, "peers": 1},

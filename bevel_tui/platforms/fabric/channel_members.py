@@ -18,7 +18,7 @@ from typing import Literal
 from bevel_tui.platforms.common.quorums import count_majority
 from bevel_tui.platforms.common.shared_names import HELM_RELEASE, shorten_name
 from bevel_tui.platforms.fabric.definitions.committed import State
-from bevel_tui.platforms.fabric.definitions.policies import is_channel_policy_met
+from bevel_tui.platforms.fabric.definitions.policies import is_channel_policy_met, is_custom_rule
 from bevel_tui.platforms.fabric.names import (
     channels,
     fabric_roles,
@@ -301,6 +301,7 @@ class UpdatePlanner:
             signers = tuple(name for name in ids if name in self._remaining or name in self._leaving)
             signer_ids = [ids[name] for name in signers]
             is_signed = is_channel_policy_met(changes.policy, signer_ids, [*ids.values(), *added], as_admins=True)
+            is_signed = is_signed or (bool(signers) and is_custom_rule(changes.policy))  # the orderers decide
         else:
             signers = self._choose_signers(voters)
             is_signed = len(signers) >= count_majority(len(voters))

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.channel_members import Update, name_list
 from bevel_tui.platforms.fabric.definitions.committed import list_places
-from bevel_tui.platforms.fabric.definitions.policies import is_channel_policy_met
+from bevel_tui.platforms.fabric.definitions.policies import is_channel_policy_met, is_custom_rule
 from bevel_tui.platforms.fabric.history import ChannelHistory, read_facts, read_policies
 from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_all_participants
 from bevel_tui.platforms.fabric.settings import Chaincode
@@ -66,15 +66,19 @@ def check_chaincodes(recorded_state: PermanentFacts, planned: ChannelHistory, wa
         share = f"the preset runs it in {len(own & members)} of the {len(members)} members of channel {channel}"
         can_commit = is_channel_policy_met(policies["LifecycleEndorsement"], own, members)
         lifecycle = f"{share}, whose LifecycleEndorsement policy is {policies['LifecycleEndorsement']}"
-        if needs_commit and not can_commit:
+        is_endorsed = chaincode.endorsement or is_channel_policy_met(policies["Endorsement"], own, members)
+        if needs_commit and not can_commit and not is_custom_rule(policies["LifecycleEndorsement"]):
             sentence = f"chaincode {name} cannot be committed: {lifecycle}"
             yield make_effect("too-few-approvers", name, sentence, "risk", CONTRACT + name)
-        elif not chaincode.endorsement and not is_channel_policy_met(policies["Endorsement"], own, members):
+        elif not is_endorsed and not is_custom_rule(policies["Endorsement"]):
             sentence = (
                 f"chaincode {name} would have too few endorsers until more members run it: {share}, "
                 f"whose Endorsement policy is {policies['Endorsement']}"
             )
             yield make_effect("too-few-endorsers", name, sentence, "risk", ENDORSERS + name)
+        elif not is_endorsed or is_custom_rule(policies["LifecycleEndorsement"]):
+            sentence = f"bevel-tui cannot tell whether the policies of channel {channel} allow chaincode {name}, because they name more than roles"
+            yield make_effect("policy-unknown", name, sentence, "warning")
         elif not can_commit:
             sentence = f"the next upgrade of chaincode {name} will need more organizations: {lifecycle}"
             yield make_effect("too-few-approvers", name, sentence, "warning")

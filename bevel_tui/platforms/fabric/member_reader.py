@@ -92,7 +92,7 @@ def read_lists(channel: str, config: bytes) -> dict[str, dict[str, str]]:
     msps = map(_read_msp, _read_map(groups["Application"], _GROUPS).values())
     return {
         **{name_msp_list(channel, msp.id): msp.summarize() for msp in msps},
-        name_list(channel, "policies"): {name: text for name, text in texts.items() if text},
+        name_list(channel, "policies"): texts,
         name_list(channel, "consenters"): consenters,
         name_list(channel, "Application"): _list_organizations(groups["Application"]),
         name_list(channel, "Orderer"): _list_organizations(groups["Orderer"]),

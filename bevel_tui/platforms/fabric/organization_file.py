@@ -9,6 +9,7 @@ from __future__ import annotations
 import base64
 import re
 from collections.abc import Sequence
+from datetime import date
 from typing import Any, TypeVar
 
 from bevel_tui.platforms.fabric.msp import CHANNEL_PARTS, Msp, MspPart
@@ -45,6 +46,13 @@ class OrganizationFile(PartnerFile):
         """The organization's ID and certificates."""
         config = self.document["values"]["MSP"]["value"]["config"]
         return Msp(config["name"], {part: tuple(map(base64.b64decode, config[part.field])) for part in CHANNEL_PARTS})
+
+    def find_expiry(self) -> date:
+        """Return the day on which the first of the CA certificates expires."""
+        from cryptography import x509
+
+        pems = (pem for part, files in self.msp.files.items() if part.is_authority for pem in files)
+        return min(x509.load_pem_x509_certificate(pem).not_valid_after_utc for pem in pems).date()
 
     def build_group(self, anchor_peer: str | None) -> dict[str, Any]:
         """Return the group to add to a channel. `anchor_peer` (host:port) replaces the file's anchor peers."""
@@ -96,6 +104,10 @@ def _clean_msp(config: dict[str, Any]) -> dict[str, Any]:
     authorities = files[MspPart.ROOTS] + files[MspPart.INTERMEDIATES]
     if not all(_is_issued_by(admin, authorities) for admin in files[MspPart.ADMINS]):
         raise ValueError("has an administrator certificate that none of its CAs issued")
+    if not all(_is_issued_by(root, [root]) for root in files[MspPart.ROOTS]):
+        raise ValueError("has a certificate in `root_certs` that is not self-signed; it belongs in `intermediatecerts`")
+    if any(map(_is_authority, files[MspPart.ADMINS])):
+        raise ValueError("has a CA certificate in `admins`, which Fabric does not accept as an identity")
     node_units = _clean_node_units(_get_field(config, "fabric_node_ous", dict), authorities)
     if not files[MspPart.ADMINS] and "admin_ou_identifier" not in node_units:
         raise ValueError("has no administrator; its MSP needs `admincerts`, or NodeOUs with an admin OU")
@@ -217,8 +229,15 @@ def _clean_policies(document: dict[str, Any], msp: dict[str, Any]) -> dict[str, 
             "rule": _clean_rule(_get_field(entry, "policy.value.rule", dict), name, len(identities)),
             "version": 0,
         }
+        if name in _POLICIES and not any(_has_role(msp, identity) for identity in identities):
+            raise ValueError(f"has a policy, {name}, that nobody can satisfy, because its roles need NodeOUs")
         cleaned[name] = _make_element(policy={"type": 1, "value": value})
     return cleaned
+
+
+def _has_role(msp: dict[str, Any], identity: object) -> bool:
+    role = _get_field(identity, "principal.role", str).lower()
+    return role in ("", "member", "admin") or f"{role}_ou_identifier" in (msp["fabric_node_ous"] or ())
 
 
 def _clean_principal(identity: object, policy: str, msp_id: str) -> dict[str, object]:

@@ -147,7 +147,7 @@ def check_channel_hyphens(network: Network) -> Iterator[PresetProblem]:
 
 def _check_creator(network: Network, channel: Channel, path: YamlPath) -> Iterator[PresetProblem]:
     full = next(c for c in names.channels(network) if c.name == channel.name)
-    if channel.creator not in full.participants:
+    if channel.creator not in names.list_all_participants(network, full):
         yield error(
             "creator-unknown",
             (*path, "creator"),

@@ -10,8 +10,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from bevel_tui.platforms.fabric.definitions.policies import IMPLICIT_RULES, NUMBERED_ROLES, list_named_msps
+from bevel_tui.platforms.fabric.definitions.policies import CUSTOM_RULE, IMPLICIT_RULES, NUMBERED_ROLES, list_named_msps
 from bevel_tui.protobuf import read_bytes, read_fields, read_number, read_text
+from bevel_tui.records.preset_problem import printable
 
 _IMPLICIT_META = 3
 
@@ -27,36 +28,42 @@ class LedgerDefinition:
     policy: dict[str, str]
     collections: list[dict[str, Any]]
 
-    def list_msps(self) -> set[str]:
-        """Return the MSP IDs that its policies and collections name."""
+    def list_policies(self) -> list[str]:
+        """Return its signature policies, including those of its collections."""
         texts = [self.policy.get("signaturePolicy")]
         for collection in self.collections:
             texts += [collection["policy"], collection.get("endorsementPolicy", {}).get("signaturePolicy")]
-        return {msp for text in texts for msp in list_named_msps(text)}
+        return [text for text in texts if text]
+
+    def list_msps(self) -> set[str]:
+        """Return the MSP IDs that its policies and collections name."""
+        return {msp for text in self.list_policies() for msp in list_named_msps(text)}
 
 
 def read_channel_policy(policy: bytes) -> str:
-    """Return a Policy message as it is written in configtx.yaml, or "" if that syntax cannot express it."""
+    """Return a Policy message as it is written in configtx.yaml, or as a `CUSTOM_RULE` if that syntax cannot express it."""
     value = read_bytes(policy, 2)
     if read_number(policy, 1) != _IMPLICIT_META:
         return _read_signature_policy(value)
     rule = read_number(value, 2)
     name = read_text(value, 1)
-    return f"{IMPLICIT_RULES[rule]} {name}" if rule < len(IMPLICIT_RULES) and name.isprintable() else ""
+    return f"{IMPLICIT_RULES[rule]} {name}" if rule < len(IMPLICIT_RULES) and name.isprintable() else CUSTOM_RULE
 
 
 def _read_signature_policy(envelope: bytes) -> str:
     identities = read_fields(envelope).get(3, ())
+    # roles, organizational units and certificates all start with their MSP ID
+    custom = CUSTOM_RULE + " ".join(sorted({printable(read_text(identity, 2, 1), 250) for identity in identities}))
     if any(read_number(identity, 1) for identity in identities):  # a principal that is not a role
-        return ""
+        return custom
     try:
         principals = [f"'{read_text(one, 2, 1)}.{NUMBERED_ROLES[read_number(one, 2, 2)]}'" for one in identities]
         text = _format_rule(read_bytes(envelope, 2), principals)
     except (IndexError, RecursionError):
-        return ""
+        return custom
     if text in principals:
         text = f"OR({text})"
-    return text if list_named_msps(text) else ""
+    return text if list_named_msps(text) else custom
 
 
 def _format_rule(rule: bytes, principals: Sequence[str]) -> str:

@@ -21,6 +21,8 @@ DEFAULT_POLICIES = {
 #: roles and ImplicitMeta rules in the order of their numbers [fabric-protos: msp/msp_principal.proto, common/policies.proto]
 NUMBERED_ROLES = ("member", "admin", "client", "peer", "orderer")
 IMPLICIT_RULES = ("ANY", "ALL", "MAJORITY")
+#: stands for a policy on the ledger that this syntax cannot express; the MSP IDs that it names follow
+CUSTOM_RULE = "CUSTOM "
 #: the roles that an endorsing peer's certificate satisfies
 _PEER_ROLES = ("member", "peer")
 _OPERATORS = ("AND", "And", "and", "OR", "Or", "or", "OutOf", "OUTOF", "outof")
@@ -64,13 +66,21 @@ def can_endorse(principal: Principal) -> bool:
     return principal.role in _PEER_ROLES
 
 
+def is_custom_rule(text: str) -> bool:
+    """Return whether a policy from the ledger cannot be evaluated, for example because it names a certificate."""
+    return text.startswith(CUSTOM_RULE)
+
+
 def is_channel_policy_met(
     text: str, signers: Collection[str], members: Collection[str], *, as_admins: bool = False
 ) -> bool:
     """Return whether the peers or administrators of `signers` satisfy a policy of a channel with these `members`.
 
     Both are MSP IDs. `text` is a signature policy, or an ImplicitMeta policy such as ``MAJORITY Admins``.
+    A custom rule is never known to be met.
     """
+    if is_custom_rule(text):
+        return False
     valid_signers = set(signers).intersection(members)
     needed = {"ANY": 1, "ALL": len(members), "MAJORITY": len(members) // 2 + 1}.get(text.partition(" ")[0])
     if needed is not None:
@@ -79,7 +89,9 @@ def is_channel_policy_met(
 
 
 def list_named_msps(text: str | None) -> set[str]:
-    """Return the MSP IDs in a signature policy. Any other text has none."""
+    """Return the MSP IDs in a signature policy or custom rule. Any other text has none."""
+    if text and is_custom_rule(text):
+        return set(text.split()[1:])
     try:
         return {principal.msp for principal in parse_policy(text or "").list_principals()}
     except ValueError:

@@ -13,6 +13,7 @@ from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.fabric.channel_members import name_list
 from bevel_tui.platforms.fabric.contracts.gateway import PEER_PORT, open_gateway, query_definitions, read_authority
 from bevel_tui.platforms.fabric.definitions.ledger_messages import LedgerDefinition
+from bevel_tui.platforms.fabric.definitions.policies import is_custom_rule
 from bevel_tui.platforms.fabric.member_reader import query_lists
 from bevel_tui.platforms.fabric.msp import MspPart
 from bevel_tui.platforms.fabric.names import channels, list_partners
@@ -76,6 +77,9 @@ async def _bundle_authorities(network: Network, access: ContractAccess, organiza
 
 def _format_approval(definition: LedgerDefinition, channel: str, orderer_options: str) -> str:
     name = definition.name
+    if any(map(is_custom_rule, definition.list_policies())):
+        reason = f"The peer command cannot express the policies of {name}. Approve it with the tool that defined it."
+        return f"#!/bin/sh\necho '{reason}' >&2\nexit 1\n"
     lines = [
         f"peer lifecycle chaincode approveformyorg {orderer_options}",
         f"--channelID {channel} --name {name} --version {shlex.quote(definition.version)} --sequence {definition.sequence}",

@@ -12,14 +12,15 @@ from dataclasses import dataclass
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.fabric.channel_members import Update, list_admitted, name_list, name_msp_list
 from bevel_tui.platforms.fabric.channel_policies import is_established, list_member_changes
-from bevel_tui.platforms.fabric.definitions.policies import is_channel_policy_met, list_named_msps
+from bevel_tui.platforms.fabric.definitions.policies import is_channel_policy_met, is_custom_rule, list_named_msps
 from bevel_tui.platforms.fabric.history import ChannelHistory, list_organizations_with_keys, read_facts, read_policies
 from bevel_tui.platforms.fabric.msp import MspPart
 from bevel_tui.platforms.fabric.names import channels, find_msp_id, list_partners
+from bevel_tui.platforms.fabric.partners.majority import MAJORITY, list_lost_majorities, list_outsiders, list_own_names
 from bevel_tui.platforms.fabric.partners.occasions import describe_admission, describe_majority
 from bevel_tui.platforms.fabric.partners.preset_rules import WITHOUT_MAJORITY
 from bevel_tui.platforms.fabric.settings import ExternalOrganization
-from bevel_tui.records.effects import CHANNEL, PARTNER_DIFFERS, Effect, make_effect
+from bevel_tui.records.effects import CHANNEL, PARTNER_DIFFERS, PARTNER_UNCHANGED, Effect, make_effect
 from bevel_tui.records.network import Network
 from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.text.enumerations import join_names
@@ -35,7 +36,12 @@ def list_partner_effects(recorded_state: PermanentFacts, planned: ChannelHistory
     if effects:
         return effects
     managed = {channel.name for channel in channels(wanted)}
-    for name in dict.fromkeys(update.channel for update in planned.updates if update.partner):
+    departing = list_organizations_with_keys(recorded_state) - {one.name for one in wanted.organizations}
+    for effect in list_lost_majorities(recorded_state, (), departing):
+        removed = {one.organization for one in list_member_changes(planned, effect.subject) if not one.joins}
+        if departing.intersection(facts.list_members(effect.subject)) - removed:
+            effects.append(effect)
+    for name in planned.participants:
         channel = _SharedChannel(name, recorded_state, facts, planned, wanted)
         effects += channel.list_effects() if name in managed else channel.list_unmanaged_partners()
     return list(dict.fromkeys(effects))
@@ -45,8 +51,7 @@ def _check_identities(recorded_state: PermanentFacts, facts: ChannelHistory, wan
     """Refuse to reuse a name or MSP ID in a way that would make the recorded updates apply to someone else."""
     former_partners = {update.organization for update in facts.updates if update.partner}
     members = {one.organization for one in facts.updates if one.partner and (one.joins or one.state != "done")}
-    own = list_organizations_with_keys(recorded_state).union(*facts.participants.values())
-    own |= {update.organization for update in facts.updates if not update.partner}
+    own = list_own_names(recorded_state, facts)
     own_ids = {find_msp_id(facts.msp_ids, name) for name in own}
     for organization in wanted.organizations:
         if organization.name in former_partners:
@@ -65,7 +70,7 @@ def _check_identities(recorded_state: PermanentFacts, facts: ChannelHistory, wan
 
 @dataclass(frozen=True, slots=True)
 class _SharedChannel:
-    """A channel that has, had or gets a partner, with the history before (`facts`) and after the deployment."""
+    """A channel that may have partners, with the history before (`facts`) and after the deployment."""
 
     name: str
     recorded_state: PermanentFacts
@@ -89,7 +94,8 @@ class _SharedChannel:
         if is_partial and any(partners or update.partner for update in changes):
             sentence = f"with external organizations, only a run that deploys all organizations can change the members of channel {self.name}"
             yield make_effect("partner-operators", self.name, sentence, "never")
-        if partners:
+        removed = {self._find_msp(update.organization) for update in changes if not update.joins}
+        if partners or list_outsiders(self.recorded_state, self.planned, self.name) - removed:
             yield from self._check_majority()
         for update in self.planned.updates:
             if not update.partner or update.channel != self.name:
@@ -131,7 +137,9 @@ class _SharedChannel:
                 sentence = (
                     f"{'with' if update.joins else 'without'} {update.organization}, {shortfall}. {WITHOUT_MAJORITY}"
                 )
-                yield make_effect("partner-majority", self.name, sentence, "never")
+                # whoever admits members by hand may also collect their signatures
+                consent = "" if list_partners(self.wanted, self.name) else MAJORITY + self.name
+                yield make_effect("partner-majority", self.name, sentence, "risk" if consent else "never", consent)
                 return
         if changes:
             yield describe_majority(self.name, len(own & members), len(members))
@@ -148,6 +156,8 @@ class _SharedChannel:
                 "be more than half; first add another one in a separate deployment"
             )
         policy = read_policies(self.recorded_state, self.name)["Admins"]
+        if is_custom_rule(policy):
+            return f"bevel-tui cannot tell whether your organizations satisfy the Admins policy of channel {self.name}"
         if not is_channel_policy_met(policy, own, members, as_admins=True):
             return f"your organizations would not satisfy the Admins policy of channel {self.name}, {policy}"
         return ""
@@ -243,6 +253,16 @@ class _SharedChannel:
     def _describe_edit(self, name: str) -> Iterator[Effect]:
         before = list_partners(self.recorded_state.applied, self.name).get(name)
         after = list_partners(self.wanted, self.name).get(name)
-        if before and after and before != after:
+        if after is None:
+            return
+        msp = after.definition.msp
+        current = self.recorded_state.listed.members.get(name_msp_list(self.name, msp.id))
+        roots = MspPart.ROOTS.field
+        if current is not None and current[roots] != msp.summarize()[roots]:
+            sentence = (
+                f"channel {self.name} keeps other root CAs for {name} than those in its definition: {current[roots]}"
+            )
+            yield make_effect(PARTNER_DIFFERS, name, sentence, "warning")
+        elif before and before != after:
             sentence = f"the new definition or anchor peer of {name} is not applied to channel {self.name}, where only {name} can change them"
-            yield make_effect("partner-unchanged", name, sentence, "warning")
+            yield make_effect(PARTNER_UNCHANGED, name, sentence, "warning")

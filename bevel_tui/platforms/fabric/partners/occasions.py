@@ -37,7 +37,7 @@ def list_plan_notes(network: Network) -> list[str]:
         if shared:
             roots = ", ".join(partner.definition.msp.list_fingerprints(MspPart.ROOTS))
             notes.append(
-                f"the preset lets {name} read the whole history of {join_names(shared)}; SHA-256 of its root CAs: {roots}"
+                f"the preset lets {name} read the whole history of {join_names(shared)}; SHA-256 of the root CAs in its definition: {roots}"
             )
     return notes
 
@@ -53,7 +53,10 @@ def describe_occasion(network: Network, occasion: Occasion) -> Iterator[Effect]:
     elif occasion == "renew":
         for organization in network.organizations:
             if fabric_roles(organization).orderers:
-                sentence = f"next, send {organization.name}'s new CA certificate to {partners}; `bevel-tui connect {network.name}` writes it to partners/"
+                sentence = (
+                    f"next, send {organization.name}'s new CA certificate to {partners}; "
+                    f"`bevel-tui connect {network.name} --force` writes it to {network.name}-connection/partners"
+                )
                 yield make_effect("partners-affected", organization.name, sentence)
     else:
         yield make_effect("partners-affected", partners, _SENTENCES[occasion].format(partners=partners), "warning")
@@ -84,6 +87,11 @@ def describe_admission(network: Network, partner: ExternalOrganization, channel:
                 f"confirm with {name} that its {title} has the SHA-256 fingerprint {fingerprint}",
                 "warning",
             )
+    yield make_effect(
+        "partner-expiry",
+        name,
+        f"the earliest expiry date of {name}'s CA certificates is {partner.definition.find_expiry()}",
+    )
     if network.exposure.source_ranges:
         sentence = f"{name} can only connect if exposure.source_ranges includes the addresses of its peers and clients"
         yield make_effect("partner-source-ranges", name, sentence)

@@ -62,8 +62,8 @@ def check_majorities(network: Network) -> Iterator[PresetProblem]:
         partner_count = len(names.list_partners(network, channel.name))
         if partner_count and own_count <= partner_count:
             text = (
-                f"your organizations would be {own_count} of the {own_count + partner_count} members of {channel.name}, "
-                f"but must be more than half; add another one with a peer. {WITHOUT_MAJORITY}"
+                f"{channel.name} would have {own_count} of your organizations and {partner_count} external, "
+                f"but yours must be more than half; add another one with a peer. {WITHOUT_MAJORITY}"
             )
             yield error("partner-majority", ("platform", "channels", index, "participants"), text)
 
