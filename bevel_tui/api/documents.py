@@ -78,7 +78,12 @@ def import_network_yaml(path: Path, options: ImportOptions | None = None) -> Imp
         except (BevelError, OSError, RuntimeError):
             return None
 
-    options = replace(options or Options(), exists=lambda name: Path(name).expanduser().exists(), read_file=read_file)
+    options = replace(
+        options or Options(),
+        exists=lambda name: Path(name).expanduser().exists(),
+        read_file=read_file,
+        folder=path.parent,
+    )
     return use_current_defaults(read_network_yaml(read_text(path), source=str(path), options=options))
 
 

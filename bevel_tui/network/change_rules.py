@@ -23,6 +23,10 @@ from bevel_tui.records.effects import GENESIS, Effect, Kind, format_value
 
 #: `Effect.code`: a founding member can move without a new ledger, by leaving and joining again
 MUST_REJOIN = "member-must-rejoin"
+_FIRST_ON_JOINED_CHAIN = (
+    "the other organizations get their list of peers from the first one, so it cannot be replaced. Starting over gives "
+    "every node a new enode, which the chain's operators would have to admit"
+)
 #: the changed field of the first organization -> what the user can do instead
 _FOUNDER_ADVICE = {
     "cluster": "To keep the ledger, move its whole cluster instead (docs/reference/moving.md)",
@@ -119,7 +123,8 @@ def _find_genesis_changes(founding: Network, wanted: Network) -> Iterator[Effect
         new_value = field.of(wanted)
         if old_value == new_value or (founding.platform.type != wanted.platform.type and field.kind != "never"):
             continue
-        yield Effect(field.path, format_value(old_value), format_value(new_value), field.kind, GENESIS, field.reason)
+        reason = _FIRST_ON_JOINED_CHAIN if from_file and field.path == "organizations[0].name" else field.reason
+        yield Effect(field.path, format_value(old_value), format_value(new_value), field.kind, GENESIS, reason)
 
 
 def _find_moves(recorded_state: PermanentFacts, wanted: Network) -> Iterator[Effect]:

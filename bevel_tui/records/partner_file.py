@@ -11,6 +11,7 @@ import base64
 import gzip
 import hashlib
 import json
+import os
 import re
 from dataclasses import dataclass, field
 from functools import cached_property, lru_cache
@@ -97,14 +98,25 @@ class PartnerFile:
         if isinstance(value, str) and value and info.context != STORED:
             return cls.read(value, info.context if isinstance(info.context, Path) else Path())
         if isinstance(value, dict) and value.keys() == {"path", "data"}:
-            return cls.parse(_unpack(str(value["data"])), str(value["path"]))
+            embedded = cls.parse(_unpack(str(value["data"])), str(value["path"]))
+            if isinstance(info.context, Path):
+                embedded._refuse_other_file(info.context)
+            return embedded
         raise ValueError("must be the path of a JSON file")
+
+    def _refuse_other_file(self, folder: Path) -> None:
+        """Raise ValueError if the user has replaced the file, which the embedded copy would silently override."""
+        if os.path.isfile(folder / self.path) and not self._is_stored_at(self.path, folder):  # noqa: PTH113 - it never raises
+            raise ValueError(
+                f"has an embedded copy that differs from the file {printable(self.path, 200)}. To use the file, replace "
+                'the field\'s value with its path; to use the copy, set `path: ""`'
+            )
 
     def _serialize(self, info: core_schema.SerializationInfo) -> object:
         """Return only the path if the context is a preset's folder, from which that path leads to this content."""
         folder: object = info.context
         if isinstance(folder, Path):
-            for path in (self.path, str(Path(self.path).absolute())):
+            for path in (self.path, os.path.relpath(Path(self.path).absolute(), folder)):
                 if self._is_stored_at(path, folder):
                     return path
         return {"path": self.path, "data": base64.b64encode(_compress(self.text)).decode()}

@@ -78,10 +78,16 @@ async def test_a_node_catches_up_after_a_missed_fork(operator: Operator) -> None
 
 
 @starting_from(join_with_wrong_genesis_first, "besu", 1)
-async def test_purging_a_node_that_was_voted_in_needs_consent(operator: Operator) -> None:
+async def test_losing_a_node_that_was_voted_in_needs_consent(operator: Operator) -> None:
     ledger = operator.world.ledger(Ledger)
     node = next(ledger.nodes())
     ledger._find_tally(node.genesis).validators |= {node.key.address}
+    deploy = f"bevel-tui deploy {PRESET} --yes --allow-destructive"
+    write_genesis(chainId=7)
+    await expect(operator, f"{deploy} joined-chain", 2, "the validators of the joined chain include")
+    write_genesis()
+    operator.write_preset({**operator.preset, "organizations": operator.preset["organizations"][::-1]}, "reordered")
+    await expect(operator, f"{deploy} genesis", 2, "the validators of the joined chain include")
     Path("genesis.json").unlink()
     await expect(operator, PURGE, 2, "the validators of the joined chain include")
     await expect(operator, f"{PURGE} --allow-destructive quorum", 0, "your enodes are lost")

@@ -28,8 +28,9 @@ def read_joined_chain(reading: YamlImport, part: ImportedPlatform, running_nodes
         running_nodes.note("refused", f"{_MISSING_FILES}. {_NO_TESSERA}" if has_tessera else _MISSING_FILES)
         part.is_incomplete = True
         return
+    path = str(reading.options.folder / "genesis.json")
     try:
-        part.platform |= {"genesis": GenesisFile.parse(genesis, "genesis.json"), "external_nodes": _parse_nodes(enodes)}
+        part.platform |= {"genesis": GenesisFile.parse(genesis, path), "external_nodes": _parse_nodes(enodes)}
     except ValueError as error:
         running_nodes.note("refused", str(error))
         part.is_incomplete = True

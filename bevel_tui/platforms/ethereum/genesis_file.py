@@ -10,7 +10,7 @@ from __future__ import annotations
 import hashlib
 import json
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Container, Mapping
 from functools import cached_property
 from typing import Any, NamedTuple
 
@@ -20,6 +20,9 @@ from bevel_tui.records.preset_problem import printable
 #: Besu's tutorials put private keys next to the funded accounts, and a comment may contain one too.
 _PRIVATE_FIELD = re.compile(r"priv(ate)?.?key|secret|mnemonic|password|comment", re.IGNORECASE)
 _FORK = re.compile(r"[a-z0-9]{1,40}(block|time)")
+_NOT_FIXED = re.compile(rf"{_FORK.pattern}|qbft|ibft2|transitions|discovery|checkpoint|blobschedule|.*contractaddress")
+#: consensus settings that only affect how validators agree on a block
+_TUNING = re.compile(r"requesttimeoutseconds|x?emptyblockperiodseconds|gossipedhistorylimit|\w*message\w*")
 _ENGINES = ("qbft", "ibft2")
 _OTHER_ENGINES = {"clique": "Clique", "ethash": "Ethash", "ibft": "IBFT 1.0", "istanbul": "GoQuorum's Istanbul"}
 _EMPTY_PERIODS = ("emptyblockperiodseconds", "xemptyblockperiodseconds")
@@ -27,6 +30,8 @@ _EMPTY_PERIODS = ("emptyblockperiodseconds", "xemptyblockperiodseconds")
 _HEADER_FORKS = ("londonblock", "shanghaitime", "cancuntime", "praguetime", "osakatime", "amsterdamtime")
 #: from this value up, the `block` of a transition is a Unix time
 _FIRST_TIME = 10**9
+#: vanity, validators, vote, round and seals
+_EXTRA_DATA_ITEMS = 5
 
 _Parser = Callable[[Any], object]
 
@@ -45,9 +50,11 @@ class GenesisFile(PartnerFile):
 
     @classmethod
     def clean(cls, document: dict[str, Any]) -> dict[str, Any]:
-        """Validate a genesis, and return it without its private fields."""
-        public: dict[str, Any] = remove_private_fields(document)
-        _normalize(public)
+        """Validate a genesis, and return the fields that Besu reads. Any other field could hold a private key."""
+        _normalize(document)
+        public = _select_fields(remove_private_fields(document), (*_HEADER, "slotnumber", "config", "alloc"))
+        for key, accounts in _select_fields(public, ("alloc",)).items():
+            public[key] = {address: _select_fields(one or {}, _ACCOUNT) for address, one in (accounts or {}).items()}
         return public
 
     @cached_property
@@ -95,15 +102,19 @@ class GenesisFile(PartnerFile):
             rules.add(
                 ScheduledRule(point, point >= _FIRST_TIME, "a transition", json.dumps(transition, sort_keys=True))
             )
+        dependants = [(fork, "blobschedule", limits) for fork, limits in config["blobschedule"].items()]
+        dependants += [("prague", key, config[key]) for key in config if key.endswith("contractaddress")]
+        for fork, name, value in dependants:
+            if _FORK.fullmatch(f"{fork}time") and f"{fork}time" in config:
+                rules.add(ScheduledRule(config[f"{fork}time"], True, name, json.dumps([fork, value], sort_keys=True)))
         return rules
 
     @property
     def fixed_rules(self) -> dict[str, object]:
-        """The entries of ``config`` that apply to every block."""
+        """The settings in ``config`` and its consensus section on which the validity of any block may depend."""
         config = self.normalized["config"]
-        # a blob schedule and the system contracts arrive together with the fork that uses them
-        others = re.compile(rf"{_FORK.pattern}|transitions|discovery|checkpoint|blobschedule|\w+contractaddress")
-        return {key: value for key, value in config.items() if not others.fullmatch(key)}
+        general = {key: value for key, value in config.items() if not _NOT_FIXED.fullmatch(key)}
+        return general | {key: value for key, value in config[self.consensus].items() if not _TUNING.fullmatch(key)}
 
     @cached_property
     def identity(self) -> str:
@@ -127,6 +138,10 @@ def remove_private_fields(value: Any) -> Any:
     return [remove_private_fields(child) for child in value] if isinstance(value, list) else value
 
 
+def _select_fields(section: Mapping[str, Any], names: Container[str]) -> dict[str, Any]:
+    return {key: value for key, value in section.items() if key.lower() in names}
+
+
 def _match(pattern: str, value: object, expected: str) -> str:
     match = re.fullmatch(pattern, str(value), re.IGNORECASE) if type(value) in (str, int) else None
     if match is None:
@@ -136,6 +151,28 @@ def _match(pattern: str, value: object, expected: str) -> str:
 
 def _parse_hex(value: object) -> int:
     return int("0" + _match(r"(?:0x|\+)?([0-9a-f]{0,64})", value, "a hexadecimal number"), 16)
+
+
+def _parse_nonce(value: object) -> int:
+    if _parse_hex(value) >= 1 << 64:
+        raise ValueError("a hexadecimal number of at most 8 bytes")
+    return _parse_hex(value)
+
+
+def _parse_address(value: object) -> int:
+    return _parse_hex(_match(r"(?:0x)?([0-9a-f]{0,40})", value, "an address of 20 bytes"))
+
+
+def _parse_flag(value: object) -> bool:
+    if not isinstance(value, bool):
+        raise ValueError("true or false, without quotes")
+    return value
+
+
+def _parse_epoch(value: object) -> int:
+    if not _parse_json_number(value):
+        raise ValueError("a positive number of blocks")
+    return _parse_json_number(value)
 
 
 def _parse_decimal(value: object) -> int:
@@ -182,20 +219,30 @@ def _parse_storage(value: object) -> dict[str, int]:
 
 
 _HEADER: Mapping[str, _Parser] = {
-    **dict.fromkeys(("nonce", "difficulty", "mixhash", "coinbase", "parenthash"), _parse_hex),
+    **dict.fromkeys(("difficulty", "mixhash", "parenthash"), _parse_hex),
     **dict.fromkeys(("blobgasused", "excessblobgas", "parentbeaconblockroot"), _parse_hex),
     **dict.fromkeys(("gaslimit", "gastarget", "timestamp", "basefeepergas"), _parse_java_long),
+    "nonce": _parse_nonce,
+    "coinbase": _parse_address,
     "extradata": _parse_bytes,
 }
 _ACCOUNT: Mapping[str, _Parser] = {
     "balance": _parse_balance,
-    "nonce": _parse_hex,
+    "nonce": _parse_nonce,
     "code": _parse_bytes,
     "storage": _parse_storage,
 }
+_CONFIG: Mapping[str, _Parser] = {
+    "chainid": _parse_decimal,
+    **dict.fromkeys(("contractsizelimit", "evmstacksize"), _parse_json_number),
+    **dict.fromkeys(("zerobasefee", "fixedbasefee"), _parse_flag),
+}
 _CONSENSUS: Mapping[str, _Parser] = {
     "blockperiodseconds": _parse_period,
-    **dict.fromkeys(("block", "epochlength", "requesttimeoutseconds", *_EMPTY_PERIODS), _parse_json_number),
+    "epochlength": _parse_epoch,
+    "blockreward": _parse_balance,
+    **dict.fromkeys(("validatorcontractaddress", "miningbeneficiary"), _parse_address),
+    **dict.fromkeys(("block", "requesttimeoutseconds", *_EMPTY_PERIODS), _parse_json_number),
 }
 
 
@@ -253,7 +300,8 @@ def _normalize_config(value: object) -> dict[str, Any]:
         )
     engine = _find_engine(fields)
     forks = dict.fromkeys(filter(_FORK.fullmatch, fields), _parse_json_number)
-    config = _read_section(value, "`config`", {**forks, "chainid": _parse_decimal})
+    config = _read_section(value, "`config`", {**forks, **_CONFIG})
+    config["blobschedule"] = _read_section(config.get("blobschedule", {}), "`config.blobSchedule`", {})
     if not config.get("chainid"):
         raise ValueError("has no `chainId` in `config`, which bevel-tui needs")
     if config.get("eccurve", "secp256k1") != "secp256k1":
@@ -283,5 +331,5 @@ def _check_extra_data(digits: str) -> None:
     prefix = int("0" + digits[:2], 16)
     length_bytes = max(prefix - 0xF7, 0)
     length = int("0" + digits[2 : 2 + 2 * length_bytes], 16) if length_bytes else prefix - 0xC0
-    if length <= 0 or len(digits) != 2 * (1 + length_bytes + length):
+    if length < _EXTRA_DATA_ITEMS or len(digits) != 2 * (1 + length_bytes + length):
         raise ValueError("is not a valid genesis: `extraData` is not a complete RLP list of the initial validators")

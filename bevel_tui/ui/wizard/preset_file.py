@@ -71,7 +71,7 @@ def write_preset(path: Path, network: Network, text: str | None = None) -> Prese
 
     Raise OSError on failure, in which case any existing file is left intact.
     """
-    text = dump_with_comments(network, path.parent) if text is None else text
     path.resolve().parent.mkdir(parents=True, exist_ok=True)
+    text = dump_with_comments(network, path.parent) if text is None else text
     replace_file(path, text)
     return PresetFile(path, text, network)

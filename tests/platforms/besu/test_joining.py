@@ -40,10 +40,23 @@ def write_files(folder, content: bytes):
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 def test_records_keep_the_content_without_private_keys(tmp_path, encoding):
-    text = TEXT.replace('"balance"', f'"privateKey": "{"ab" * 32}", "balance"').replace("\n", "\r\n")
+    text = TEXT.replace('"balance"', f'"privateKey": "{"ab" * 32}", "pk": "cd", "balance"').replace("\n", "\r\n")
     record = dump_record(load(str(write_files(tmp_path, text.encode(encoding)))))
     (tmp_path / "genesis.json").unlink()
     assert parse_stored(record, source="record").platform.genesis.document == make_genesis()
+
+
+def test_an_embedded_copy_does_not_hide_a_replaced_file(tmp_path):
+    path = write_files(tmp_path, TEXT.replace("4242", "7").encode())
+    path.write_text(dump_record(make_network()))
+    with pytest.raises(BevelError) as refusal:
+        load(str(path))
+    assert "embedded copy" in refusal.value.details[0]
+
+
+def test_a_blob_schedule_starts_with_its_fork():
+    changed = make_file(cancunTime=50, blobSchedule={"cancun": {"max": 9}}).schedule - make_file(cancunTime=50).schedule
+    assert [(rule.name, rule.point) for rule in changed] == [("blobschedule", 50)]
 
 
 def test_a_stored_preset_cannot_name_a_local_file(tmp_path, monkeypatch):
@@ -64,7 +77,8 @@ BAD_FILES = {
     "must contain a JSON object": "[]",
     "nested more than": '{"a":' * 40 + "1" + "}" * 40,
     "larger than 4 MiB": " " * (5 << 20),
-    "too large for the network's records": json.dumps(make_genesis({"note": "a" * 600_000})),
+    "too large for the network's records": json.dumps(make_genesis({"alloc": {"a1": {"code": "a" * 600_000}}})),
+    "an address of 20 bytes": json.dumps(make_genesis({"coinbase": "0x" + "00" * 32})),
     "uses Clique": TEXT.replace("qbft", "clique"),
     "generate-blockchain-config": json.dumps({"genesis": make_genesis(), "blockchain": {}}),
     "not a complete RLP list": json.dumps(make_genesis({"extraData": "0xf87aa000"})),
@@ -111,8 +125,9 @@ def test_conflicting_fields_are_refused(path, value, code):
     [
         ({"chainId": 7}, ChainHead(0), "genesis-replaced"),
         ({"londonBlock": 0}, ChainHead(0), "genesis-replaced"),
-        ({"chainId": 7}, ChainHead(1, NOW), "genesis-conflicts"),
-        ({"chainId": 7}, None, "genesis-conflicts"),
+        ({"chainId": 7}, ChainHead(1, NOW), "genesis-of-other-chain"),
+        ({"chainId": 7}, None, "genesis-of-other-chain"),
+        ({"qbft": {"blockperiodseconds": 5, "requesttimeoutseconds": 9}}, ChainHead(100, NOW), "genesis-extended"),
         ({"londonBlock": 101}, ChainHead(100, NOW), "genesis-extended"),
         ({"londonBlock": 100}, ChainHead(100, NOW), "genesis-conflicts"),
         ({"londonBlock": 101}, None, "genesis-conflicts"),
@@ -125,7 +140,9 @@ def test_conflicting_fields_are_refused(path, value, code):
 def test_a_new_file_is_compared_with_the_blocks_of_the_nodes(config, head, code):
     wanted = make_network(("platform.genesis", make_file(**config)))
     state = RecordedState.of(make_network()).observe(wanted, NOW, lambda *_: None, lambda: head)
-    assert [(one.code, one.is_guarded) for one in list_effects(state, wanted)] == [(code, code == "genesis-conflicts")]
+    assert [(one.code, one.is_guarded) for one in list_effects(state, wanted)] == [
+        (code, code not in ("genesis-replaced", "genesis-extended"))
+    ]
 
 
 def test_a_network_cannot_switch_between_its_own_chain_and_a_joined_one():
@@ -175,5 +192,6 @@ def test_import_asks_for_the_files_and_then_joins(tmp_path):
     network = api.import_network_yaml(path).network
     assert (network.platform.genesis, network.platform.transaction_manager) == (make_file(), "none")
     assert api.plan(network).steps
+    assert f"genesis: {tmp_path}/genesis.json" in write_preset(tmp_path / "out" / "net.yaml", network).text
     with pytest.raises(BevelError):
         api.export_network_yaml(network)

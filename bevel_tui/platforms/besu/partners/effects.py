@@ -6,10 +6,12 @@ from collections.abc import Iterator
 
 from bevel_tui.platforms.besu.history import BesuHistory, plan_change, read_history
 from bevel_tui.platforms.besu.versions import read_settings
+from bevel_tui.platforms.common.membership import OTHER_CHAIN
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.ethereum.genesis_file import GenesisFile, ScheduledRule
 from bevel_tui.records.effects import Effect, Kind, format_value, make_effect
 from bevel_tui.records.network import Network
+from bevel_tui.records.preset_problem import printable
 from bevel_tui.records.text.enumerations import join_names
 
 #: values of ``--allow-destructive``
@@ -47,20 +49,34 @@ def _evaluate_genesis(old: GenesisFile, new: GenesisFile, ledger: BesuHistory) -
         outcome = "the nodes keep their keys and start again with empty databases"
         if is_empty:
             return "genesis-replaced", "warning", f"no node has imported a block, so {outcome}"
+        code = OTHER_CHAIN
         problem = f"the new file belongs to a different chain, on which {outcome}"
     else:
         names = _list_retroactive_changes(old, new, ledger)
         if is_empty or not names:
-            return "genesis-extended", "note", "the new file does not affect the blocks that the nodes have"
+            return "genesis-extended", "note", _describe_extension(old, new)
+        code = "genesis-conflicts"
         problem = f"the new file changes {join_names(names, most=4)}, so existing blocks may become invalid"
     if ledger.head is None:
-        return "genesis-conflicts", "risk", f"not every node reports its latest block, and {problem}"
-    return "genesis-conflicts", "risk", f"the nodes have imported blocks, and {problem}"
+        return code, "risk", f"not every node reports its latest block, and {problem}"
+    return code, "risk", f"the nodes have imported blocks, and {problem}"
 
 
 def _list_retroactive_changes(old: GenesisFile, new: GenesisFile, ledger: BesuHistory) -> list[str]:
-    names = sorted({rule.name for rule in old.schedule ^ new.schedule if not _is_ahead(rule, ledger)})
-    return names if old.fixed_rules == new.fixed_rules else [*names, "settings that apply from block 0"]
+    names = {rule.name for rule in old.schedule ^ new.schedule if not _is_ahead(rule, ledger)}
+    before = old.fixed_rules
+    after = new.fixed_rules
+    names |= {key for key in before | after if before.get(key) != after.get(key)}
+    return [printable(name) for name in sorted(names)]
+
+
+def _describe_extension(old: GenesisFile, new: GenesisFile) -> str:
+    added = []
+    for rule in sorted(new.schedule - old.schedule):
+        added.append(f"{printable(rule.name)} at {'Unix time' if rule.is_timed else 'block'} {rule.point}")
+    if added:
+        return f"the new file schedules {join_names(added, most=4)}, and the nodes keep their blocks"
+    return "the new file does not affect the blocks that the nodes have"
 
 
 def _is_ahead(rule: ScheduledRule, ledger: BesuHistory) -> bool:

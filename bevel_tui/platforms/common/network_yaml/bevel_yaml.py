@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any
 
 from pydantic import ValidationError
@@ -206,6 +207,8 @@ class Options:
     without_vault: bool = False
     exists: Callable[[str], bool] = lambda _: True
     read_file: Callable[[str], str | None] = lambda _: None
+    #: the folder that `read_file` reads from
+    folder: Path = Path()
 
 
 @dataclass(slots=True)
