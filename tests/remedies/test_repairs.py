@@ -5,8 +5,6 @@ from __future__ import annotations
 import asyncio
 from dataclasses import replace
 
-import pytest
-
 from bevel_tui import api
 from bevel_tui.api.backup import restore_backup, take_backup
 from bevel_tui.api.repairs import is_fix, list_repairs
@@ -21,11 +19,6 @@ from tests.diagnosis.fixture_files import FIXTURES, read
 from tests.remedies.user import User
 
 PEER = "fabric-peernode-peer0"
-
-
-@pytest.fixture(autouse=True)
-def use_empty_folder(tmp_path, monkeypatch):
-    monkeypatch.chdir(tmp_path)
 
 
 @with_deployed_copy("fabric-two-clusters")
@@ -100,8 +93,7 @@ def test_a_node_that_exits_with_0_gets_the_same_remedy_without_its_log():
     snapshot = from_tree(read(FIXTURES / "pod-crash" / "must-ended-well.yaml")["snapshot"])
     (cluster,) = snapshot.clusters
     assert cluster.logs
-    remedies = set()
-    for logs in ({}, dict.fromkeys(cluster.logs, ())):
-        (root,) = api.diagnose(replace(snapshot, clusters=(replace(cluster, logs=logs),))).roots
-        remedies.add((root.remedy, root.effect))
-    assert [effect for _, effect in remedies] == ["restarts"]
+    (unread,) = api.diagnose(replace(snapshot, clusters=(replace(cluster, logs={}),))).roots
+    (empty,) = api.diagnose(replace(snapshot, clusters=(replace(cluster, logs=dict.fromkeys(cluster.logs, ())),))).roots
+    assert unread.remedy == empty.remedy
+    assert (unread.effect, empty.effect) == ("reads", "restarts")

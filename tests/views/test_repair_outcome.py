@@ -5,8 +5,15 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.diagnosis.diagnose import diagnose
-from bevel_tui.views.dashboard.repair_outcome import RECOVERY_SECONDS, SETTLE_SECONDS, AppliedRepair, evaluate_repair
+from bevel_tui.views.dashboard.repair_outcome import (
+    RECOVERY_SECONDS,
+    SETTLE_SECONDS,
+    AppliedRepair,
+    evaluate_repair,
+    find_targets,
+)
 from bevel_tui.views.network_state import evaluate_networks
+from bevel_tui.views.objects import ScreenSubject
 from tests.ui.dashboard.recorded import healthy, scaled_to_zero, unasked
 
 
@@ -45,6 +52,19 @@ def test_the_outcome_stays_unknown_without_responses():
     silent = replace(east, access=replace(east.access, state="unreachable"))
     assert evaluate(replace(healthy(), clusters=(silent, west)), RECOVERY_SECONDS).state == "waiting"
     assert evaluate(unasked(), RECOVERY_SECONDS).state == "waiting"
+
+
+@pytest.mark.parametrize(("name", "expected"), [("besu-node-validator-1", "failed"), ("other", "waiting")])
+def test_repairing_an_object_is_no_success_while_nothing_has_improved(name, expected):
+    snapshot = scaled_to_zero("validator-1")
+    diagnosis = diagnose(snapshot)
+    ((network, state),) = evaluate_networks(snapshot, diagnosis).items()
+    targets = find_targets(diagnosis, [ScreenSubject("east", "StatefulSet", "supplychain-bes", name)])
+    unrelated = frozenset(finding.id for finding in diagnosis.findings) - targets
+    repair = AppliedRepair(
+        name, "east", "supplychain-bes", network, snapshot.taken - RECOVERY_SECONDS, targets, unrelated
+    )
+    assert evaluate_repair(repair, snapshot, diagnosis, state).state == expected
 
 
 def test_a_rejected_repair_fails_at_once():

@@ -171,7 +171,8 @@ def _report_crash(snapshot: ClusterSnapshot, pod: Pod, container: ContainerStatu
     # Besu exits with 0 when its disk is full [besu: RocksDBTransaction], and a full disk may not hold a log either.
     if not (exit_code or lines or warning):
         remedy = _CHECK_FULL_DISK
-        arguments = f"delete pod {pod.name}"
+        if has_log:  # deleting the pod would discard a log that nobody has read
+            arguments = f"delete pod {pod.name}"
     elif not reason and not has_log:
         remedy = _UNAVAILABLE_LOG
     elif not log and not reason:

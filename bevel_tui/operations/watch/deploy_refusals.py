@@ -29,7 +29,8 @@ async def follow_deploy_refusals(watching: CheckedClusters) -> None:
             began = watching.checks.begin()
             is_needed = await asyncio.to_thread(_needs_refusals, watching.now(), network.name)
             results = await read_deploy_refusals(watching, network, _TIMEOUT_SECONDS) if is_needed else []
-            watching.checks.put(network.name, REFUSAL_CHECK, began, tuple(results))
+            if all(result.status != "skipped" for result in results):  # a failed read does not lift a refusal
+                watching.checks.put(network.name, REFUSAL_CHECK, began, tuple(results))
         await asyncio.sleep(_INTERVAL_SECONDS)
 
 

@@ -26,7 +26,7 @@ from bevel_tui.records.actions import Action, ActionDone, Subject
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.dns import DomainState
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.findings import Diagnosis, Finding
+from bevel_tui.records.findings import Diagnosis
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
@@ -36,7 +36,7 @@ from bevel_tui.views import objects
 from bevel_tui.views.dashboard.changes import ChangeEntry, list_changes
 from bevel_tui.views.dashboard.link_tests import LinkTests
 from bevel_tui.views.dashboard.pod_usage import UsageHistory
-from bevel_tui.views.dashboard.repair_outcome import AppliedRepair, RepairOutcome, evaluate_repair
+from bevel_tui.views.dashboard.repair_outcome import AppliedRepair, RepairOutcome, evaluate_repair, find_targets
 from bevel_tui.views.local_findings import adapt_findings
 from bevel_tui.views.network_state import NetworkState, evaluate_networks, list_unfinished
 from bevel_tui.views.one_network import find_network_name, select_network
@@ -213,7 +213,7 @@ class SnapshotSource:
     def describe_repair(self, actions: Sequence[Action], subjects: Sequence[Subject]) -> AppliedRepair:
         """Record the problems before a repair starts. `subjects` are the findings or objects that it is meant for."""
         first = actions[0]
-        targets = frozenset(subject.id for subject in subjects if isinstance(subject, Finding))
+        targets = find_targets(self.diagnosis, subjects)
         owner = find_network_name(self.snapshot, first.cluster, first.namespace) if self.snapshot else None
         unrelated = (one.id for one in self.diagnosis.findings if self.diagnosis.chain(one)[-1].id not in targets)
         return AppliedRepair(

@@ -6,10 +6,13 @@ replaced or its cluster is not responding, so its absence alone proves nothing e
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Literal, NamedTuple
 
-from bevel_tui.diagnosis.relations.rollouts import is_starting
+from bevel_tui.diagnosis.object_fields import age
+from bevel_tui.diagnosis.relations.rollouts import STARTING
+from bevel_tui.records.actions import Subject
 from bevel_tui.records.findings import Diagnosis, Finding
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.views.network_state import NetworkState
@@ -47,6 +50,20 @@ class RepairOutcome(NamedTuple):
     sentence: str
 
 
+def find_targets(diagnosis: Diagnosis, subjects: Sequence[Subject]) -> frozenset[str]:
+    """Return the IDs of the findings that a repair of these findings or objects should fix."""
+    targets = set()
+    for subject in subjects:
+        if isinstance(subject, Finding):
+            targets.add(subject.id)
+            continue
+        for finding in diagnosis.findings:
+            is_nearby = (finding.cluster, finding.namespace) == (subject.cluster, subject.namespace)
+            if is_nearby and subject.name in (finding.name, finding.facts.node):
+                targets.add(finding.id)
+    return frozenset(targets)
+
+
 def evaluate_repair(
     repair: AppliedRepair, snapshot: Snapshot, diagnosis: Diagnosis, state: NetworkState | None
 ) -> RepairOutcome:
@@ -62,11 +79,12 @@ def evaluate_repair(
     if remaining is not None:
         return _describe_failure(repair, remaining.cause) if elapsed >= RECOVERY_SECONDS else unknown
     pods = (pod for pod in cluster.of("Pod") if pod.namespace == repair.namespace and not pod.has_ended)
-    if any(pod.is_being_deleted or is_starting(cluster, pod) for pod in pods):
+    unready_pods = (pod for pod in pods if pod.is_being_deleted or not pod.is_ready)
+    if any(pod.is_being_deleted or age(cluster, pod.created_at) < elapsed + STARTING for pod in unready_pods):
         return unknown
     if state is None or state.name == "running":
         return RepairOutcome("ok", f"The repair of {repair.subject} worked.")
-    if diagnosis.roots and state.name in ("degraded", "down", "unfinished"):
+    if repair.targets and diagnosis.roots and state.name in ("degraded", "down", "unfinished"):
         return RepairOutcome("ok", f"The repair of {repair.subject} worked, but other problems remain.")
     return unknown
 
