@@ -78,7 +78,8 @@ class User:
             f'h() {{ helm --kube-context {self.site.name} -n {self.namespace} "$@"; }}\n'
         )
         path = os.pathsep.join(map(str, (binaries.kubectl().parent, binaries.helm("3").parent, os.defpath)))
-        environment = {"PATH": path, "KUBECONFIG": self.options.kubeconfig, "HOME": str(Path.cwd())}
+        home = Path(self.options.kubeconfig).parent  # the copies of a network share the discovery cache of kubectl
+        environment = {"PATH": path, "KUBECONFIG": self.options.kubeconfig, "HOME": str(home)}
         shell = await asyncio.create_subprocess_exec(
             "bash", "-ec", functions + script, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE
         )

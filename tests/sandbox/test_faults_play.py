@@ -39,7 +39,8 @@ def test_each_fault_has_a_code_in_the_catalogue() -> None:
     assert {fault.code for fault in FAULTS} <= set(BY_CODE)
     assert len({fault.name for fault in FAULTS}) == len(FAULTS)
     assert sorted(f.name for group in GROUPS for f in group) == sorted(f.name for f in PLACED)
-    assert {fault.script for fault in FAULTS if fault.script} - {"hop"} == {
+    assert {fault.script for fault in FAULTS if fault.script} == {
+        "hop",
         *SPACES,
         *SCRIPTS,
         *MACHINE_SCRIPTS,

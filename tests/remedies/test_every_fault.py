@@ -1,0 +1,148 @@
+"""Inject each of the sandbox's faults into a deployed network, follow the first finding, and end at Healthy.
+
+`cases.toml` says what the user does about each fault.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import re
+import tomllib
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import pytest
+
+from bevel_tui.records.findings import Finding
+from bevel_tui.records.steps import ObjectRef
+from bevel_tui.sandbox.faults.catalogue import BY_NAME
+from bevel_tui.sandbox.faults.inject import activate_fault
+from bevel_tui.sandbox.ledger_certificates import self_signed
+from tests.deployed import with_deployed_copy
+from tests.marks import repeated
+from tests.remedies.user import User
+
+#: for each preset, the cluster, namespace and pod that a fault strikes by default
+PLACES = {
+    "besu-one-cluster": ("bevel-east", "supplychain-bes", "besu-node-member-supplychain-1-0"),
+    "besu-haproxy": ("bevel-west", "carrier-bes", "besu-node-member-carrier-1-0"),
+    "fabric-one-cluster": ("bevel-east", "carrier-net", "fabric-peernode-peer0-0"),
+    "fabric-two-clusters": ("bevel-west", "carrier-net", "fabric-peernode-peer0-0"),
+}
+#: the stages that only a starting pod goes through
+STARTUP_STAGES = {"schedule", "mount", "pull", "configure", "run"}
+NEW_CERTIFICATE, _ = self_signed("node", ["node.supplychain-bes.example.com"], days=365)
+CASES = tomllib.loads(Path(__file__).with_name("cases.toml").read_text(encoding="utf-8"))
+
+
+@dataclass(frozen=True)
+class RemedyCase:
+    """An entry of `cases.toml`, which explains the fields."""
+
+    network: str = "besu-one-cluster"
+    target: str = ""
+    setup: str = ""
+    restart: bool = False
+    seconds: float = 10
+    code: str = ""
+    says: str = ""
+    shell: str = ""
+    preset: dict[str, object] = field(default_factory=dict)
+    deploy: bool = False
+    records: bool = False
+    until: dict[str, str] = field(default_factory=dict)
+    outside: bool = False
+    unsimulated: bool = False
+
+
+def is_repeated(name: str) -> bool:
+    """Return whether a case only runs with `--all`, because others already take the same steps."""
+    is_like_crash = name != "crash" and CASES.get(name, {}).get("unsimulated", False)
+    return is_like_crash or name in {"start-error", "external-dns-missing"}
+
+
+def test_every_case_belongs_to_a_fault():
+    assert CASES.keys() - BY_NAME.keys() == set()
+
+
+@pytest.mark.sandbox
+@pytest.mark.parametrize("name", [repeated(name) if is_repeated(name) else name for name in BY_NAME])
+def test_following_the_remedy_ends_at_healthy(name, tmp_path, monkeypatch):
+    assert name in CASES, f"Add the remedy for {name} to cases.toml."
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "tls.crt").write_bytes(NEW_CERTIFICATE)
+    case = RemedyCase(**CASES[name])
+    with_deployed_copy(case.network)(inject_and_repair)(fault=BY_NAME[name], case=case)
+
+
+async def inject_and_repair(deployed, fault, case):
+    cluster, namespace, pod = PLACES[case.network]
+    user = User(deployed, cluster, namespace)
+    stage = fault.effect.at if fault.effect else ""
+    target = case.target or (f"{cluster}/{namespace}/{pod}" if stage else "*")
+    remove_fault = await activate_fault(user.world, deployed.sandbox.clusters, f"{fault.name}:{target}")
+    await asyncio.sleep(1)
+    if case.setup:
+        await user.run(case.setup)
+    if case.restart or stage in STARTUP_STAGES:
+        await user.site.client.delete(ObjectRef("v1", "Pod", pod, namespace))
+    if stage in {"type", "announce"}:
+        replace_records(user, fault.effect.address)
+    for kind, pattern in case.until.items():
+        user.site.background_tasks.start(end_fault_with_its_cause(user, kind, pattern, remove_fault))
+
+    finding = await user.look(case.seconds)
+    causes = str([(root.code, root.cause, root.remedy, root.command) for root in user.diagnosis.roots])
+    assert {root.code for root in user.diagnosis.roots} == {case.code or fault.code}, causes
+    assert case.says in finding.remedy, causes
+
+    if finding.command and finding.effect != "reads":
+        assert not (case.shell or case.preset or case.unsimulated), f"{finding.command} must work on its own"
+        if case.outside:
+            await remove_fault()
+        await user.follow(finding)
+    else:
+        assert case.says, f"the case must quote the advice that it follows: {causes}"
+        await follow_advice(user, finding, case, remove_fault)
+    await user.expect_healthy()
+
+
+async def follow_advice(user: User, finding: Finding, case: RemedyCase, remove_fault) -> None:
+    """Run the command that shows the details, then do what the remedy says in words."""
+    is_reachable = all(cluster.access.state == "ok" for cluster in user.snapshot.clusters)
+    # curl, dig and openssl would use this machine's DNS server instead of the sandbox's
+    if is_reachable and (finding.command or "").startswith(("kubectl ", "helm ", "bevel-tui ")):
+        await user.paste(finding.command)
+    if case.outside or case.unsimulated:
+        await remove_fault()
+    if case.shell:
+        await user.run(case.shell)
+        await asyncio.sleep(5)
+    if case.records:
+        remedies = " ".join(one.remedy for one in user.diagnosis.findings)
+        for name, address in re.findall(r"(\S+)\.\s+\d+\s+IN\s+A\s+([\d.]*\d)", remedies):
+            user.world.names.set(name, "A", (address,))
+    if case.preset or case.deploy:
+        user.edit_preset(case.preset)
+        await user.deploy()
+
+
+def replace_records(user: User, address: str) -> None:
+    """Apply a DNS fault to the records that the deployment already has."""
+    domain = user.network.clusters[-1].domain
+    for name in (domain, f"*.{domain}"):
+        user.world.names.remove(name, "A")
+        if address:
+            user.world.names.set(name, "A", (address,))
+
+
+async def end_fault_with_its_cause(user: User, kind: str, pattern: str, remove_fault) -> None:
+    """Remove the fault once the cluster has an object of this kind whose JSON matches the pattern."""
+    api_version = "rbac.authorization.k8s.io/v1" if kind == "RoleBinding" else "v1"
+    async with contextlib.aclosing(user.site.client.watch(api_version, kind)) as changes:
+        async for change, obj in changes:
+            if re.search(pattern, f"{change} {json.dumps(obj)}"):
+                break
+    await remove_fault()
