@@ -350,6 +350,8 @@ def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
 
 def _merge_checks(first: CheckResult, *others: CheckResult) -> Problem:
     problem = from_check(first)
+    if first.id == "ledger-works":  # its summary is worded to follow this label
+        return replace(problem, cause=f"Ledger: {problem.cause}")
     if others and all(check.summary == first.summary and check.category == "objects" for check in others):
         return replace(problem, places=())  # several ports of one object
     targets = _list_other_targets(first, others)
