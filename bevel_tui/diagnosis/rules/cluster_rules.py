@@ -84,6 +84,8 @@ def _report_node_condition(snapshot: ClusterSnapshot, nodes: list[KubeObject], c
         cause += f". On {first.name}, {explanation.cause}" if others else f": {explanation.cause}"
         remedy = explanation.remedy
         command = explanation.command
+    if condition.reason == "NoRouteCreated":  # [kubernetes: cloud-provider/controllers/route]
+        remedy = "Check the cloud provider's quota for routes, and that the cloud controller may edit the route table."
     return locate(snapshot, "Node", first).report(
         code,
         f"{cause}.",
