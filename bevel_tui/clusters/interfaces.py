@@ -6,7 +6,7 @@ provide their own implementations.
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Mapping, MutableSequence, Sequence
 from contextlib import AbstractAsyncContextManager
 from pathlib import Path
 from typing import Any, Protocol
@@ -101,7 +101,7 @@ class ClusterClient(Protocol):
     ) -> AsyncIterator[str]: ...
 
     def forward_port(
-        self, namespace: str, pod: str, port: int, errors: list[ApiError] | None = None
+        self, namespace: str, pod: str, port: int, errors: MutableSequence[ApiError] | None = None
     ) -> AbstractAsyncContextManager[int]: ...
 
     async def close(self) -> None: ...

@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import json
 import random
-from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Iterator, Mapping, MutableSequence, Sequence
 from contextlib import AbstractAsyncContextManager
 from functools import partial
 from typing import TYPE_CHECKING, Literal, NamedTuple, Self
@@ -317,7 +317,7 @@ class KubeClient(Transport):
         return exec_streams.run(self, namespace, pod, container, command, stdin=stdin)
 
     def forward_port(
-        self, namespace: str, pod: str, port: int, errors: list[ApiError] | None = None
+        self, namespace: str, pod: str, port: int, errors: MutableSequence[ApiError] | None = None
     ) -> AbstractAsyncContextManager[int]:
         """Forward a port on 127.0.0.1 to the pod's port. Raise ApiError if the cluster rejects the request."""
         return port_forward.forward_port(self, namespace, pod, port, errors)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, MutableSequence
 from typing import TYPE_CHECKING
 
 from bevel_tui.clusters.kube.api_errors import ApiError
@@ -25,7 +25,7 @@ ERROR = b"\1"
 
 @contextlib.asynccontextmanager
 async def forward_port(
-    client: Transport, namespace: str, pod: str, port: int, errors: list[ApiError] | None = None
+    client: Transport, namespace: str, pod: str, port: int, errors: MutableSequence[ApiError] | None = None
 ) -> AsyncIterator[int]:
     """Yield a port on 127.0.0.1 that is forwarded to the pod's port.
 
