@@ -52,6 +52,7 @@ FIRST_CAUSES = {
     "fabric-approved-wrong-package": "LEDGER-REQUESTS nodes carrier/peer0",
     "fabric-blocked-port": "NET-ANSWER nodes carrier/peer0",
     "fabric-broadcast-timeout": "CHANGED nodes carrier/peer0",
+    "fabric-chaincode-calls-hang": "LEDGER-REQUESTS nodes carrier/peer0",
     "fabric-chaincode-port": "CHANGED nodes supplychain/cc-asset-transfer-basic",
     "fabric-cut-outward": "NET-PARTITION link west>east",
     "fabric-damaged-index": "DATA-BROKEN nodes carrier/peer0",

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
 
 from bevel_tui.diagnosis.finding import replace_remedy
 from bevel_tui.diagnosis.health.broken_path import PathPod
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
+from bevel_tui.diagnosis.logs.log_lines import find_age
 from bevel_tui.diagnosis.object_fields import find_service_pods, quote
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Pod
@@ -14,6 +16,7 @@ from bevel_tui.records.snapshot import ClusterSnapshot
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import kubectl
 
+_MAX_LOG_AGE_SECONDS = 60.0
 #: an address, followed by the error of a connection or DNS query that got no response [Go: net; Fabric: internal/pkg/comm]
 _LOST_CONNECTION = LazyRegex(
     r"(?<![\w.-])(?P<host>[\w.-]{1,253}):(?P<port>\d{1,5}): (?:connect: )?"
@@ -22,12 +25,33 @@ _LOST_CONNECTION = LazyRegex(
 
 
 def name_machines(finding: Finding, client: PathPod) -> Finding | None:
-    """Rewrite a finding that quotes a timeout between `client` and ready pods in its cluster. Otherwise, return None."""
-    lost = _LOST_CONNECTION.search(finding.facts.quotation)
+    """Rewrite a finding about a timeout between `client` and ready pods in its cluster. Otherwise, return None."""
+    errors = [(finding.facts.quotation, 0.0)]
+    if finding.code == "LEDGER-REQUESTS":  # counters show that requests fail, but only the log shows why
+        errors += _list_recent_lines(client)
+    return next(filter(None, (_explain_error(finding, client, error, age) for error, age in errors)), None)
+
+
+def _list_recent_lines(client: PathPod) -> Iterator[tuple[str, float]]:
+    """Yield a pod's recent log lines, with their ages in seconds."""
+    for key, lines in client.cluster.logs.items():
+        for line in reversed(lines) if key.startswith(f"{client.pod.namespace}/{client.pod.name}/") else ():
+            age = find_age(line, client.cluster.now)
+            if age is not None and age <= _MAX_LOG_AGE_SECONDS:
+                yield line, age
+
+
+def _explain_error(finding: Finding, client: PathPod, error: str, age: float) -> Finding | None:
+    lost = _LOST_CONNECTION.search(error)
     if lost is None or not client.pod.is_ready:
         return None
     servers = _list_pods_at(client.cluster, lost["host"], client.pod.namespace)
     if not servers or not all(server.is_ready for server in servers):
+        return None
+    is_outdated = any((one.condition("Ready").changed_at or 0.0) > client.cluster.now - age for one in servers)
+    # A peer also logs the errors that the peers of other organizations return.
+    is_relayed = finding.kind == "Ledger" and servers[0].namespace not in (client.pod.namespace, "kube-system")
+    if is_outdated or is_relayed:
         return None
     from bevel_tui.reachability.trace.explain import advise_on_pod_network  # a healthy `status` does not need it
 

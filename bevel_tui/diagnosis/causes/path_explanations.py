@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 
 from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, is_symptom, list_ledger_causes
 from bevel_tui.diagnosis.causes.machine_links import name_machines
+from bevel_tui.diagnosis.causes.root_causes import order_findings
 from bevel_tui.diagnosis.finding import extend_cause, get_advice, name_node, replace_remedy
 from bevel_tui.diagnosis.health.broken_path import PathPod
 from bevel_tui.diagnosis.knowledge.advice import has_advice, load_advice
@@ -25,23 +26,33 @@ _SUGGEST_TRACE = " To find out whether the load balancer, kube-proxy or the gate
 
 
 def explain_paths(snapshot: Snapshot, findings: Sequence[Finding], candidates: Sequence[Finding]) -> list[Finding]:
-    """Return the findings in the same order, with detail added to the root causes on broken paths.
+    """Return the findings, with detail added to the root causes on broken paths.
 
     Findings in `candidates` that quote unrecognized log lines are added as evidence to each network's first broken link
     that has no explanation.
     """
     by_id = {finding.id: finding for finding in findings}
+    needs_sorting = False
     for ledger in list_ledger_causes(DependencyGraph(snapshot), by_id):
         logs = [log for log in candidates if ledger.is_unknown_log(log)]
-        for root in ledger.list_path_causes(findings):
+        roots = ledger.list_path_causes(findings)
+        lost_connections = []
+        for root in roots:
             located = _locate_lost_connection(ledger, root)
             explained = located or _add_node_facts(ledger, root)
             if is_symptom(root) and not located and not (root.trace and root.trace.cause):
                 explained = _quote_logs(_add_exclusions(ledger, explained), ledger, logs)
                 logs = []
             by_id[root.id] = explained
+            if located:
+                lost_connections.append(root.id)
+        for root in roots if lost_connections else ():
+            if root.code == "LEDGER-REQUESTS":  # the lost connection confirms it, and explains it at other nodes
+                cause = None if root.id in lost_connections else lost_connections[0]
+                by_id[root.id] = by_id[root.id].model_copy(update={"severity": "error", "caused_by": cause})
+                needs_sorting = True
     _copy_traces_to_roots(by_id)
-    return list(by_id.values())
+    return list(order_findings(DependencyGraph(snapshot), by_id) if needs_sorting else by_id.values())
 
 
 def _copy_traces_to_roots(by_id: dict[str, Finding]) -> None:
