@@ -102,7 +102,7 @@ def _describe_successes(proofs: list[str], omissions: list[str], nodes: Sequence
     responding = f"{count} of {count} addresses are responding; bevel-tui cannot test whether the nodes are in sync"
     summary = "; ".join([*(proofs or [responding]), *omissions])
     if unqueried:
-        summary += f" ({len(unqueried)} not checked)"
+        summary += f"; {len(unqueried)} of {len(answered | unqueried)} addresses not checked"
     return {"summary": summary, "evidence": tuple(sorted(map(_quote, queried)))}
 
 

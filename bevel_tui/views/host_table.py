@@ -5,6 +5,7 @@ Each of them shows the summary first, then the table, and then descriptions of t
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import chain, groupby
@@ -137,6 +138,10 @@ def _describe_failure(rows_by_origin: RowsByOrigin, count: str) -> str:
         return f"Pods in {_name_origins(origins)} cannot reach each other{cause}"
     if HERE not in origins and len(targets) == 1 and targets.isdisjoint(origins):
         return f"Pods in {_name_origins(origins)} cannot reach {targets.pop()}{cause} ({count})"
+    widest, most = Counter(origin for origin, _ in failed).most_common(1)[0]
+    if most * len(origins) > len(failed) and most == len({row.key for _, row in failed}):
+        others = _name_origins([origin for origin in origins if origin != widest])
+        return f"{count} cannot be reached from {name_origin(widest)}, and some not from {others}{cause}"
     return f"{count} cannot be reached from {_name_origins(origins)}{cause}"
 
 
@@ -158,7 +163,7 @@ def draw_origin(origin: str, rows: Sequence[HostRow], canvas: Canvas, *, is_brie
     """
     state = evaluate_origin(rows)
     state = _SHOWN_AS.get(state, state)
-    scope = " (partly)" if state == "unknown" and not is_brief else ""
+    scope = " (partly tested)" if state == "unknown" and not is_brief else ""
     return (f"{glyph(state, unicode=canvas.unicode)} {name_origin(origin)}{scope}", style(state))
 
 
@@ -341,11 +346,19 @@ def list_check_problems(checks: Iterable[CheckResult]) -> list[Problem]:
 
     Checks with the same code and remedy are merged.
     """
+    checks = list(checks)
+    if any(check.status == "failed" and check.trace for check in checks):  # these would only repeat the trace
+        checks = [one for one in checks if one.trace or (one.id != "ledger-works" and one.code != "path-everywhere")]
     groups: dict[tuple[str, str, str | None], list[CheckResult]] = {}
-    for check in sorted(checks, key=lambda check: (check.status != "failed", place(check)[:2], check.cluster)):
+    for check in sorted(checks, key=_rank_problem):
         if is_bad(check.status) and (check.id != "ledger-works" or check.remedy):
             groups.setdefault((check.status, check.code or check.id, check.remedy), []).append(check)
     return [_merge_checks(*group) for group in groups.values()]
+
+
+def _rank_problem(check: CheckResult) -> tuple[bool, bool, tuple[int, int], str]:
+    """Sort failures first, and broken connections before what the ledger's nodes report as a result."""
+    return check.status != "failed", check.id.startswith("ledger-"), place(check)[:2], check.cluster
 
 
 def _merge_checks(first: CheckResult, *others: CheckResult) -> Problem:

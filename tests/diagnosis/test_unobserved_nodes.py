@@ -8,7 +8,7 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links, evaluate_health
 from bevel_tui.reachability.check_kind import category_of
 from bevel_tui.records.checks import CheckResult
-from bevel_tui.records.snapshot import ProcessQueryResult
+from bevel_tui.records.snapshot import ProcessQueryResult, RequestCounts
 from bevel_tui.records.trace import Hop, HopAttempt, PathTrace
 from bevel_tui.views.network_state import evaluate_networks
 from tests.diagnosis.ledger_snapshots import (
@@ -103,6 +103,24 @@ def test_a_missing_peer_count_does_not_confirm_a_lost_machine():
     snapshot = take(describe(*TWO), HEALTHY, lost=["carrier/peer0"])
     snapshot = replace(snapshot, ledgers=tuple(replace(one, peers=None) for one in snapshot.ledgers))
     assert [state.state for state in read_health(snapshot).nodes if str(state.node) == "carrier/peer0"] == ["unseen"]
+
+
+def test_clients_of_an_unobserved_peer_are_not_sent_elsewhere():
+    health = read_health(add_read(take(describe(*TWO), HEALTHY, lost=["carrier/peer0"]), "answers"))
+    assert (
+        health.reason == "possibly not from carrier: carrier/peer0 could not be queried (the kubelet is not reporting)"
+    )
+
+
+@pytest.mark.parametrize(("failed", "answer"), [(61, "no"), (2, "unknown")])
+def test_overdue_calls_confirm_a_chaincode_that_has_failed_frequently(failed, answer):
+    requests = (
+        RequestCounts(step="chaincode", channel="allchannel", contract="assets", passed=48, failed=failed),
+        RequestCounts(step="chaincode", passed=48, waiting=5, waited=6.0),
+    )
+    snapshot = take(describe(*TWO), HEALTHY)
+    answers = [replace(one, requests=requests) if one.node == "peer0" else one for one in snapshot.answers]
+    assert read_health(replace(snapshot, answers=tuple(answers))).answer == answer
 
 
 def test_a_node_that_never_had_peers_is_restarted():

@@ -46,6 +46,11 @@ def add_objects(snapshot, **kinds):
     [
         ([path(a="ok ok ok", b="ok ok -")], "ok", "All 2 hostnames can be reached from east"),
         ([path(a="ok ok ok", b="- - -")], "unknown", "1 of 2 hostnames can be reached from east; 1 not tested"),
+        (
+            [check("protocol", "failed"), path("failed", a="timeout - -", b="timeout - -")],
+            "failed",
+            "2 of 2 hostnames cannot be reached from east, and some not from this machine",
+        ),
         ([path("skipped", a="- - -")], "skipped", "No hostnames were checked"),
         (
             [check("protocol"), check("cluster-pod", "skipped", vantage="west")],

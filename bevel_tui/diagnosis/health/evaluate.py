@@ -300,7 +300,7 @@ def _describe_restriction(health: Health) -> str:
         return f"not from {join_names(health.blocked, most=3)}: {health.organizations[health.blocked[0]].reason}"
     fault = _describe_fault(health)
     unusable_roles = {broken.state.node.role for broken in health.broken_links if broken.link in _UNUSABLE}
-    if unusable_roles and unusable_roles <= _CLIENT_ROLES and not (health.is_split or health.packet_losses):
+    if fault and unusable_roles and unusable_roles <= _CLIENT_ROLES and not (health.is_split or health.packet_losses):
         return f"{fault}, so clients must use another node"
     if fault:
         return fault

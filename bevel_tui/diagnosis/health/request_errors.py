@@ -4,6 +4,7 @@ A node counts its requests at each step of a transaction, such as endorsement or
 succeeds at a step, its errors are evaluated as follows:
 
 - Two errors confirm that the step is broken, provided that a single client is unlikely to have caused them.
+- Overdue calls also confirm it for a chaincode whose calls have failed frequently.
 - Otherwise, three errors mark the step as possibly broken.
 - A single failure is enough to mark it as possibly broken if there is also a manual change, or if another organization
   has errors too.
@@ -80,12 +81,17 @@ class RequestEvaluator:
         )
 
     def _evaluate_counts(self, state: NodeState, counts: RequestCounts) -> BrokenLink | None:
+        # a peer does not count pending calls by chaincode
+        waited = max(one.waited for one in state.requests if one.step == counts.step)
+        is_stuck = bool(counts.contract) and waited >= self._timeout and is_frequent(counts.failed, counts)
+        if is_stuck:
+            counts = replace(counts, waited=waited)
         errors = self._count_errors(counts)
         others = self._list_far_ends(state, counts.step, counts.contract)
         is_changed = any(_is_changed(self._snapshot, end) for end in (state, *others))
         is_refusal = _has_only_rejections(counts)
         # a client alone can cause rejections, and on an unchanged link also waits and very short deadlines
-        is_path_fault = counts.recent_failed - counts.recent_hasty >= _REPEATED
+        is_path_fault = is_stuck or counts.recent_failed - counts.recent_hasty >= _REPEATED
         is_confirmed = is_path_fault or (errors >= _REPEATED and is_changed and not is_refusal)
         if not (is_confirmed or errors >= SUSPECT_ERROR_COUNT or self._is_suspect(state, counts, is_changed)):
             return None
