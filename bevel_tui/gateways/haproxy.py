@@ -53,6 +53,7 @@ RELEASE = "haproxy"
 #: fullnameOverride in Bevel's values; without it all objects would be named haproxy-haproxy-ingress
 NAME = "haproxy-ingress"
 SERVICE = ObjectRef("v1", "Service", NAME, NAMESPACE)
+DAEMON_SET = ObjectRef("apps/v1", "DaemonSet", NAME, NAMESPACE)
 
 #: How long the old HAProxy process keeps serving open connections after a reload (hard-stop-after). Any Ingress in the
 #: cluster can trigger a reload, and Raft, gossip and block listener streams never close. Without a limit, old processes
@@ -119,7 +120,8 @@ def _stop_publishing_service(release: ReleaseStep) -> ReleaseStep:
     """Make the controller leave the status of Ingresses empty, instead of copying its Service's address there.
 
     With ``--publish-service``, it exits until the Service has an address, and the k3s load balancer assigns none until
-    a pod is ready. DNS records don't need that status, because external-dns creates them from the Service.
+    a pod is ready. DNS records don't need that status, because external-dns creates them from the Service. By default,
+    the controller would publish the addresses of its machines, and external-dns might create records for those.
     """
     controller = release.values["controller"]
     if not controller["publishService"]["enabled"]:
@@ -168,8 +170,7 @@ def _build_values(network: Network, cluster: Cluster, endpoints: Sequence[Endpoi
         "controller": {
             "kind": "DaemonSet",
             **(_WITHOUT_ROOT if network.has_current_defaults else {"image": {"tag": IMAGE_TAG}}),
-            # Without this, the controller writes the node addresses into every Ingress, and external-dns creates
-            # records for them. `_stop_publishing_service` replaces it in new gateways.
+            # Only for gateways without `START_WITHOUT_ADDRESS`.
             "publishService": {"enabled": cluster.gateway_address is None},
             # Configuration snippets in annotations would give the controller's permissions to anyone who can edit an
             # Ingress.

@@ -55,7 +55,8 @@ check to the `data` of the ConfigMap argocd-cm. Ingresses of other classes still
 
     resource.customizations.health.networking.k8s.io_Ingress: |
       local balancer = obj.status and obj.status.loadBalancer
-      if obj.spec.ingressClassName == "haproxy" or (balancer and balancer.ingress) then
+      local class = obj.spec.ingressClassName or (obj.metadata.annotations or {})["kubernetes.io/ingress.class"]
+      if class == "haproxy" or (balancer and balancer.ingress) then
         return {status = "Healthy"}
       end
       return {status = "Progressing"}

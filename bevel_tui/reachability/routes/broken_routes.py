@@ -214,23 +214,21 @@ class RouteChecker:
 
         Return None if no Ingress has an address.
         """
-        addresses_by_route: dict[str, list[str]] = {}
-        for route in self.edge.routes:
-            if not route.serves(endpoint.host) or route.gateway != self.edge.name:
-                continue
+        routes = [
+            route for route in self.edge.routes if route.serves(endpoint.host) and route.gateway == self.edge.name
+        ]
+        published = [route for route in routes if _read_addresses(route)]
+        for route in published:
             stated = _read_addresses(route)
-            if stated:
-                addresses_by_route[route.words] = stated
-        if not addresses_by_route:
-            return None
-        right = normalize_addresses(addresses)
-        for route_name, stated_addresses in addresses_by_route.items():
-            if not normalize_addresses(stated_addresses) <= right:
-                sentence = f"{route_name} has the address {' '.join(stated_addresses)}, but the gateway has {' '.join(addresses)}"
-                remedy = "Configure the gateway to publish its own Service (--publish-service), or clear the outdated status."
-                run = f"{self._kubectl} get ingress -A"
-                return CheckOutcome("warning", sentence, (), remedy, code="route-other-address", command=run)
-        return CheckOutcome("ok", f"{next(iter(addresses_by_route))} has the gateway's address", ())
+            if normalize_addresses(stated) <= normalize_addresses(addresses):
+                continue
+            sentence = f"{route.words} has the address {' '.join(stated)}, but the gateway has {' '.join(addresses)}"
+            remedy = "Clear the outdated status. If it comes back, correct the address that the gateway publishes."
+            ingress = KubeObject(route.object)
+            patch = """--subresource status --type merge -p '{"status":{"loadBalancer":{"ingress":null}}}'"""
+            run = f"{self._kubectl} -n {ingress.namespace} patch ingress {ingress.name} {patch}"
+            return CheckOutcome("warning", sentence, (), remedy, code="route-other-address", command=run)
+        return CheckOutcome("ok", f"{published[0].words} has the gateway's address", ()) if published else None
 
 
 def _is_route_for(endpoint: Endpoint, route: Route) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+import pytest
 import yaml
 
 from bevel_tui.network.load import load
@@ -17,3 +18,13 @@ def test_an_automated_sync_is_set_in_the_file_that_argocd_restores() -> None:
     parents = [document for text in files.values() if "selfHeal: true" in text for document in yaml.safe_load_all(text)]
     assert parents, "a parent Application undoes changes in the cluster"
     assert re.search(r"`automated: {}`.*`syncPolicy`.*`apps/`", files["README.md"])
+
+
+@pytest.mark.parametrize(
+    ("preset", "engine", "is_needed"),
+    [("besu-haproxy", "argocd", True), ("besu-haproxy", "flux", False), ("besu-two-clusters", "argocd", False)],
+)
+def test_argocd_gets_a_health_check_for_ingresses_without_an_address(preset, engine, is_needed):
+    network = load(preset)
+    files = {str(path): text for path, text in render_texts(network, build(network), ExportTarget(engine)).items()}
+    assert ("resource.customizations.health.networking.k8s.io_Ingress" in files["README.md"]) == is_needed
