@@ -53,6 +53,8 @@ _SHORT_ANSWERS = {
     "tls-expired": "certificate expired",
     "tls-expires-soon": "certificate expires soon",
     "protocol-timeout": "no response",
+    "ledger-no-peers": "no peers",
+    "ledger-halted": "no new blocks",
     "ledger-few-peers": "missing peers",
     "ledger-missing-peers": "missing peers",
     "protocol-route": "HTTP 404",
@@ -107,6 +109,8 @@ class HostRow:
         """
         if self.state == "skipped" and not any(self.stages):
             return UNUSED
+        if self.problem is not None and self.problem.id in ("ledger-peers", "ledger-grows"):
+            return "ok"  # the node has responded
         if self.state != "warning":
             return self.state
         connections = [check for check in self.checks if check.id in ("tcp-connect", "tls-handshake", "protocol")]
@@ -330,7 +334,9 @@ def _complete_pod_row(row: HostRow, local_row: HostRow | None, checks: Sequence[
     row = replace(row, addresses=local_row.addresses) if local_row is not None else row
     if row.state != "ok":
         return row
-    if local_row is not None and local_row.state == "failed":  # an open port does not prove that the host works
+    if (
+        local_row is not None and local_row.state == local_row.outcome == "failed"
+    ):  # an open port does not prove that the host works
         return replace(row, state="skipped", answer=GATEWAY_ONLY)
     problem = _find_problem(check for check in checks if split_target(check.target)[0] == row.host)
     if problem is None:

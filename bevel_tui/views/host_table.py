@@ -85,7 +85,7 @@ def summarize_reachability(rows_by_origin: RowsByOrigin, *, is_running: bool = F
     tally = count_hostnames(rows)
     untested = f"; {tally.untested} not tested" if tally.untested and not is_running else ""
     failures = [row for row in rows if row.state == "failed"]
-    if any(row.host for row in failures):
+    if any(map(_is_unreachable, failures)):
         return "failed", _describe_failure(rows_by_origin, f"{tally.failed} of {plural(names, 'hostname')}") + untested
     if failures:
         start = f"{plural(tally.passed, 'hostname')} can be reached, but " if tally.passed else ""
@@ -102,6 +102,10 @@ def summarize_reachability(rows_by_origin: RowsByOrigin, *, is_running: bool = F
     if names and not tally.untested:
         return "skipped", "No hostname can be checked from outside its cluster"
     return "skipped", "No hostnames were checked"
+
+
+def _is_unreachable(row: HostRow) -> bool:
+    return bool(row.host) and row.state == row.outcome == "failed"
 
 
 def _list_untested_origins(rows_by_origin: RowsByOrigin) -> list[str]:
@@ -127,9 +131,7 @@ def _describe_success(rows_by_origin: RowsByOrigin, reached: int, names: int) ->
 
 def _describe_failure(rows_by_origin: RowsByOrigin, count: str) -> str:
     """Describe which origins cannot reach which hosts. If all failures have the same cause, append it."""
-    failed = [
-        (origin, row) for origin, rows in rows_by_origin.items() for row in rows if row.host and row.state == "failed"
-    ]
+    failed = [(origin, row) for origin, rows in rows_by_origin.items() for row in rows if _is_unreachable(row)]
     origins = [*dict.fromkeys(origin for origin, _ in failed)]
     answers = {row.answer for _, row in failed}
     targets = {row.cluster for _, row in failed}

@@ -51,6 +51,11 @@ def add_objects(snapshot, **kinds):
             "failed",
             "2 of 2 hostnames cannot be reached from east, and some not from this machine",
         ),
+        (
+            [check("protocol"), check("ledger-peers", "failed")],
+            "failed",
+            "1 hostname can be reached, but 1 check failed",
+        ),
         ([path("skipped", a="- - -")], "skipped", "No hostnames were checked"),
         (
             [check("protocol"), check("cluster-pod", "skipped", vantage="west")],
