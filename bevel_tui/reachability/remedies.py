@@ -171,7 +171,8 @@ class Remedies:
                 return f"Read the component's log: {run}."
             case "no-peers":
                 return (
-                    "Check whether the p2p ports of the other nodes can be reached, and whether this node has "
+                    "Check whether a NetworkPolicy or a DNS outage isolates the node; `bevel-tui diagnose` shows both. "
+                    "Then check whether the p2p ports of the other nodes can be reached, and whether this node has "
                     f"their addresses (static nodes, boot nodes) and the same genesis: {run}. "
                     f"{self.restart(endpoint)}"
                 )
@@ -189,8 +190,8 @@ class Remedies:
         A restart can help because these nodes only resolve the hostnames of their static peers at startup.
         """
         return (
-            "If the other nodes' names resolve and their p2p ports are open, this node started before the DNS "
-            f"records existed. Restart the nodes one at a time: {self.restart_command(endpoint)}."
+            "If the other nodes' names resolve and their p2p ports are open, this node may have outdated "
+            f"addresses for them. Restart the nodes one at a time: {self.restart_command(endpoint)}."
         )
 
     def restart_command(self, endpoint: Endpoint) -> str:
