@@ -324,8 +324,16 @@ def report_stopped_dns(snapshot: ClusterSnapshot, pending: Pending) -> Iterator[
     """Report CLUSTER-DNS if a Deployment labelled ``k8s-app=kube-dns`` in kube-system has no available pods."""
     for deployment in list_stopped_name_servers(snapshot):
         has_lasted = age(snapshot, deployment.condition("Available").changed_at) >= _DNS_GRACE_SECONDS
-        if has_lasted or deployment.replicas == 0:
+        if has_lasted or deployment.replicas == 0 or _has_crashed_name_server(snapshot):
             yield report_name_server(snapshot, deployment)
+
+
+def _has_crashed_name_server(snapshot: ClusterSnapshot) -> bool:
+    pods = (
+        pod for pod in snapshot.of("Pod") if (pod.namespace, pod.labels.get("k8s-app")) == ("kube-system", "kube-dns")
+    )
+    stopped = (status for pod in pods for status in pod.statuses if not status.part("state", "running"))
+    return any(status.number("lastState", "terminated", "exitCode") for status in stopped)
 
 
 def report_name_server(snapshot: ClusterSnapshot, deployment: Workload) -> Finding:
