@@ -14,8 +14,10 @@ from bevel_tui.network.services import list_services
 from bevel_tui.platforms.common.permanent_facts import LedgerLists
 from bevel_tui.platforms.fabric.definitions.ledger_messages import read_channel_policy
 from bevel_tui.platforms.fabric.organization_file import OrganizationFile
+from bevel_tui.platforms.fabric.partners.occasions import refuse_expired_partners
 from bevel_tui.platforms.fabric.settings import Fabric
 from bevel_tui.protobuf import encode
+from bevel_tui.records.errors import BevelError
 from tests.platforms.fabric_partner import make_certificate, make_definition
 from tests.platforms.networks import fabric
 from tests.platforms.test_fabric_facts import assets, deployed, failed, leaving, releases
@@ -251,3 +253,14 @@ def test_a_policy_that_names_a_certificate_is_not_taken_for_the_default():
 def test_other_roots_on_the_ledger_are_reported_without_a_change():
     state = with_ledger(deployed(network("a b bank")), "a b Bank", bank=make_definition(root="new"))
     assert [effect.code for effect in list_effects(state, state.applied)] == ["partner-differs"]
+
+
+def test_expired_roots_only_prevent_an_admission():
+    wanted = network("a b bank")
+    expiry = parse(make_definition()).find_expiry().timestamp()
+    admitting = deployed(network("a b")).after(wanted)
+    with pytest.raises(BevelError, match="expired on 2099-01-01"):
+        refuse_expired_partners(admitting, expiry + 1)
+    refuse_expired_partners(admitting, expiry - 1)
+    refuse_expired_partners(with_ledger(admitting, "a b Bank"), expiry + 1)
+    refuse_expired_partners(deployed(wanted).after(wanted), expiry + 1)

@@ -94,13 +94,17 @@ async def test_a_relaxed_channel_accepts_a_minority_chaincode(operator: Operator
     assert "assets" in get_channel(operator).committed
 
 
+def test_a_partner_is_admitted_and_the_network_purged(states) -> None:
+    played = check_sequence(states, "fabric", 1, ("found-with-gateway", "admit-bank", "purge"))
+    assert [step.exit_codes[-1] for step in played] == [0, 0, 0]
+
+
 @pytest.mark.repeated
 @pytest.mark.parametrize(
     "steps",
     [
         "backup,remove-bank,lose-last-organization,restore-oldest,recover",
         "move,deploy,remove-bank",
-        "purge",
         "renew-authorities,backup,stop,recover",
     ],
 )

@@ -176,6 +176,7 @@ def _plan_new_network(proposal: Proposal) -> Proposal:
         refuse_new_network(proposal.network, has_own_charts=command.has_own_charts)
     taken_ports = proposal.shared.list_used_ports()
     new_record = RecordedState.of(proposal.network, taken_ports)
+    _refuse_expired_partners(proposal, new_record)
     # a new network is only replanned if other networks use its ports, or if its platform plans from the recorded state
     is_changed = any(taken_ports.values()) or new_record.ledger is not None
     plan = command.planner(proposal.network, new_record) if is_changed else proposal.plan
@@ -313,8 +314,14 @@ def _plan_next_state(proposal: Proposal, recorded_state: RecordedState) -> Propo
         rebuilt = list_moved(proposal.effects) | {loss.organization for loss in _list_replaced(proposal)}
         new_record = recorded_state.after(network, taken_ports)
         new_record = replace(new_record, created=new_record.created - rebuilt, leaving=recorded_state.leaving)
+    _refuse_expired_partners(proposal, replace(new_record, listed=recorded_state.listed))
     new_record = new_record.with_exposure(_list_closing(proposal), "closed")
     return replace(proposal, network=network, new_record=new_record, plan=proposal.command.planner(network, new_record))
+
+
+def _refuse_expired_partners(proposal: Proposal, new_record: RecordedState) -> None:
+    if proposal.command.goal.runs_preset:
+        platform(proposal.network.platform.type).refuse_expired_partners(new_record, proposal.running.time)
 
 
 def _find_removals(proposal: Proposal, former_steps: Sequence[Step]) -> RemovalSteps:

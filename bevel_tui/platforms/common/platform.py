@@ -181,6 +181,8 @@ class Platform(PlatformNaming):
     """
     list_lost_majorities: Callable[[PermanentFacts, Collection[str], Collection[str]], Iterable[Effect]] | None = None
     """(facts, organizations without keys, organizations that lose theirs) -> risks that outsiders gain a veto."""
+    refuse_expired_partners: Callable[[PermanentFacts, float], None] = lambda facts, now: None
+    """Given the facts after a deployment and the Unix time, raises BevelError if it admits expired certificates."""
     pod_defaults: PodDefaults | None = None
     """Pod sizes and quorum. If set, new networks get restricted pods, a NetworkPolicy and a disruption budget."""
     job_images: Callable[[Network], Sequence[str]] = lambda network: ()

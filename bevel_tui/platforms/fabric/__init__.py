@@ -37,6 +37,12 @@ def _list_lost_majorities(facts: PermanentFacts, gone: Collection[str], deleted:
     return list_lost_majorities(facts, gone, deleted)
 
 
+def _refuse_expired_partners(facts: PermanentFacts, now: float) -> None:
+    from bevel_tui.platforms.fabric.partners.occasions import refuse_expired_partners
+
+    refuse_expired_partners(facts, now)
+
+
 def _list_notes(network: Network) -> Sequence[str]:
     from bevel_tui.platforms.fabric.partners.occasions import list_plan_notes
 
@@ -81,6 +87,7 @@ PLATFORM = Platform(
     protocols=frozenset({"tls", "http"}),
     vault_ca=True,
     list_lost_majorities=_list_lost_majorities,
+    refuse_expired_partners=_refuse_expired_partners,
     list_notes=_list_notes,
     list_services=_list_services,
     proposed_nodes=lambda index, count: {"orderers": 0 if index else 3, "peers": 1},

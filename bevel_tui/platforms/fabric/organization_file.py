@@ -9,7 +9,7 @@ from __future__ import annotations
 import base64
 import re
 from collections.abc import Sequence
-from datetime import date
+from datetime import datetime
 from typing import Any, TypeVar
 
 from bevel_tui.platforms.fabric.msp import CHANNEL_PARTS, Msp, MspPart
@@ -47,12 +47,14 @@ class OrganizationFile(PartnerFile):
         config = self.document["values"]["MSP"]["value"]["config"]
         return Msp(config["name"], {part: tuple(map(base64.b64decode, config[part.field])) for part in CHANNEL_PARTS})
 
-    def find_expiry(self) -> date:
-        """Return the day on which the first of the CA certificates expires."""
+    def find_expiry(self) -> datetime:
+        """Return when the organization runs out of valid root CAs, for either its identities or TLS."""
         from cryptography import x509
 
-        pems = (pem for part, files in self.msp.files.items() if part.is_authority for pem in files)
-        return min(x509.load_pem_x509_certificate(pem).not_valid_after_utc for pem in pems).date()
+        ends = []
+        for part in (MspPart.ROOTS, MspPart.TLS_ROOTS):
+            ends.append(max(x509.load_pem_x509_certificate(pem).not_valid_after_utc for pem in self.msp.files[part]))
+        return min(ends)
 
     def build_group(self, anchor_peer: str | None) -> dict[str, Any]:
         """Return the group to add to a channel. `anchor_peer` (host:port) replaces the file's anchor peers."""

@@ -7,11 +7,13 @@ from collections.abc import Iterator
 from bevel_tui.platforms.common.module_protocols import Occasion
 from bevel_tui.platforms.common.permanent_facts import PermanentFacts
 from bevel_tui.platforms.common.quorums import count_majority
+from bevel_tui.platforms.fabric.channel_members import name_list
 from bevel_tui.platforms.fabric.history import get_channel_history
 from bevel_tui.platforms.fabric.msp import MspPart
 from bevel_tui.platforms.fabric.names import channels, fabric_roles, list_all_participants, list_partners
 from bevel_tui.platforms.fabric.settings import ExternalOrganization
 from bevel_tui.records.effects import Effect, make_effect
+from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network
 from bevel_tui.records.text.enumerations import join_names
 
@@ -27,6 +29,23 @@ _SENTENCES = {
 def is_ledger_compared(recorded_state: PermanentFacts) -> bool:
     """Return whether a partner was ever admitted. Only the ledger shows whether it is a member now."""
     return any(update.is_spent for update in get_channel_history(recorded_state).updates)
+
+
+def refuse_expired_partners(planned_state: PermanentFacts, now: float) -> None:
+    """Raise BevelError if a deployment admits a partner whose roots have expired. Existing members are not checked."""
+    partners = list_partners(planned_state.applied)
+    for update in get_channel_history(planned_state).updates:
+        partner = partners.get(update.organization)
+        if partner is None or not update.joins or update.state != "planned":
+            continue
+        members = planned_state.listed.members.get(name_list(update.channel, "Application"), {})
+        expiry = partner.definition.find_expiry()
+        if expiry.timestamp() < now and partner.definition.msp.id not in members:
+            raise BevelError(
+                Code.PRESET_INVALID,
+                f"{partner.name} cannot join channel {update.channel}, because its root CA or TLS root CA expired on {expiry:%Y-%m-%d}.",
+                remedy=f"Ask {partner.name} for a definition with valid certificates.",
+            )
 
 
 def list_plan_notes(network: Network) -> list[str]:
@@ -90,7 +109,7 @@ def describe_admission(network: Network, partner: ExternalOrganization, channel:
     yield make_effect(
         "partner-expiry",
         name,
-        f"the earliest expiry date of {name}'s CA certificates is {partner.definition.find_expiry()}",
+        f"{name} has valid root CAs until {partner.definition.find_expiry():%Y-%m-%d}",
     )
     if network.exposure.source_ranges:
         sentence = f"{name} can only connect if exposure.source_ranges includes the addresses of its peers and clients"
