@@ -34,7 +34,7 @@ async def found_with_bank(operator: Operator) -> None:
     operator.write_preset(edit_preset(operator.preset, "gateway.type", "haproxy"), "with a gateway")
     add_bank(operator)
     assert "can read its whole history" in await read_output(operator, DIFF)
-    await succeed(operator)
+    assert "fingerprint" in await succeed(operator)
     assert "BankMSP" in get_channel(operator).members
 
 

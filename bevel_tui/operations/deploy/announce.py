@@ -13,6 +13,7 @@ from bevel_tui.plan.decide.cluster_rules import list_forgotten_clusters
 from bevel_tui.plan.decide.decision import list_available_corrections, may_change, pair_releases
 from bevel_tui.plan.decide.proposal import Proposal
 from bevel_tui.plan.decide.steps.adopted_release_values import list_kept_secrets
+from bevel_tui.platforms.registry import platform
 from bevel_tui.records.effects import Effect
 from bevel_tui.records.events import Notice
 from bevel_tui.records.steps import Step
@@ -64,10 +65,11 @@ def emit_effects(run: Run, effects: Iterable[Effect]) -> None:
 
 
 def announce_effects(run: Run, proposal: Proposal) -> None:
-    """Report how the run affects an existing network, and which corrections will still be available afterwards."""
+    """Report how the run affects an existing network or a new one's partners, and which corrections remain available."""
     decided = pair_releases(proposal.plan.steps, proposal.decisions)
     has_releases = any(step.organization is not None and decision.records for step, decision in decided)
     if proposal.former_state is None and not has_releases:  # a network can be running without any records
+        emit_effects(run, platform(proposal.network.platform.type).list_partner_effects(proposal.network, "create"))
         return
     # Without records, the effects also list who has access, which is just noise if nothing changes.
     if proposal.running.has_records or any(map(may_change, proposal.decisions.values())):
