@@ -123,6 +123,12 @@ def test_overdue_calls_confirm_a_chaincode_that_has_failed_frequently(failed, an
     assert read_health(replace(snapshot, answers=tuple(answers))).answer == answer
 
 
+@pytest.mark.parametrize(("block_age", "blocked"), [(3, ("fund",)), (15, ())])
+def test_a_new_node_without_peers_is_reported_once_it_has_received_a_block(block_age, blocked):
+    snapshot = take(describe(*LONE_MEMBER), besu_pages(each(3, 0), each(3, block_age)), since=JUST_NOW)
+    assert read_health(snapshot).blocked == blocked
+
+
 def test_a_node_that_never_had_peers_is_restarted():
     snapshot = take_isolated_member(block_age=400)
     first = diagnose(snapshot).roots[0]

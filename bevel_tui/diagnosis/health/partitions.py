@@ -264,7 +264,9 @@ def _find_cuts_between_peers(
         # a node does not have to be connected to all others, so recent blocks outweigh a low peer count
         if period and any(has_recent_block(shape, report) for report in local if report.source not in isolated):
             continue
-        for missed in list_missed(local, [other for other in others if other.cluster != cluster]):
+        outsiders = [other for other in others if other.cluster != cluster]
+        is_isolated = all(report.source in isolated for report in local)
+        for missed in outsiders if is_isolated else list_missed(local, outsiders):
             yield cluster, missed.cluster
 
 

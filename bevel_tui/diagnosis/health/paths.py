@@ -138,7 +138,7 @@ class PathEvaluator:
         figures = state.find_figures("")
         if figures is None or figures.peers or list_other_ledgers(self._snapshot):
             return None
-        is_alone = figures.peers == 0 and state.settled <= figures.asked
+        is_alone = figures.peers == 0 and not state.is_searching(figures)
         if not is_alone and not self._has_failed(state, "ledger-no-peers"):
             return None
         if any(one.kind == "consensus" and one.quorum.is_met({state.node}) for one in self._shape.services):

@@ -156,6 +156,14 @@ class NodeState:
         """The node's counters for client requests."""
         return tuple(counts for answer in self.answers for counts in answer.requests)
 
+    def is_searching(self, figures: LedgerMetrics) -> bool:
+        """Return whether the node may have no peers only because it has just started.
+
+        Without channels, blocks come from peers, so a node that has received one has lost its peers.
+        """
+        has_had_peers = not figures.channel and self.has_received_block
+        return figures.peers == 0 and figures.asked < self.settled and not has_had_peers
+
     def find_figures(self, channel: str) -> LedgerMetrics | None:
         """Return the node's metrics for a channel, or None. Use "" for a ledger without channels."""
         return next((figures for figures in self.figures if figures.channel == channel), None)

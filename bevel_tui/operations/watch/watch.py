@@ -610,13 +610,10 @@ def _add_metrics(snapshot: Snapshot, metrics: tuple[LedgerMetrics, ...]) -> tupl
                 key = (network.name, figures.organization, figures.node, figures.channel)
                 checked = by_node.get(key, figures)
                 heights = [height for height in (figures.height, checked.height) if height is not None]
-                is_searching = (
-                    figures.peers == 0 and figures.asked < state.settled
-                )  # still looking for peers, so not a problem yet
                 by_node[key] = replace(
                     figures,
                     height=max(heights, default=None),
-                    peers=None if is_searching else figures.peers,
+                    peers=None if state.is_searching(figures) else figures.peers,
                     genesis=checked.genesis,
                     since=checked.since,
                 )
