@@ -133,7 +133,13 @@ ask() {
   esac | head -c "$most" | tr -d '[:space:]')
   say health "$3" "$1" "$2" "${said:--}"
 }
+await_policy() { # a NetworkPolicy controller such as kube-router rejects a new pod until it has learned the pod's address
+  for _ in 1 2 3 4 5; do
+    case "$(connect "$@")" in *' refused '*) sleep 1 ;; *) return ;; esac
+  done
+}
 look() {
+  waited=
   host="${1%%/*}"
   began=$(date +%s 2>/dev/null)
   addresses=$(resolve "$host")
@@ -144,6 +150,7 @@ look() {
     rest="${rest#*/}"
     one="${rest%%/*}"
     for address in $addresses; do
+      case "$host,$waited" in *.svc,|*.svc.*,) await_policy "${one#*:}" "$address" "$host"; waited=yes ;; esac
       case "$one" in
         tcp:*) connect "${one#tcp:}" "$address" "$host" ;;
         tls:*) certificate "${one#tls:}" "$address" "$host" ;;
@@ -156,7 +163,10 @@ look() {
 }
 trace() {
   # shellcheck disable=SC2046 # the fields contain no spaces
-  hop $(printf '%s' "${1#@}" | tr / ' ') "$t"
+  set -- $(printf '%s' "${1#@}" | tr / ' ')
+  send "$@" "$t"
+  if [ "$word" = refused ]; then sleep 2; send "$@" "$t"; fi # see await_policy
+  say hop "$@" "$word"
 }
 [ -z "${PROBE_MACHINE:-}" ] || say machine "$PROBE_MACHINE"
 count=0

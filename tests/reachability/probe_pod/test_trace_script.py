@@ -22,7 +22,7 @@ LOOPBACK = "127.0.0.1"
 @pytest.fixture
 def image(tmp_path):
     """The programs of an image without openssl. They come from BusyBox if it is installed."""
-    for program in ("awk", "base64", "cut", "date", "grep", "sed", "sha256sum", "sort", "tr"):
+    for program in ("awk", "base64", "cut", "date", "grep", "sed", "sha256sum", "sleep", "sort", "tr"):
         (tmp_path / program).symlink_to(shutil.which("busybox") or shutil.which(program) or program)
     for program in ("curl", "timeout"):  # BusyBox's timeout would run its own nslookup instead of the one on PATH
         (tmp_path / program).symlink_to(shutil.which(program))
@@ -98,6 +98,28 @@ async def test_curl_reads_the_certificate_without_openssl(image, organization_ca
     fingerprint = hashlib.sha256(ssl.PEM_cert_to_DER_cert(leaf.cert_chain_pems[0].bytes().decode())).hexdigest()
     is_untested = (version, client_certificate) == (ssl.TLSVersion.TLSv1_2, ssl.CERT_REQUIRED)
     assert list(log.tls.values()) == ([] if is_untested else [fingerprint])
+
+
+@pytest.mark.parametrize("is_trace", [True, False])
+async def test_a_new_pod_that_is_rejected_at_first_tries_again(image, is_trace):
+    (image / "sleep").unlink()
+    with socket.socket() as late:
+        late.bind((LOOPBACK, 0))
+        port = late.getsockname()[1]
+
+        def open_port(reader, writer):
+            late.listen()
+            writer.close()
+
+        # The script's pause opens the port, so the test does not depend on timing.
+        async with await asyncio.start_server(open_port, LOOPBACK, 0) as trigger:
+            pause = f"curl -s http://{LOOPBACK}:{trigger.sockets[0].getsockname()[1]}"
+            for name, program in {"sleep": pause, "getent": f"echo {LOOPBACK}"}.items():
+                (image / name).write_text(f"#!/bin/sh\n{program}\n")
+                (image / name).chmod(0o755)
+            question = HopProbe("tcp", HOST, LOOPBACK, port) if is_trace else HostProbe("a.b.svc", (("tcp", port),))
+            log = await run(image, question, seconds=1)
+    assert [*log.hops.values(), *log.tcp.values()] == ["ok" if is_trace else "open"]
 
 
 SILENT = ";; connection timed out; no servers could be reached"
