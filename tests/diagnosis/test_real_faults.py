@@ -72,6 +72,12 @@ FIRST_CAUSES = {
     "hung-orderer": "POD-HUNG nodes supplychain/orderer1",
     # recorded without measurements, so the dead machine behind the gateway is unknown
     "node-loss": "NET-CLOSED gateway east",
+    "besu-corefile-typo": "POD-CRASH cluster west",
+    "besu-egress-denied": "CHANGED nodes carrier/member-carrier-1",
+    "besu-proxy-protocol": "NET-ANSWER gateway west",
+    "fabric-deleted-secret": "JOB-NO-RESULT organization west",
+    "fabric-forwarder-wrong-port": "TLS-SERVED gateway west",
+    "fabric-kubelet-stopped": "NODE-NOTREADY nodes carrier/peer0",
 }
 
 
@@ -249,3 +255,9 @@ def test_a_timeout_between_ready_pods_names_both_machines():
         "Connections from carrier/peer0 on machine west to pod cc-assets-65d4454ddd-dtvf9 on west2 get no response, "
         "although both pods are ready."
     )
+
+
+@pytest.mark.parametrize("name", ["besu-proxy-protocol", "fabric-forwarder-wrong-port"])
+def test_a_stored_trace_shows_that_only_the_public_address_fails(name):
+    trace = diagnose(load(SNAPSHOTS[name])).roots[0].trace
+    assert [hop.status for hop in trace.hops] == ["passed", "failed", "passed", "passed", "passed"]
