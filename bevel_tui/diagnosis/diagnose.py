@@ -17,7 +17,7 @@ from bevel_tui.diagnosis.command_effects import find_effect
 from bevel_tui.diagnosis.finding import Pending, mask_finding
 from bevel_tui.diagnosis.indexes import cache_in_snapshot
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
-from bevel_tui.diagnosis.refused_deployments import replace_refused_command
+from bevel_tui.diagnosis.refused_deployments import account_for_refusals
 from bevel_tui.diagnosis.relations.rollouts import downgrade_rollout_crashes, is_transient
 from bevel_tui.diagnosis.rules.all_rules import MULTI_CLUSTER_RULES, apply_rules, collect_findings
 from bevel_tui.diagnosis.rules.api_access import is_cluster_responding
@@ -61,7 +61,7 @@ def find_problems(snapshot: Snapshot, kubeconfig: str | None = None) -> tuple[Fi
     findings = [f.model_copy(update={"severity": "info"}) if is_transient(snapshot, f) else f for f in findings]
     findings = list(downgrade_rollout_crashes(findings))
     explained = explain_paths(snapshot, _add_shared_causes(snapshot, link_causes(snapshot, findings)), findings)
-    usable = (replace_refused_command(snapshot, finding) for finding in explained)
+    usable = (account_for_refusals(snapshot, finding) for finding in explained)
     return tuple(_insert_kubeconfig(snapshot, finding, kubeconfig) for finding in usable)
 
 

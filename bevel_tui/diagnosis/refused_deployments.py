@@ -9,7 +9,7 @@ from __future__ import annotations
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
-from bevel_tui.records.snapshot import Snapshot
+from bevel_tui.records.snapshot import NetworkFacts, Snapshot
 from bevel_tui.records.text.shell import in_context
 
 #: the ID of the check results that hold the refusals
@@ -44,13 +44,36 @@ def build_unblocking_command(snapshot: Snapshot, refusal: CheckResult) -> str | 
     return in_context(RESTORE_COMMAND, cluster.context if cluster and cluster.context else refusal.cluster)
 
 
-def replace_refused_command(snapshot: Snapshot, finding: Finding) -> Finding:
-    """Return the finding, with the step that has to come first if its command would be refused."""
-    network = find_network_to_deploy(finding.command)
-    refusals = list_deploy_refusals(snapshot, network) if network else ()
-    if not refusals:
-        return finding
-    command = build_unblocking_command(snapshot, refusals[0])
+def account_for_refusals(snapshot: Snapshot, finding: Finding) -> Finding:
+    """Return the finding, with the step that has to come first if deploying its network would be refused.
+
+    A command that deploys is replaced. Any other remedy gets a warning, because it may still lead to a deployment, for
+    example after a change to the preset.
+    """
+    network_to_deploy = find_network_to_deploy(finding.command)
+    for network in snapshot.networks:
+        refusals = list_deploy_refusals(snapshot, network.name)
+        if refusals and network.name == network_to_deploy:
+            return _replace_command(snapshot, finding, refusals[0])
+        if refusals and _needs_warning(snapshot, network, finding, refusals):
+            first_step = "restore the backup" if build_unblocking_command(snapshot, refusals[0]) else "resolve that"
+            warning = f"Network {network.name} cannot be deployed now (see the other findings), so {first_step} before any deployment."
+            return finding.model_copy(update={"remedy": f"{warning} {finding.remedy}"})
+    return finding
+
+
+def _needs_warning(snapshot: Snapshot, network: NetworkFacts, finding: Finding, refusals: list[CheckResult]) -> bool:
+    """Return whether a finding concerns the network, and does not already say how to lift a refusal."""
+    for refusal in refusals:
+        is_same_command = finding.command and finding.command == build_unblocking_command(snapshot, refusal)
+        if is_same_command or finding.facts.check_code == refusal.code:
+            return False
+    namespaces = network.namespaces.get(finding.cluster)
+    return namespaces is not None and finding.namespace in (None, *namespaces)
+
+
+def _replace_command(snapshot: Snapshot, finding: Finding, refusal: CheckResult) -> Finding:
+    command = build_unblocking_command(snapshot, refusal)
     first_step = "Restore the backup first." if command else "Resolve that first."
-    remedy = f"{refusals[0].summary}, which blocks deployments. {first_step} Then: {finding.remedy}"
+    remedy = f"{refusal.summary}, which blocks deployments. {first_step} Then: {finding.remedy}"
     return finding.model_copy(update={"remedy": remedy, "command": command, "effect": "changes" if command else None})

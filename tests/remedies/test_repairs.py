@@ -55,9 +55,16 @@ async def test_no_deployment_is_suggested_until_a_lost_key_is_restored(deployed)
     kubeconfig = user.options.kubeconfig
     backups = await take_backup(user.network, kubeconfig=kubeconfig)
     (backup,) = [one for one in backups if one.organization == "carrier"]
-    await user.run("k delete secret/peer0-tls ingress/peer0")
-    first = await user.look(65)
-    assert first.command == "bevel-tui restore FILE --key KEY-FILE --context bevel-west"
+    await user.run(
+        "k delete secret/peer0-tls ingress/peer0; k scale statefulset fabric-ca-server-carrier-ca --replicas=0"
+    )
+    await user.look(65)
+    by_code = {finding.code: finding for finding in user.diagnosis.findings}
+    assert by_code["WL-ZERO"].remedy == (
+        "Network fabric-two-clusters cannot be deployed now (see the other findings), so restore the backup before any "
+        "deployment. Scale up the workload, or deploy again."
+    )
+    assert by_code["HELM-GONE"].command == "bevel-tui restore FILE --key KEY-FILE --context bevel-west"
     async with api.watch([user.network], kubeconfig=kubeconfig, probe=60) as dashboard:
         await asyncio.sleep(5)
         for snapshot in (user.snapshot, dashboard.now()):
@@ -69,7 +76,8 @@ async def test_no_deployment_is_suggested_until_a_lost_key_is_restored(deployed)
                 assert fixes <= {"put-back"}
 
     await restore_backup(backup, "bevel-west", kubeconfig=kubeconfig)
-    finding = await user.look()
+    await user.paste(by_code["WL-ZERO"].command)
+    finding = await user.look(15)
     assert finding.command == "bevel-tui deploy fabric-two-clusters"
     await user.follow(finding)
     await user.expect_healthy()

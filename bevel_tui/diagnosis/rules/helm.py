@@ -221,7 +221,8 @@ def _report_refusal(snapshot: Snapshot, network: NetworkFacts, refusal: CheckRes
         command=build_unblocking_command(snapshot, refusal),
         evidence=refusal.evidence,
         severity="error",
-        facts=Facts(problem=cause, details=refusal.evidence[:2]),  # these lines identify the affected keys or volumes
+        # the details identify the affected keys or volumes
+        facts=Facts(problem=cause, details=refusal.evidence[:2], check_code=refusal.code or ""),
     )
 
 

@@ -9,36 +9,38 @@ import asyncio
 
 from bevel_tui.clusters.kube.client import ApiError
 from bevel_tui.diagnosis.diagnose import find_problems
-from bevel_tui.diagnosis.refused_deployments import REFUSAL_CHECK, find_network_to_deploy, list_deploy_refusals
+from bevel_tui.diagnosis.refused_deployments import REFUSAL_CHECK, list_deploy_refusals
+from bevel_tui.diagnosis.relations.network_presence import is_run_active
 from bevel_tui.network.model import Network
 from bevel_tui.operations.deploy.propose import check_state
 from bevel_tui.operations.watch.checks import CheckedClusters, open_own_clusters
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.snapshot import Snapshot
 
 _INTERVAL_SECONDS = 20.0
 _TIMEOUT_SECONDS = 30.0
 
 
 async def follow_deploy_refusals(watching: CheckedClusters) -> None:
-    """Keep a watch's refusals up to date, forever. Nothing is read unless a remedy depends on them."""
+    """Keep a watch's refusals up to date, forever. They are read when a finding appears, and for as long as they last."""
     await watching.settled(5.0)
+    checked_ids: dict[str, set[str]] = {}
     while True:
+        snapshot = watching.now()
+        findings = await asyncio.to_thread(find_problems, snapshot)
+        finding_ids = {finding.id for finding in findings}
         for network in watching.running_networks():
-            began = watching.checks.begin()
-            is_needed = await asyncio.to_thread(_needs_refusals, watching.now(), network.name)
-            results = await read_deploy_refusals(watching, network, _TIMEOUT_SECONDS) if is_needed else []
-            if all(result.status != "skipped" for result in results):  # a failed read does not lift a refusal
+            has_new_findings = bool(finding_ids - checked_ids.pop(network.name, set()))
+            if is_run_active(snapshot, network.name):
+                continue
+            if has_new_findings or list_deploy_refusals(snapshot, network.name):
+                began = watching.checks.begin()
+                results = await read_deploy_refusals(watching, network, _TIMEOUT_SECONDS)
+                if any(result.status == "skipped" for result in results):
+                    continue  # a failed read does not lift a refusal
                 watching.checks.put(network.name, REFUSAL_CHECK, began, tuple(results))
+            checked_ids[network.name] = finding_ids
         await asyncio.sleep(_INTERVAL_SECONDS)
-
-
-def _needs_refusals(snapshot: Snapshot, network: str) -> bool:
-    for finding in find_problems(snapshot):
-        if finding.code == "JOB-NO-RESULT" or find_network_to_deploy(finding.command) == network:
-            return True
-    return bool(list_deploy_refusals(snapshot, network))
 
 
 async def read_deploy_refusals(watching: CheckedClusters, network: Network, within: float) -> list[CheckResult]:
