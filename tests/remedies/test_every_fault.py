@@ -28,11 +28,20 @@ from tests.remedies.user import User
 PLACES = {
     "besu-one-cluster": ("bevel-east", "supplychain-bes", "besu-node-member-supplychain-1-0"),
     "besu-haproxy": ("bevel-west", "carrier-bes", "besu-node-member-carrier-1-0"),
+    "corda-one-cluster": ("bevel-main", "carrier-ns", "corda-node-node-carrier-1-0"),
+    "corda-enterprise-one-cluster": ("bevel-main", "supplychain-ent", "idman-cenm-0"),
+    "substrate-one-cluster": ("bevel-east", "oem-subs", "oem-member-1-node-substrate-node-0"),
     "fabric-one-cluster": ("bevel-east", "carrier-net", "fabric-peernode-peer0-0"),
     "fabric-two-clusters": ("bevel-west", "carrier-net", "fabric-peernode-peer0-0"),
 }
 #: the stages that only a starting pod goes through
 STARTUP_STAGES = {"schedule", "mount", "pull", "configure", "run"}
+#: only run with `--all`, because they need deployments of their own, and other cases take the same kind of steps
+REPEATED = {
+    "start-error", "external-dns-missing", "init-crash", "unknown-os", "certificates-late", "members-missing",
+    "channel-missing", "certificate-unknown", "ca-missing", "database-down", "not-registered", "cenm-asleep",
+    "cenm-login", "keys-missing",
+}  # fmt: skip
 NEW_CERTIFICATE, _ = self_signed("node", ["node.supplychain-bes.example.com"], days=365)
 CASES = tomllib.loads(Path(__file__).with_name("cases.toml").read_text(encoding="utf-8"))
 
@@ -43,6 +52,8 @@ class RemedyCase:
 
     network: str = "besu-one-cluster"
     target: str = ""
+    mistake: dict[str, object] = field(default_factory=dict)
+    also: list[str] = field(default_factory=list)
     setup: str = ""
     restart: bool = False
     seconds: float = 10
@@ -54,13 +65,7 @@ class RemedyCase:
     records: bool = False
     until: dict[str, str] = field(default_factory=dict)
     outside: bool = False
-    unsimulated: bool = False
-
-
-def is_repeated(name: str) -> bool:
-    """Return whether a case only runs with `--all`, because others already take the same steps."""
-    is_like_crash = name != "crash" and CASES.get(name, {}).get("unsimulated", False)
-    return is_like_crash or name in {"start-error", "external-dns-missing"}
+    restore: bool = False
 
 
 def test_every_case_belongs_to_a_fault():
@@ -68,7 +73,7 @@ def test_every_case_belongs_to_a_fault():
 
 
 @pytest.mark.sandbox
-@pytest.mark.parametrize("name", [repeated(name) if is_repeated(name) else name for name in BY_NAME])
+@pytest.mark.parametrize("name", [repeated(name) if name in REPEATED else name for name in BY_NAME])
 def test_following_the_remedy_ends_at_healthy(name, tmp_path, monkeypatch):
     assert name in CASES, f"Add the remedy for {name} to cases.toml."
     monkeypatch.chdir(tmp_path)
@@ -80,12 +85,18 @@ def test_following_the_remedy_ends_at_healthy(name, tmp_path, monkeypatch):
 async def inject_and_repair(deployed, fault, case):
     cluster, namespace, pod = PLACES[case.network]
     user = User(deployed, cluster, namespace)
+    if case.restore:
+        await user.back_up()
+    if case.mistake:
+        user.edit_preset(case.mistake)
+        await user.deploy()
     stage = fault.effect.at if fault.effect else ""
     target = case.target or (f"{cluster}/{namespace}/{pod}" if stage else "*")
     remove_fault = await activate_fault(user.world, deployed.sandbox.clusters, f"{fault.name}:{target}")
     await asyncio.sleep(1)
     if case.setup:
         await user.run(case.setup)
+        await asyncio.sleep(2)
     if case.restart or stage in STARTUP_STAGES:
         await user.site.client.delete(ObjectRef("v1", "Pod", pod, namespace))
     if stage in {"type", "announce"}:
@@ -95,11 +106,13 @@ async def inject_and_repair(deployed, fault, case):
 
     finding = await user.look(case.seconds)
     causes = str([(root.code, root.cause, root.remedy, root.command) for root in user.diagnosis.roots])
-    assert {root.code for root in user.diagnosis.roots} == {case.code or fault.code}, causes
+    assert {root.code for root in user.diagnosis.roots} == {case.code or fault.code, *case.also}, causes
+    assert finding.code == (case.code or fault.code), causes
+    assert not case.until or f"{fault.name}:{target}" in user.world.active_faults.active, "the fault ended by itself"
     assert case.says in finding.remedy, causes
 
     if finding.command and finding.effect != "reads":
-        assert not (case.shell or case.preset or case.unsimulated), f"{finding.command} must work on its own"
+        assert not (case.shell or case.preset), f"{finding.command} must work on its own"
         if case.outside:
             await remove_fault()
         await user.follow(finding)
@@ -115,8 +128,10 @@ async def follow_advice(user: User, finding: Finding, case: RemedyCase, remove_f
     # curl, dig and openssl would use this machine's DNS server instead of the sandbox's
     if is_reachable and (finding.command or "").startswith(("kubectl ", "helm ", "bevel-tui ")):
         await user.paste(finding.command)
-    if case.outside or case.unsimulated:
+    if case.outside:
         await remove_fault()
+    if case.restore:
+        await user.restore()
     if case.shell:
         await user.run(case.shell)
         await asyncio.sleep(5)

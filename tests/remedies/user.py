@@ -11,6 +11,7 @@ from pathlib import Path
 import yaml
 
 from bevel_tui import api
+from bevel_tui.api.backup import restore_backup, take_backup
 from bevel_tui.api.repairs import is_fix, list_repairs
 from bevel_tui.network.load import parse
 from bevel_tui.network.save import dump
@@ -66,6 +67,8 @@ class User:
         elif command == f"bevel-tui plan {name} --diff":
             preview = await api.preview(self.network, self.options)
             assert [change for change in preview.changes if change.group == "refuse"] == []
+        elif command == f"bevel-tui restore FILE --key KEY-FILE --context {self.site.name}":
+            await self.restore()
         elif shlex.split(command)[:3] == ["bevel-tui", "check", name]:
             assert [event async for event in api.check(self.network, self.options)][-1].outcome == "unreachable"
         else:
@@ -85,6 +88,13 @@ class User:
         )
         _, errors = await shell.communicate()
         assert shell.returncode == 0, (script, errors)
+
+    async def back_up(self) -> None:
+        self._backups = await take_backup(self.network, kubeconfig=self.options.kubeconfig)
+
+    async def restore(self) -> None:
+        for backup in self._backups:
+            await restore_backup(backup, self.site.name, kubeconfig=self.options.kubeconfig)
 
     def edit_preset(self, fields: dict[str, object]) -> None:
         """Set fields of the preset, given by their dotted paths."""
