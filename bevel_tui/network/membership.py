@@ -145,7 +145,10 @@ def _evaluate_departure(membership: Membership, absent: list[Member], leaving: l
         return
     subject = membership.subject or ", ".join(dict.fromkeys(member.organization for member in departing))
     spare = len(membership.members) - len(absent) - membership.needed
-    if spare < 0:
+    if spare < 0 and not any(member.is_recorded for member in (*membership.members, *membership.removed)):
+        sentence = f"the {membership.role}s of {membership.service} include {join_names(departing)}, so it may lose its quorum; "
+        yield make_effect(membership.code, subject, sentence + membership.advice, "risk", membership.consent)
+    elif spare < 0:
         sentence = f"without {join_names(departing)}, {membership.service} would stop permanently: "
         sentence += _describe_remaining(membership, absent) + membership.advice
         yield make_effect(membership.code, subject, sentence, "risk", membership.consent)

@@ -80,7 +80,7 @@ async def test_a_node_catches_up_after_a_missed_fork(operator: Operator) -> None
 @starting_from(join_with_wrong_genesis_first, "besu", 1)
 async def test_losing_a_node_that_was_voted_in_needs_consent(operator: Operator) -> None:
     ledger = operator.world.ledger(Ledger)
-    node = next(ledger.nodes())
+    node = next(one for one in ledger.nodes() if "beta" in one.pod["metadata"]["name"])
     ledger._find_tally(node.genesis).validators |= {node.key.address}
     deploy = f"bevel-tui deploy {PRESET} --yes --allow-destructive"
     write_genesis(chainId=7)
@@ -88,6 +88,8 @@ async def test_losing_a_node_that_was_voted_in_needs_consent(operator: Operator)
     write_genesis()
     operator.write_preset({**operator.preset, "organizations": operator.preset["organizations"][::-1]}, "reordered")
     await expect(operator, f"{deploy} genesis", 2, "the validators of the joined chain include")
+    operator.write_preset({**operator.preset, "organizations": operator.preset["organizations"][1:]}, "beta leaves")
+    await expect(operator, f"{deploy} beta", 2, "include beta/member-beta-1, so it may lose its quorum")
     Path("genesis.json").unlink()
     await expect(operator, PURGE, 2, "the validators of the joined chain include")
     await expect(operator, f"{PURGE} --allow-destructive quorum", 0, "your enodes are lost")

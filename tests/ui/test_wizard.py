@@ -26,6 +26,7 @@ from bevel_tui.ui.wizard.context_rows import column_widths, shortened
 from bevel_tui.ui.wizard.file_dialog import FileDialog
 from bevel_tui.ui.wizard.session import Hooks, Setup
 from bevel_tui.ui.wizard.start import StartScreen
+from tests.platforms.besu_partners import make_file
 from tests.ui.contrast import legible
 from tests.ui.snapshot import SIZES, picture, running, settle
 from tests.ui.wizard import CLUSTERS, EAST, WEST, Deployed, here, press, ready, ready_now, row, shows, type_text, wizard
@@ -561,3 +562,17 @@ async def test_the_gateway_that_is_there_can_be_chosen(monkeypatch, tmp_path) ->
         assert setup.draft.document()["clusters"][1]["existing_gateway"] == {"namespace": "edge", "service": "haproxy"}
         await press(pilot, "down", "down", "space")
         assert "existing_gateway" not in setup.draft.document()["clusters"][1]
+
+
+async def test_entering_a_genesis_asks_for_enodes_instead_of_a_consensus(monkeypatch, tmp_path) -> None:
+    app, setup = wizard(monkeypatch, tmp_path)
+    monkeypatch.chdir(tmp_path)
+    Path("g.json").write_text(make_file().text)
+    async with running(app, (80, 24)) as pilot:
+        await ready_now(pilot)
+        await two_clusters(pilot)
+        await press(pilot, "ctrl+n", "tab", "tab", "tab")
+        await type_text(pilot, "g.json")
+        shows(pilot, "External nodes")
+        settings = setup.draft.document()["platform"]
+        assert (settings["genesis"], "block_period" in settings) == ("g.json", False)

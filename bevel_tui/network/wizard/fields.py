@@ -82,6 +82,8 @@ class Field:
     whole: bool = True
     #: the cluster that `question` refers to, if it is asked once per cluster
     cluster: str = ""
+    #: whether a form shows this advanced field without being expanded
+    is_featured: bool = False
 
     @property
     def id(self) -> str:

@@ -73,6 +73,11 @@ def clusters(draft: Draft) -> tuple[FieldGroup, ...]:
 # ---------------------------------------------------------------- platform
 
 
+def _feature_field(setting: Field) -> Field:
+    examples = {"genesis": "path/to/genesis.json", "external_nodes": "enode://KEY@host:30303"}
+    return replace(setting, is_featured=True, example=examples[str(setting.path[-1])])
+
+
 def platform(draft: Draft) -> tuple[FieldGroup, ...]:
     """Return the questions about the ledger and its settings."""
     kind = draft.platform
@@ -81,11 +86,13 @@ def platform(draft: Draft) -> tuple[FieldGroup, ...]:
     names = [name for name in schema.list_settings(kind) if name not in skipped]
     names.sort(key=lambda name: name not in record.main_settings)
     settings = [field(("platform", name), kind, advanced=name not in record.main_settings) for name in names]
+    featured = ("genesis", "external_nodes") if list_unused_settings(draft) else ("genesis",)
+    settings = [_feature_field(setting) if setting.path[-1] in featured else setting for setting in settings]
     settings.sort(key=lambda setting: bool(setting.question))
-    main_settings = (setting for setting in settings if not setting.advanced)
+    main_settings = [setting for setting in settings if setting.is_featured or not setting.advanced]
     return (
         FieldGroup("", (field(("platform", "type")), field(("name",)), *main_settings)),
-        FieldGroup("", tuple(setting for setting in settings if setting.advanced)),
+        FieldGroup("", tuple(setting for setting in settings if setting not in main_settings)),
     )
 
 

@@ -61,7 +61,7 @@ PLATFORM = describe_platform(
     # Checks and restarts wait for a new block, so an idle chain should still produce one every ten seconds.
     proposed_settings={"block_period": 2, "empty_block_period": 10},
     settings_not_asked=("accounts", "service_names"),
-    labels={"genesis": "Join a chain: genesis"},
+    labels={"genesis": "Join existing chain"},
     roles=BesuRoles,
     roles_field="besu",
     roles_description="The organization's nodes in a Besu network.",

@@ -67,6 +67,18 @@ def check_release_names(network: Network) -> Iterator[PresetProblem]:
             yield _report_substring(network, i, j, *conflict)
 
 
+def check_external_hosts(network: Network) -> Iterator[PresetProblem]:
+    """Check that no external node has the hostname of one of the network's own nodes, or conflicts otherwise."""
+    yield from check_external_nodes(network)
+    for index, (_, host, _) in enumerate(network.platform.list_external_nodes()):
+        ports = names_and_ports.p2p_ports(network)
+        enodes = (entry for owner in network.organizations for entry in _list_enodes(network, owner, ports))
+        own = next((node for node, entries in enodes if f"@{host}:" in entries), None)
+        if own:
+            message = f"is the address of your own node {own.name}; list the partner's nodes here"
+            yield error("external-node-own", ("platform", "external_nodes", index, "enode"), message)
+
+
 def _list_enodes(network: Network, organization: Organization, ports: PortMap) -> list[tuple[NamedRelease, str]]:
     """Return each of an organization's nodes together with its entries in the peer list."""
     nodes = [node for node in ethereum.releases(network, organization)[1:] if node.index < MAX_NODES_PER_ROLE]
@@ -208,5 +220,5 @@ RULES = (
     check_archive_members,
     check_joining,
     check_joined_forks,
-    check_external_nodes,
+    check_external_hosts,
 )

@@ -382,7 +382,7 @@ class Form(VerticalScroll, can_focus=False):
     def _list_visible_fields(self, group: FieldGroup) -> list[Field]:
         fields = [f for f in group.fields if f.path not in self._skip]
         self._revealed.update(f.path for f in fields if self._draft.find_answer(f.path) is not None)
-        return [f for f in fields if self._opened or not f.advanced or f.path in self._revealed]
+        return [f for f in fields if self._opened or not f.advanced or f.is_featured or f.path in self._revealed]
 
     def _compute_shape(self) -> object:
         """Return the kinds and labels of the visible fields. Rows can be reused as long as this does not change."""

@@ -24,6 +24,7 @@ from tests.sequences.networks import preset
 
 NOW = 1_800_000_000
 TEXT = json.dumps(make_genesis(), indent=2)
+OWN_HOST = "besu-node-member-beta-1-0.besu-node-member-beta-1.beta-bes.svc.cluster.local"
 OWN = preset("besu", 1)
 JOINED = change(OWN, ("platform", make_settings()), ("organizations.0.besu", {"members": 1}))
 
@@ -108,6 +109,7 @@ def test_an_address_that_besu_cannot_dial_is_refused(address):
         ("platform.external_nodes", [], "join-incomplete"),
         ("platform.external_nodes", [BANK, {**BANK, "name": "other"}], "external-node-twice"),
         ("platform.external_nodes.0.enode", f"enode://{'ab' * 64}@a.test:1", "value"),
+        ("platform.external_nodes.0.enode", f"enode://{KEYS[0].public}@{OWN_HOST}:30303", "external-node-own"),
         ("platform.chain_id", 1337, "join-conflict"),
         ("platform.block_period", 2, "value"),
         ("platform.transaction_manager", "tessera", "join-conflict"),
