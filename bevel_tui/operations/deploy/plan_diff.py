@@ -61,6 +61,8 @@ LIMIT = 20
 #: How many characters of a value a `Difference` stores, and how many it shows.
 _MAX_STORED_CHARS = 200
 _MAX_SHOWN_CHARS = 60
+#: Parts of the paths of values that mean nothing to a reader. Effects describe these changes.
+_OPAQUE_VALUES = (STAMP_VARIABLE, "joinedChain.genesis")
 _EMPTY: tuple[object, ...] = (None, {}, [], ())
 
 
@@ -96,7 +98,7 @@ async def release_differences(
         release_data.part("config").json, [tools.secrets.fill(wanted_values), previous_values]
     )
     differences = value_differences(installed_values, wanted_values, tools.secrets)
-    differing_values = [value for value in differences if STAMP_VARIABLE not in value.path]
+    differing_values = [value for value in differences if not any(part in value.path for part in _OPAQUE_VALUES)]
     version = release_data.text("chart", "metadata", "version")
     wanted_version = decision.located.version if decision.located is not None else step.chart_version
     if version and version != wanted_version:
