@@ -89,12 +89,12 @@ def test_every_code_has_both_kinds_of_fixture() -> None:
 
 
 def test_every_fault_of_the_sandbox_is_recorded() -> None:
-    """`python -m tests.diagnosis.record` does so; faults of names, hangs and partitions need a whole deployment."""
+    """`python -m tests.diagnosis.record` does so; faults of names, hops, hangs and partitions need a deployment."""
     recorded = {
         path.stem.partition("sandbox-")[2]: path.parent.name.upper() for path in FILES if "sandbox-" in path.stem
     }
     faults = [f for f in FAULTS if f.effect is None or f.effect.at not in {"type", "announce", "answer", "vote"}]
-    assert recorded == {f.name: f.code for f in faults if f.code != "NET-PARTITION"}
+    assert recorded == {f.name: f.code for f in faults if f.code != "NET-PARTITION" and f.script != "hop"}
 
 
 def test_a_recording_is_comparable_and_stays_what_it_is() -> None:
