@@ -53,6 +53,7 @@ _SHOWN = {
 }
 #: descriptions of the models' patterns; other patterns are shown unchanged
 PATTERNS: dict[str, str] = {
+    r"^[a-z][a-z0-9]*$": "must start with a letter and contain only lowercase letters and digits",
     **_SHOWN,
     r"^[a-z]([a-z0-9-]*[a-z0-9])?$": _WORD,
     r"^[A-Za-z_][A-Za-z0-9_]*$": "must be the name of an environment variable (letters, digits, underscores)",

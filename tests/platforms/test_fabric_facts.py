@@ -7,11 +7,10 @@ from dataclasses import replace
 import pytest
 
 from bevel_tui.network.change_rules import list_effects
-from bevel_tui.network.history import RecordedState, of_data, to_data
-from bevel_tui.plan.build import build
+from bevel_tui.network.history import to_data
 from bevel_tui.platforms.common.permanent_facts import Installed
 from bevel_tui.platforms.fabric.history import read_facts
-from bevel_tui.records.steps import ReleaseStep
+from tests.platforms.fabric_records import assets, deployed, failed, leaving, releases, stored
 from tests.platforms.networks import fabric
 
 
@@ -24,46 +23,8 @@ def network(*names, orderers=None, others=(), **platform):
     return fabric(platform={"channels": [{"name": "main"}], **platform}, organizations=organizations)
 
 
-def assets(sequence, **fields):
-    image = {"image": f"registry.example.test/assets:{sequence}"}
-    return [{"name": "assets", "version": str(sequence), "sequence": sequence, "external": image, **fields}]
-
-
-def releases(wanted, recorded_state):
-    return {step.id: step for step in build(wanted, recorded_state).steps if isinstance(step, ReleaseStep)}
-
-
-def stored(recorded_state):
-    return of_data(to_data(recorded_state), recorded_state.applied)
-
-
-def deployed(wanted, recorded_state=None):
-    return stored((recorded_state.after(wanted) if recorded_state else RecordedState.of(wanted)).settle({}, "complete"))
-
-
-def failed(recorded_state, wanted, *, done=(), begun=(), is_old=False):
-    """The past after a run that has installed only these of its new releases, each as ``namespace/release``."""
-    planned = recorded_state.after(wanted)
-    seen = {
-        name: Installed("done", step.values) for name, step in releases(recorded_state.applied, recorded_state).items()
-    }
-    for name, step in releases(wanted, planned).items():
-        progress = "done" if name.endswith(tuple(done)) else "begun" if name.endswith(tuple(begun)) else None
-        if not step.managed:
-            seen[name] = Installed("begun")
-        elif progress or name not in seen:
-            seen[name] = Installed(progress, step.values) if progress else Installed("absent")
-    data = {key: text for key, text in to_data(planned).items() if not (is_old and key == "facts.json")}
-    return stored(of_data(data, wanted).settle(seen))
-
-
 def effects(recorded_state, wanted):
     return [(effect.code, effect.subject) for effect in list_effects(recorded_state, wanted)]
-
-
-def leaving(recorded_state, name):
-    (organization,) = (one for one in recorded_state.applied.organizations if one.name == name)
-    return replace(recorded_state, leaving=((organization, recorded_state.applied.cluster(organization.cluster)),))
 
 
 @pytest.mark.parametrize("is_old", [False, True])

@@ -19,8 +19,8 @@ from bevel_tui.platforms.fabric.settings import Fabric
 from bevel_tui.protobuf import encode
 from bevel_tui.records.errors import BevelError
 from tests.platforms.fabric_partner import make_certificate, make_definition
+from tests.platforms.fabric_records import assets, deployed, failed, leaving, releases
 from tests.platforms.networks import fabric
-from tests.platforms.test_fabric_facts import assets, deployed, failed, leaving, releases
 
 JOINT_POLICY = "AND('aMSP.peer','BankMSP.peer')"
 

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
-
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
 from bevel_tui.platforms.common.organizations import find_organization
 from bevel_tui.platforms.fabric.contracts.gateway import ADMINISTRATOR, PEER_PORT, read_authority, read_signer
@@ -15,6 +13,7 @@ from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
 from bevel_tui.records.objects import KubeObject
 from bevel_tui.records.steps import ObjectRef
+from bevel_tui.records.text.shell import quoted
 
 __all__ = ["list_partner_folders", "read_identity_files", "read_partner_files"]
 
@@ -80,7 +79,7 @@ def _format_environment(view: FabricView, organization: Organization) -> str:
         "ORDERER_ADDRESS": view.orderer_address(organization),
         "FABRIC_CA_CLIENT_URL": f"https://{view.ca_address(organization)}",
     }
-    text = _PATHS + "".join(f"export {name}={shlex.quote(value)}\n" for name, value in variables.items())
+    text = _PATHS + "".join(f"export {name}={quoted(value)}\n" for name, value in variables.items())
     if not view.exposed:
         text += "echo 'This network has no gateway, so its addresses only work inside the cluster.' >&2\n"
     return text

@@ -42,7 +42,14 @@ def test_every_scalar_setting_of_every_platform_is_asked() -> None:
         node = next(n for n in schema.at(("platform",)) if n["properties"]["type"]["const"] == platform)
         for name in node["properties"]:
             # a new network always gets short names
-            if name not in ("channels", "chaincodes", "cordapps", "accounts", "service_names"):
+            if name not in (
+                "channels",
+                "chaincodes",
+                "external_organizations",
+                "cordapps",
+                "accounts",
+                "service_names",
+            ):
                 assert ("platform", name) in paths, (platform, name)
 
 

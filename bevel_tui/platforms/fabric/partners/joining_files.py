@@ -6,7 +6,6 @@ The definitions come from the ledger, because an approval only counts if it is i
 from __future__ import annotations
 
 import json
-import shlex
 from collections.abc import Iterable
 
 from bevel_tui.platforms.common.access.contract_access import ContractAccess
@@ -21,6 +20,7 @@ from bevel_tui.platforms.fabric.settings import Channel, ExternalOrganization
 from bevel_tui.platforms.fabric.steps.release_builder import FabricView, msp_id
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.network import Network, Organization
+from bevel_tui.records.text.shell import quoted
 
 _POLICY_OPTIONS = {"signaturePolicy": "--signature-policy", "channelConfigPolicy": "--channel-config-policy"}
 _SCRIPT = """\
@@ -82,8 +82,8 @@ def _format_approval(definition: LedgerDefinition, channel: str, orderer_options
         return f"#!/bin/sh\necho '{reason}' >&2\nexit 1\n"
     lines = [
         f"peer lifecycle chaincode approveformyorg {orderer_options}",
-        f"--channelID {channel} --name {name} --version {shlex.quote(definition.version)} --sequence {definition.sequence}",
-        *(f"{_POLICY_OPTIONS[kind]} {shlex.quote(text)}" for kind, text in definition.policy.items()),
+        f"--channelID {channel} --name {name} --version {quoted(definition.version)} --sequence {definition.sequence}",
+        *(f"{_POLICY_OPTIONS[kind]} {quoted(text)}" for kind, text in definition.policy.items()),
     ]
     if definition.needs_init:
         lines.append("--init-required")
