@@ -143,7 +143,7 @@ def _describe_failure(rows_by_origin: RowsByOrigin, count: str) -> str:
     widest, most = Counter(origin for origin, _ in failed).most_common(1)[0]
     if most * len(origins) > len(failed) and most == len({row.key for _, row in failed}):
         others = _name_origins([origin for origin in origins if origin != widest])
-        return f"{count} cannot be reached from {name_origin(widest)}, and some not from {others}{cause}"
+        return f"{count} cannot be reached from {name_origin(widest)}{cause}; some also fail from {others}"
     return f"{count} cannot be reached from {_name_origins(origins)}{cause}"
 
 

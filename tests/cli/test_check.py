@@ -147,7 +147,7 @@ def test_what_only_the_inside_of_a_cluster_sees(bevel: Run, kubeconfig: str) -> 
     }
     assert document["matrix"]["here"] == {"east": "ok", "west": "ok"}
     assert document["matrix"]["east"] == {"east": "failed", "west": "failed"}
-    assert text.startswith("✗ 18 of 18 hostnames cannot be reached from east and west")
+    assert text.startswith("✗ 18 of 18 hostnames cannot be reached from east; some also fail from west")
     assert len(text.splitlines()) < 24
     assert len(ElementTree.fromstring(junit).findall(".//failure[@type='path-inside']")) == 3
     with there(kubeconfig, EAST, inside(paths="127.101.1.1:* timeout")):

@@ -49,7 +49,7 @@ def add_objects(snapshot, **kinds):
         (
             [check("protocol", "failed"), path("failed", a="timeout - -", b="timeout - -")],
             "failed",
-            "2 of 2 hostnames cannot be reached from east, and some not from this machine",
+            "2 of 2 hostnames cannot be reached from east; some also fail from this machine",
         ),
         (
             [check("protocol"), check("ledger-peers", "failed")],

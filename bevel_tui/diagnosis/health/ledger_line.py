@@ -76,7 +76,7 @@ def _build_summary(health: Health, total: CheckResult) -> str:
 def _mark_failed(line: CheckResult, health: Health, network: NetworkFacts) -> CheckResult:
     remedy = line.remedy or "To find the cause, run bevel-tui diagnose."
     if any(broken.link == "chaincode" for broken in health.broken_links):  # `diagnose` does not query chaincodes
-        remedy = f"Run bevel-tui diagnose {network.name} to see whether the peer can connect to its chaincode server. "
+        remedy = f"To see whether the peer can connect to its chaincode server, run bevel-tui diagnose {network.name}. "
         remedy += f"{CHECK_CHAINCODE} To list manual changes, run bevel-tui plan {network.name} --diff."
     if health.is_joined and any(broken.link == "blocks" for broken in health.broken_links):
         remedy = joined_chain.REMEDY

@@ -44,7 +44,7 @@ def _report_isolation(network: NetworkFacts, state: NodeState) -> Finding:
         cause = f"Node {state.node} has no peers, and has received no block since it started."
         remedy = (
             "A node that starts while DNS is down can lose its peers' addresses. Restart its pod, which keeps its data. "
-            "If it still has no peers, run bevel-tui check to find what blocks its connections."
+            "If it still has no peers, test its connections with bevel-tui check."
         )
         command = pod.kubectl("delete")
     evidence = [f"peers 0, height {figures.height}" for figures in state.figures]
