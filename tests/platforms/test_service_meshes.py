@@ -32,7 +32,8 @@ def test_tls_ports_are_opaque_to_istio_without_a_restart(chart):
     protocols = {port["name"]: port["appProtocol"] for port in service["spec"]["ports"] if "appProtocol" in port}
     assert protocols == {"grpc": "tcp", "grpc-web": "tcp"}
 
-    stored = {change.correction.name: 1 for change in step.corrections[:-1]}
+    stored = {change.correction.name: 1 for change in step.corrections}
+    del stored["fabric-istio-ports"]
     running = revert_missing_corrections(step, stored)
     assert list_objects([running], "Service") != [service]
     assert list_objects([running], "StatefulSet") == list_objects([step], "StatefulSet")
