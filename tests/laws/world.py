@@ -38,6 +38,7 @@ from bevel_tui.plan.observed.questions import (
 from bevel_tui.plan.observed.site_search import SearchedSite, SiteContents, SiteSearch
 from bevel_tui.plan.removal_order import cluster_of, step_object
 from bevel_tui.platforms.common.service_names import has_short_names
+from bevel_tui.records.chain_head import ChainHead
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.labels import CLOSED, DEFAULTS, HOME, NETWORK, RESTORED, SHORT_NAMES, network_labels
 from bevel_tui.records.objects import KubeObject
@@ -236,7 +237,7 @@ class _Answers(dict):
         if isinstance(question, ImportedBundles):
             return BundleReports(frozenset(), {})
         if isinstance(question, ChainHeight):
-            return self.world.height
+            return None if self.world.height is None else ChainHead(self.world.height)
         if isinstance(question, LedgerMembers):
             return self.world.ledger_lists or NoAnswer(Code.LEDGER_UNREACHABLE, "No node answers.")
         if isinstance(question, NewestBlocks):
