@@ -97,7 +97,7 @@ async def test_a_fabric_network_lives_and_ends_on_the_screens(
         await ann.presses("ctrl+n")
         await ann.expect_screen("changes", "+ channel claims", "+ organization insurer")
         await ann.presses("ctrl+n")
-        await ann.expect_screen("changes-asked", "insurer-ca of insurer is added")
+        await ann.expect_screen("changes-asked", "insurer/insurer-ca is added")
         assert "handoff" not in picture(app)
         await ann.presses("d")
         await ann.waits_for_run(2)
