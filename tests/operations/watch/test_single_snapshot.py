@@ -82,7 +82,7 @@ async def test_late_answers_of_healthy_nodes_end_the_wait_for_blocks(monkeypatch
         await is_waiting.wait()
         return Health("yes")
 
-    async def probe(*_: object, is_quick: bool) -> None:
+    async def probe(*_: object, is_quick: bool, traces=None) -> None:
         rounds.append(is_quick)
         is_waiting.set()
         await asyncio.sleep(0 if is_quick else 60)
