@@ -228,7 +228,7 @@ half-founded:
   export-as-last: no change
   restart-pod: 'allows: Jobs alpha-net/fabric-ca-server-alpha-ca-0 alpha-net/fabric-orderernode-orderer1-0 alpha-net/fabric-peernode-peer0-0'
   rerun-job: 'allows: Jobs'
-  retry-release: 'allows: alpha-net/alpha-ca alpha-net/orderer1 alpha-net/peer0'
+  retry-release: 'rejects: alpha-net/alpha-ca alpha-net/orderer1 alpha-net/peer0'
   rollback: not applicable
   put-back: not applicable
   force-rollback: not applicable
