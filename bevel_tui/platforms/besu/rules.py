@@ -67,8 +67,8 @@ def check_release_names(network: Network) -> Iterator[PresetProblem]:
             yield _report_substring(network, i, j, *conflict)
 
 
-def check_external_hosts(network: Network) -> Iterator[PresetProblem]:
-    """Check that no external node has the hostname of one of the network's own nodes, or conflicts otherwise."""
+def check_partner_nodes(network: Network) -> Iterator[PresetProblem]:
+    """Check that the external nodes are distinct from each other and from the network's own nodes."""
     yield from check_external_nodes(network)
     for index, (_, host, _) in enumerate(network.platform.list_external_nodes()):
         ports = names_and_ports.p2p_ports(network)
@@ -220,5 +220,5 @@ RULES = (
     check_archive_members,
     check_joining,
     check_joined_forks,
-    check_external_hosts,
+    check_partner_nodes,
 )

@@ -53,8 +53,9 @@ class GenesisFile(PartnerFile):
         """Validate a genesis, and return the fields that Besu reads. Any other field could hold a private key."""
         _normalize(document)
         public = _select_fields(remove_private_fields(document), (*_HEADER, "slotnumber", "config", "alloc"))
-        for key, accounts in _select_fields(public, ("alloc",)).items():
-            public[key] = {address: _select_fields(one or {}, _ACCOUNT) for address, one in (accounts or {}).items()}
+        for accounts in filter(None, _select_fields(public, ("alloc",)).values()):
+            for address, account in accounts.items():
+                accounts[address] = _select_fields(account or {}, _ACCOUNT)
         return public
 
     @cached_property

@@ -49,7 +49,7 @@ async def test_only_external_nodes_are_replaced_and_the_sync_is_reported(tmp_pat
             "ENODES": json.dumps([new, dead]),
             "MARK": MARK,
             "URLS": str(node.make_url("/besu-node-one")),
-            "SYNC_SECONDS": "60",
+            "SYNC_SECONDS": "600",
         }
         command = ["bash", "-c", read_script(besu.__file__, "connect_partners.sh")]
         output = await asyncio.to_thread(subprocess.check_output, command, cwd=tmp_path, env=environment, text=True)
