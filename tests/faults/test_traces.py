@@ -29,6 +29,7 @@ def get_site(deployed):
 
 async def inject(deployed, fault):
     await activate_fault(deployed.sandbox.runtime.world, {}, f"{fault}:{get_site(deployed).name}")
+    await asyncio.sleep(1)  # in virtual time, this lets the gateways see the change
 
 
 async def list_results(deployed, run=api.check):

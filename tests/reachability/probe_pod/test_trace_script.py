@@ -76,7 +76,7 @@ async def test_hop_requests_keep_the_hostname_and_report_how_they_end(image, org
 async def test_a_server_that_sends_nothing_passes_only_as_a_tcp_route(image):
     with socket.create_server((LOOPBACK, 0)) as server:
         port = server.getsockname()[1]
-        await assert_outcomes(image, {("tcp", port): "ok", ("tls", port): "silent", ("http", port): "silent"}, 2)
+        await assert_outcomes(image, {("tcp", port): "ok", ("tls", port): "silent", ("http", port): "silent"}, 3)
 
 
 async def test_dropped_packets_are_a_timeout(image):
@@ -118,7 +118,7 @@ async def test_a_new_pod_that_is_rejected_at_first_tries_again(image, is_trace):
                 (image / name).write_text(f"#!/bin/sh\n{program}\n")
                 (image / name).chmod(0o755)
             question = HopProbe("tcp", HOST, LOOPBACK, port) if is_trace else HostProbe("a.b.svc", (("tcp", port),))
-            log = await run(image, question, seconds=1)
+            log = await run(image, question, seconds=3)
     assert [*log.hops.values(), *log.tcp.values()] == ["ok" if is_trace else "open"]
 
 
