@@ -226,6 +226,7 @@ async def examine_once(watching: CheckedClusters, network: Network) -> bool:
         if _can_skip_block_wait(health) and not is_quick and checking[0].cancel():
             await asyncio.wait(checking)
             checking.append(asyncio.ensure_future(probe_once(watching, network, is_quick=True, traces=traces)))
+            limit = asyncio.get_running_loop().time() + network.probe.timeout + 2.0  # or no request could time out
         are_requests_succeeding = await _recount_requests(watching, network.name, health)
         # limit the wait, because the checks would be waiting for blocks that cannot arrive or for a dead machine
         is_explained = health.stopped or health.is_split or any(state.state == "down" for state in health.nodes)

@@ -16,6 +16,7 @@ from bevel_tui.diagnosis.health.model import Health
 from bevel_tui.operations.watch import checks
 from bevel_tui.operations.watch.watch import WatchScope, take_snapshot
 from bevel_tui.sandbox.apiserver import SimulatedCluster, write_kubeconfig
+from tests.virtual import play
 
 NETWORK = api.load("besu-one-cluster")
 SPACE = "supplychain-bes"
@@ -91,3 +92,20 @@ async def test_late_answers_of_healthy_nodes_end_the_wait_for_blocks(monkeypatch
     monkeypatch.setattr(checks, "probe_once", probe)
     assert await checks.examine_once(SimpleNamespace(now=lambda: SimpleNamespace(checks=())), NETWORK)
     assert rounds == [False, True]
+
+
+def test_restarted_checks_get_enough_time_for_a_request_to_time_out(monkeypatch: pytest.MonkeyPatch) -> None:
+    finished = []
+
+    async def query_nodes(*_: object) -> Any:
+        await asyncio.sleep(NETWORK.probe.timeout)
+        return SimpleNamespace(answer="no", nodes=(), failed_nodes=(), stopped=(), is_split=True)
+
+    async def probe(*_: object, is_quick: bool, traces=None) -> None:
+        await asyncio.sleep(NETWORK.probe.timeout)
+        finished.append(is_quick)
+
+    monkeypatch.setattr(checks, "query_nodes_once", query_nodes)
+    monkeypatch.setattr(checks, "probe_once", probe)
+    play(checks.examine_once(SimpleNamespace(now=lambda: SimpleNamespace(checks=())), NETWORK))
+    assert finished == [True]
