@@ -197,6 +197,8 @@ def draw_problem_frame(problem: Problem, canvas: Canvas, *, evidence: bool = Tru
     """Draw a problem in a frame. If `title` is empty, use the title of the problem's code."""
     from bevel_tui.diagnosis.catalogue import BY_CODE
 
+    if not title and problem.trace is not None and problem.trace.cause == problem.cause:
+        title = "A hostname cannot be reached"  # the code only names the check that failed
     if not title:
         title = BY_CODE[problem.code].title if problem.code in BY_CODE else word(problem.severity).capitalize()
     paragraphs = list_paragraphs(problem, unicode=canvas.unicode, evidence=evidence, heading=("", ""), indent=0)

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from bevel_tui.diagnosis.finding import replace_remedy
+from bevel_tui.diagnosis.finding import extend_cause, get_advice, replace_remedy
 from bevel_tui.diagnosis.health.broken_path import PathPod
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.diagnosis.logs.log_lines import find_age
 from bevel_tui.diagnosis.object_fields import find_service_pods, quote
+from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot import ClusterSnapshot
@@ -30,6 +31,28 @@ def name_machines(finding: Finding, client: PathPod) -> Finding | None:
     if finding.code == "LEDGER-REQUESTS":  # counters show that requests fail, but only the log shows why
         errors += _list_recent_lines(client)
     return next(filter(None, (_explain_error(finding, client, error, age) for error, age in errors)), None)
+
+
+def explain_hairpin(outage: Finding, clients: Sequence[PathPod], checks: Sequence[CheckResult]) -> Finding:
+    """Add to an outage that pods time out only at their own cluster's public address, if their logs show that."""
+    open_addresses = {one.target: one.cluster for one in checks if (one.id, one.status) == ("tcp-connect", "ok")}
+    timeouts = set()
+    for client in clients:
+        for line, _ in _list_recent_lines(client):
+            lost = _LOST_CONNECTION.search(line)
+            address = f"{lost['host']}:{lost['port']}" if lost else ""
+            if address in open_addresses:
+                timeouts.add((client.cluster.cluster, address))
+    if not timeouts or any(open_addresses[address] != cluster for cluster, address in timeouts):
+        return outage
+    cluster, address = min(timeouts)
+    outage = extend_cause(
+        outage, f"Pods in {cluster} time out at their own gateway's address {address}, which this machine can reach."
+    )
+    return replace_remedy(
+        outage,
+        f"Check that the router or load balancer allows hairpin connections (NAT loopback). {get_advice(outage)}",
+    )
 
 
 def _list_recent_lines(client: PathPod) -> Iterator[tuple[str, float]]:
@@ -63,10 +86,13 @@ def _explain_error(finding: Finding, client: PathPod, error: str, age: float) ->
     )
     if source in targets:
         remedy = f"Check NetworkPolicies, and the firewall, kube-proxy and the network plugin on {source}."
-    else:
+    elif lost["host"] != servers[0].status.text("podIP"):  # a log cannot tell a Service from the pod behind it
         remedy = (
-            f"{advise_on_pod_network([source], targets)} If other traffic works, check NetworkPolicies and kube-proxy."
+            f"Check that kube-proxy (or its replacement) runs on {source}, because the connection uses a Service, and that "
+            f"NetworkPolicies allow it. If so: {advise_on_pod_network([source], targets)}"
         )
+    else:
+        remedy = f"{advise_on_pod_network([source], targets)} If other traffic works, check NetworkPolicies."
     if lost["port"] == "53":  # CoreDNS is also silent while it waits for another name server
         cause = f"The cluster's DNS on {join_names(targets, most=3)} is ready, but is not answering {client.name} on machine {source}."
         remedy = f"`bevel-tui check` shows whether CoreDNS can reach its upstream name servers. If it can: {remedy}"

@@ -8,13 +8,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, is_symptom, list_ledger_causes
-from bevel_tui.diagnosis.causes.machine_links import name_machines
+from bevel_tui.diagnosis.causes.machine_links import explain_hairpin, name_machines
 from bevel_tui.diagnosis.causes.root_causes import order_findings
 from bevel_tui.diagnosis.finding import extend_cause, get_advice, name_node, replace_remedy
 from bevel_tui.diagnosis.health.broken_path import PathPod
 from bevel_tui.diagnosis.knowledge.advice import has_advice, load_advice
 from bevel_tui.diagnosis.remedies.resync_remedies import advise_on_corrupt_data
 from bevel_tui.diagnosis.rules.dependencies import DependencyGraph, locate_finding
+from bevel_tui.diagnosis.rules.outages import OUTAGE
 from bevel_tui.diagnosis.rules.shortages import find_machine, is_machine_busy, list_limit_shares, list_volumes
 from bevel_tui.records.findings import Finding
 from bevel_tui.records.snapshot import Snapshot
@@ -40,6 +41,8 @@ def explain_paths(snapshot: Snapshot, findings: Sequence[Finding], candidates: S
         for root in roots:
             located = _locate_lost_connection(ledger, root)
             explained = located or _add_node_facts(ledger, root)
+            if root.code == OUTAGE:
+                explained = explain_hairpin(explained, ledger.pods, snapshot.checks)
             if is_symptom(root) and not located and not (root.trace and root.trace.cause):
                 explained = _quote_logs(_add_exclusions(ledger, explained), ledger, logs)
                 logs = []
