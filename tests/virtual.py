@@ -144,7 +144,15 @@ def _is_busy(process: int) -> bool:
                 return True
     except OSError:
         return Path("/proc/self/task").exists()
-    return False
+    return any(map(_is_busy, _list_shell_commands(process)))
+
+
+def _list_shell_commands(process: int) -> list[int]:
+    """Return the child processes of a shell, which sleeps while they work. Empty for any other program."""
+    with contextlib.suppress(OSError):
+        if Path(f"/proc/{process}/comm").read_text().strip() == "bash":
+            return [int(child) for child in Path(f"/proc/{process}/task/{process}/children").read_text().split()]
+    return []
 
 
 class _CountedContext(zmq.asyncio.Context):
