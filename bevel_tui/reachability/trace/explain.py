@@ -21,6 +21,10 @@ _SENDERS = {"here": "from this machine", "forward": "through a port forward", "p
 _NO_PROXY_HEADER = "Turn off the PROXY protocol there, because the gateway does not expect it."
 _PLAIN_TCP = "Connections must be passed through as plain TCP, without TLS termination or a PROXY header."
 _CHECK_MTU = "If only large packets are lost, compare the MTUs along the path."
+#: HAProxy Ingress does not reload if only a Service's targetPort changes
+_STALE_TARGET_PORT = (
+    "If the Service's targetPort has changed, restart the gateway's pods, which may still use the old one."
+)
 #: what else can be wrong in front of a working gateway, by what the client sees
 _FRONT_ADVICE: dict[HopOutcome, str] = {
     "refused": "Check that it is running and listening, and that no firewall rejects the connection.",
@@ -296,7 +300,7 @@ def _explain_unreached_node(trace: PathTrace) -> TraceExplanation:
     if node.has_passed_from("pod") and facts.probe_machine in sources:
         remedy = (
             f"Another pod on {facts.probe_machine} can connect. Check the route's annotations, the gateway's log, and "
-            "firewall rules for the gateway's pod. If the gateway uses an outdated pod address, restart it."
+            "firewall rules for the gateway's pod. If the gateway uses an outdated pod address or port, restart it."
         )
         return TraceExplanation(cause, remedy, facts.gateway.partition("/")[0], "get pods -o wide")
     is_lost_locally = facts.probe_machine == machine and node.list_failures("pod")
@@ -304,7 +308,8 @@ def _explain_unreached_node(trace: PathTrace) -> TraceExplanation:
     if machine in sources or is_lost_locally:
         remedy = (
             f"Check what blocks packets to this pod on {machine}: a firewall, the network plugin or a service mesh. "
-            "Also check that the node listens on all addresses, and that the route's annotations are unchanged."
+            "Also check that the node listens on all addresses, and that the route's annotations are unchanged. "
+            f"{_STALE_TARGET_PORT}"
         )
     return TraceExplanation(cause, remedy, facts.service.partition("/")[0], "get pods -o wide")
 
@@ -316,7 +321,8 @@ def _explain_service(trace: PathTrace) -> TraceExplanation:
     if failure.outcome == "wrong-port":
         port = split_target(node.attempts[0].target)[1]
         cause = f"{node.name} responds on port {port}, but Service {service} sends its traffic to another port."
-        return _explain_with_object(cause, f"Set the Service's targetPort back to {port}.", "describe service", service)
+        remedy = f"Set the Service's targetPort back to {port}. If requests still fail, restart the gateway's pods."
+        return _explain_with_object(cause, remedy, "describe service", service)
     if node.has_passed_from("pod"):
         cause = f"{node.name} responds on its pod's address, but Service {service} {OUTCOME_WORDS[failure.outcome]}."
         remedy = f"Check the Service's endpoints, and that kube-proxy (or its replacement) runs on {trace.facts.probe_machine}."
