@@ -5,6 +5,7 @@ from __future__ import annotations
 from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.records.findings import Finding
 from bevel_tui.views.own_preset import read_verb
+from bevel_tui.views.problems import TRACED_TITLE, is_traced_cause
 from bevel_tui.views.state_labels import clean
 
 
@@ -24,5 +25,7 @@ def name_cause(finding: Finding) -> str:
         return clean(f"{'An' if finding.kind[:1] in 'AEIOU' else 'A'} {finding.kind} is missing")
     if finding.code == "WL-ZERO" and finding.facts.node:
         return "Scaled to 0"
+    if is_traced_cause(finding):
+        return TRACED_TITLE
     entry = BY_CODE.get(finding.code)
     return clean(entry.title if entry is not None else finding.cause)

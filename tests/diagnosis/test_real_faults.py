@@ -9,6 +9,7 @@ from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.first_cause import locate_first_cause
 from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links, evaluate_health
 from bevel_tui.records.snapshot_file import load
+from bevel_tui.views.finding_subject import name_cause
 
 REAL = Path(__file__).parent / "real"
 SNAPSHOTS = {path.name.removesuffix(".json.gz"): path for path in REAL.parents[1].rglob("*.json.gz")}
@@ -261,3 +262,8 @@ def test_a_timeout_between_ready_pods_names_both_machines():
 def test_a_stored_trace_shows_that_only_the_public_address_fails(name):
     trace = diagnose(load(SNAPSHOTS[name])).roots[0].trace
     assert [hop.status for hop in trace.hops] == ["passed", "failed", "passed", "passed", "passed"]
+
+
+def test_a_wrong_forwarding_is_not_titled_as_a_wrong_certificate():
+    root = diagnose(load(SNAPSHOTS["fabric-forwarder-wrong-port"])).roots[0]
+    assert (root.code, name_cause(root)) == ("TLS-SERVED", "A hostname cannot be reached")

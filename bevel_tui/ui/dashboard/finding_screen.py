@@ -20,7 +20,7 @@ from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.finding_groups import describe_cause, describe_locations, group_by_cause, list_consequences
 from bevel_tui.views.finding_subject import name_cause, name_subject
 from bevel_tui.views.objects import ScreenSubject
-from bevel_tui.views.problems import draw_problem
+from bevel_tui.views.problems import draw_problem, is_traced_cause
 from bevel_tui.views.state_labels import Line, clean, glyph, style
 from bevel_tui.views.text_width import Canvas, wrap
 
@@ -104,7 +104,7 @@ def _draw_finding(finding: Finding, diagnosis: Diagnosis, canvas: Canvas, *, res
     consequences = [f"{name_cause(group[0])}: {describe_locations(group)}" for group in groups]
     lines += _draw_list("Caused by", causes, canvas) + _draw_list("Consequences", consequences, canvas)
     entry = BY_CODE.get(finding.code)
-    if entry is not None:
+    if entry is not None and not is_traced_cause(finding):
         lines += [(), ((f"About {finding.code}", "bold"),), *wrap(canvas, "  ", (entry.text, "dim"))]
     return lines
 
