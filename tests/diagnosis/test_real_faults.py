@@ -8,6 +8,7 @@ import pytest
 from bevel_tui.diagnosis.diagnose import diagnose
 from bevel_tui.diagnosis.first_cause import locate_first_cause
 from bevel_tui.diagnosis.health.evaluate import evaluate_cluster_links, evaluate_health
+from bevel_tui.diagnosis.health.ledger_line import list_ledger_lines
 from bevel_tui.records.snapshot_file import load
 from bevel_tui.views.finding_subject import name_cause
 
@@ -267,3 +268,8 @@ def test_a_stored_trace_shows_that_only_the_public_address_fails(name):
 def test_a_wrong_forwarding_is_not_titled_as_a_wrong_certificate():
     root = diagnose(load(SNAPSHOTS["fabric-forwarder-wrong-port"])).roots[0]
     assert (root.code, name_cause(root)) == ("TLS-SERVED", "A hostname cannot be reached")
+
+
+def test_a_blocked_organization_is_listed_while_the_others_are_unknown():
+    (line,) = list_ledger_lines(load(SNAPSHOTS["certificate-expired"]))
+    assert (line.facts["answer"], line.facts["not-from"]) == ("unknown", "carrier")

@@ -23,7 +23,7 @@ def list_ledger_lines(snapshot: Snapshot) -> list[CheckResult]:
     Each line has these facts:
 
     - ``answer``: yes, no or unknown.
-    - ``not-from``: the organizations that cannot send transactions, if others can.
+    - ``not-from``: the organizations that cannot send transactions, if others can or might.
     - ``joined``: set if the answer is about following a partner's chain; ``syncing`` if nodes only have to catch up.
     - ``note``: `Health.note`, if there is one.
     - ``impaired``: set if the answer is unknown but a fault is certain.
@@ -35,7 +35,8 @@ def _build_line(snapshot: Snapshot, network: NetworkFacts) -> CheckResult:
     health = evaluate_health(snapshot, network)
     total = _find_total(snapshot, network)
     facts = {**total.facts, "answer": health.answer}
-    if health.answer == "yes" and health.blocked:
+    might_others_work = health.answer == "unknown" and len(health.blocked) < len(health.organizations)
+    if health.blocked and (health.answer == "yes" or might_others_work):
         facts["not-from"] = " ".join(health.blocked)
     if health.is_joined:
         facts["joined"] = "syncing" if health.is_only_syncing else "yes"
