@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from bevel_tui.diagnosis.catalogue import BY_CODE
 from bevel_tui.records.findings import Finding
+from bevel_tui.records.problem import Problem
 from bevel_tui.views.own_preset import read_verb
-from bevel_tui.views.problems import TRACED_TITLE, is_traced_cause
 from bevel_tui.views.state_labels import clean
+
+TRACED_TITLE = "A hostname cannot be reached"
 
 
 def is_lost_organization(finding: Finding) -> bool:
@@ -29,3 +31,8 @@ def name_cause(finding: Finding) -> str:
         return TRACED_TITLE
     entry = BY_CODE.get(finding.code)
     return clean(entry.title if entry is not None else finding.cause)
+
+
+def is_traced_cause(problem: Problem | Finding) -> bool:
+    """Return whether the cause comes from a trace. The code then only names the check that failed."""
+    return problem.trace is not None and problem.trace.cause == problem.cause

@@ -23,8 +23,6 @@ if TYPE_CHECKING:
     from bevel_tui.records.events import RunFinished
     from bevel_tui.records.findings import Finding
 
-TRACED_TITLE = "A hostname cannot be reached"
-
 _EFFECTS = {"restarts": "The command restarts pods.", "destroys": "The command destroys data."}
 #: findings of kind Ledger are named after a node, except for these codes, which apply to the whole network
 _ABOUT_NETWORK = frozenset({"NET-PARTITION", "LEDGER-ROUNDS", "LEDGER-OUTAGE"})
@@ -195,14 +193,10 @@ def draw_problem(problem: Problem, canvas: Canvas, *, evidence: bool = True) -> 
     return _wrap_paragraphs(list_paragraphs(problem, unicode=canvas.unicode, evidence=evidence), problem, canvas)
 
 
-def is_traced_cause(problem: Problem | Finding) -> bool:
-    """Return whether the cause comes from a trace. The code then only names the check that failed."""
-    return problem.trace is not None and problem.trace.cause == problem.cause
-
-
 def draw_problem_frame(problem: Problem, canvas: Canvas, *, evidence: bool = True, title: str = "") -> list[Line]:
     """Draw a problem in a frame. If `title` is empty, use the title of the problem's code."""
     from bevel_tui.diagnosis.catalogue import BY_CODE
+    from bevel_tui.views.finding_subject import TRACED_TITLE, is_traced_cause
 
     if not title and is_traced_cause(problem):
         title = TRACED_TITLE

@@ -18,9 +18,9 @@ from bevel_tui.ui.dashboard.object_and_logs_screen import OBJECTS
 from bevel_tui.ui.dashboard.snapshot_source import SnapshotSource
 from bevel_tui.ui.widgets.lines import Lines
 from bevel_tui.views.finding_groups import describe_cause, describe_locations, group_by_cause, list_consequences
-from bevel_tui.views.finding_subject import name_cause, name_subject
+from bevel_tui.views.finding_subject import is_traced_cause, name_cause, name_subject
 from bevel_tui.views.objects import ScreenSubject
-from bevel_tui.views.problems import draw_problem, is_traced_cause
+from bevel_tui.views.problems import draw_problem
 from bevel_tui.views.state_labels import Line, clean, glyph, style
 from bevel_tui.views.text_width import Canvas, wrap
 
