@@ -169,7 +169,7 @@ async def test_blocks_need_more_than_two_thirds_of_the_validators(rehearse: Any)
         assert int(call(run, *member, "net_peerCount"), 16) == 3
         # without a way through the gateways the west's member has no peer to get blocks from
         run.box.world.tcp_route = None
-        await run.box.world.clock.sleep(2)
+        run.box.world.ledger(Ledger)._reconnect()  # the slower the machine, the longer connections are cached
         assert int(call(run, *member, "net_peerCount"), 16) == 0
         assert height() > 0, "a node keeps the blocks that it has"
         assert height(EAST, NS, "validator-3") > 0
