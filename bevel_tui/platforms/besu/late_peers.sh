@@ -11,23 +11,29 @@ is_listed() { grep -qF "${1%%@*}" "$live_peers"; }
 list_peers() { grep -o 'enode://[^"]*' "$all_peers"; }
 print_host() { echo "$1" | sed 's/.*@//; s/:.*//'; }
 is_resolvable() { timeout 15 getent ahosts "$(print_host "$1")" >/dev/null; }
+is_usable() { ! has_hostname "$1" || is_resolvable "$1"; }
 
-# Prints the result, true or false. Besu's image has no HTTP client.
-call_admin() { # method, enode
-  request=$(printf '{"jsonrpc":"2.0","id":1,"method":"%s","params":["%s"]}' "$1" "$2")
+# Prints the first response that has a result. Besu's image has no HTTP client.
+send_request() { # method, [parameters as JSON]
+  request=$(printf '{"jsonrpc":"2.0","id":1,"method":"%s","params":[%s]}' "$1" "${2-}")
   for port in $admin_ports; do
     # shellcheck disable=SC2016
     timeout 30 bash -c 'exec 3<>"/dev/tcp/127.0.0.1/$0" &&
       printf "POST / HTTP/1.0\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: ${#1}\r\n\r\n%s" "$1" >&3 &&
-      cat <&3' "$port" "$request" 2>/dev/null | grep -Eo '"result" *: *(true|false)' | grep -Eo 'true|false' && return
+      cat <&3' "$port" "$request" 2>/dev/null | tr -d ' \r\n' | grep '"result":' && return
   done
   return 1
+}
+
+# Prints the result, true or false.
+call_admin() { # method, enode
+  send_request "$1" "\"$2\"" | grep -Eo '"result":(true|false)' | grep -Eo 'true|false'
 }
 
 # Prints whether the peer was new to Besu. Fails if the peer leaves the network first.
 add_peer() {
   while is_listed "$1"; do
-    is_resolvable "$1" && call_admin admin_addPeer "$1" && return
+    is_usable "$1" && call_admin admin_addPeer "$1" && return
     sleep 3
   done
   return 1
@@ -46,7 +52,7 @@ confirm_peer() {
 
 print_resolvable_peers() {
   for enode in $(list_peers); do
-    if ! has_hostname "$enode" || is_resolvable "$enode"; then echo "\"$enode\""; fi &
+    if is_usable "$enode"; then echo "\"$enode\""; fi &
   done | paste -sd , - | sed 's/.*/[&]/'
 }
 

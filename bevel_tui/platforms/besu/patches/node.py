@@ -64,9 +64,10 @@ _START_LATE_PEERS = f"""\
 live_peers=/config/static/static-nodes.json
 all_peers=${{{PEERS_VARIABLE}:-$live_peers}}
 admin_ports="{rpc_interfaces.ADMINISTRATION_PORT} {{{{ .Values.node.besu.rpc.port }}}}"
-if hash bash getent paste timeout && print_resolvable_peers >/tmp/resolvable-peers.json; then
+if hash bash getent paste stat timeout && print_resolvable_peers >/tmp/resolvable-peers.json; then
   export {PEERS_VARIABLE}=/tmp/resolvable-peers.json
   add_late_peers /tmp/resolvable-peers.json &
+  announce_restored_pools {{{{ .Values.node.besu.dataPath }}}} &
 fi
 """
 
@@ -275,10 +276,12 @@ def disable_balance_check(tree: Tree) -> Tree:
 def add_late_peers(tree: Tree) -> Tree:
     """Start Besu with the peers whose names resolve, and add the others as soon as theirs do.
 
+    After it has caught up, the node also announces the transactions that it accepted while it was isolated.
     The admin API is on the proxy's port in a closed organization, and otherwise on the node's.
     [besu-node/templates/node-statefulset.yaml]
     """
-    script = read_script(besu.__file__, "late_peers.sh") + _START_LATE_PEERS
+    functions = read_script(besu.__file__, "late_peers.sh") + read_script(besu.__file__, "restored_pool.sh")
+    script = functions + _START_LATE_PEERS
     return _replace_if_found(tree, _NODE, _START, indent(script.replace("\\", "\\\\"), r"\g<1>") + r"\g<0>")
 
 
