@@ -79,7 +79,7 @@ PLATFORM = describe_platform(
         "change_rules": "bevel_tui.platforms.besu.change_rules",
         "planner": "bevel_tui.platforms.besu.planner",
         "history": "bevel_tui.platforms.besu.history",
-        "partners": "bevel_tui.platforms.besu.partners.occasions",
+        "partners": "bevel_tui.platforms.besu.partners.command_effects",
         "tool_files": "bevel_tui.platforms.besu.partners.partner_files",
         "keys": "bevel_tui.platforms.besu.keys",
         "changes": "bevel_tui.platforms.besu.network_changes",
