@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import shutil
+import sys
 import textwrap
+from collections.abc import Mapping
 
 import click
 
@@ -22,7 +25,38 @@ def command(ctx: click.Context, /) -> None:
     """
     if ctx.invoked_subcommand is not None:
         return
-    names = shipped.names()
+    if sys.stdout is not None and sys.stdout.isatty():
+        _print_groups()
+    else:
+        _print_list()
+
+
+def _print_groups() -> None:
+    """Print an overview that fits a terminal of 80 by 24."""
+    _print_group("Recommended", shipped.RECOMMENDED)
+    _print_group("For special purposes", shipped.SPECIALIZED)
+    _print_group("Older setups", shipped.SUPERSEDED)
+    click.secho("Other ledgers", bold=True)
+    _print_wrapped("  ", ", ".join(shipped.list_other_ledgers()))
+    click.echo("\nTry one:   bevel-tui deploy --preset besu-haproxy --sandbox")
+    click.echo("Copy one:  bevel-tui presets show besu-haproxy > my-network.yaml")
+
+
+def _print_group(title: str, summaries: Mapping[str, str]) -> None:
+    click.secho(title, bold=True)
+    for name, summary in summaries.items():
+        _print_wrapped(f"  {name:<20}  ", summary)
+
+
+def _print_wrapped(lead: str, text: str) -> None:
+    width = min(max(40, shutil.get_terminal_size().columns - 1), 100)
+    indent = " " * len(lead)
+    click.echo(textwrap.fill(text, width, initial_indent=lead, subsequent_indent=indent, break_on_hyphens=False))
+
+
+def _print_list() -> None:
+    """Print the format that scripts read: every line that is not indented starts with a name."""
+    names = shipped.rank_names()
     width = max(map(len, names), default=0)
     for name in names:
         lines = textwrap.wrap(shipped.about(name), 100 - width - 2)

@@ -16,6 +16,26 @@ from pathlib import Path
 #: comment that marks a line which earlier versions did not ship
 _MARK = "# for new networks"
 
+#: the presets to start with, each with what it is good for
+RECOMMENDED = {
+    "besu-haproxy": "Besu (Ethereum): two organizations in two clusters",
+    "besu-one-cluster": "Besu in one cluster, without a gateway or DNS",
+    "fabric-two-clusters": "Fabric: two organizations in two clusters",
+    "fabric-one-cluster": "Fabric: two organizations in one cluster",
+}
+#: the presets that show one feature
+SPECIALIZED = {
+    "besu-consortium": "Three clusters; survives the loss of any one",
+    "fabric-chaincode": "A chaincode that runs as a server",
+    "fabric-multi-orderer": "Orderers in both organizations",
+    "fabric-test-network": "Org1MSP and Org2MSP, for fabric-samples",
+}
+#: the presets that a recommended one replaces for new networks
+SUPERSEDED = {
+    "besu-two-clusters": "Like besu-haproxy, but with Emissary-ingress",
+    "fabric-two-two": "Fabric 2.2, with a system channel",
+}
+
 
 def _list_files() -> dict[str, Traversable]:
     """Return the preset files by name. Files in the package take precedence over those in a checkout."""
@@ -29,6 +49,16 @@ def _list_files() -> dict[str, Traversable]:
 def names() -> tuple[str, ...]:
     """Return the sorted names of the shipped presets, without `.yaml`."""
     return tuple(sorted(_list_files()))
+
+
+def rank_names() -> list[str]:
+    """Return the names of all shipped presets, with the recommended ones first and the superseded ones last."""
+    return [*RECOMMENDED, *SPECIALIZED, *list_other_ledgers(), *SUPERSEDED]
+
+
+def list_other_ledgers() -> list[str]:
+    """Return the names of the presets for ledgers other than Besu and Fabric."""
+    return [name for name in names() if name not in RECOMMENDED | SPECIALIZED | SUPERSEDED]
 
 
 def read(name: str) -> bytes | None:

@@ -39,7 +39,7 @@ def ask_for_preset(app: App[int], setup: Setup) -> None:
     for path in sorted((*Path().glob("*.yaml"), *Path().glob("*.yml"))):
         if _is_preset(path):
             presets.setdefault(path.name, "Found in this folder.")
-    presets |= {name: shipped.about(name) for name in shipped.names()}
+    presets |= {name: shipped.about(name) for name in shipped.rank_names()}
     show_dialog(app, FileDialog("Open a preset", "", saving=False, names=presets), partial(open_preset, app, setup))
 
 

@@ -1,0 +1,26 @@
+"""`bevel-tui presets` lists every preset, starting with the recommended ones."""
+
+from click.testing import CliRunner
+
+from bevel_tui.cli.presets import command
+from bevel_tui.network import shipped
+
+
+def test_in_a_pipe_every_unindented_line_starts_with_a_name():
+    lines = CliRunner().invoke(command).output.splitlines()
+    names = [line.split()[0] for line in lines if not line.startswith(" ")]
+    assert names[0] == "besu-haproxy"
+    assert tuple(sorted(names)) == shipped.names()
+
+
+def test_on_a_terminal_all_presets_fit_one_screen(capsys, monkeypatch):
+    monkeypatch.setenv("COLUMNS", "80")
+    monkeypatch.setattr("sys.stdout.isatty", lambda: True)
+    command([], standalone_mode=False)
+    text = capsys.readouterr().out
+    assert set(shipped.names()) <= set(text.replace(",", " ").split())
+    assert len(text.splitlines()) < 23 and max(map(len, text.splitlines())) < 80
+
+
+def test_every_besu_and_fabric_preset_is_in_a_group():
+    assert [name for name in shipped.list_other_ledgers() if name.startswith(("besu", "fabric"))] == []
