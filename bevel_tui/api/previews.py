@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.operations.deploy.needed_images import NeededChart, NeededImage
     from bevel_tui.operations.deploy.plan_diff import Change, Preview
+    from bevel_tui.plan.forecast import Forecast
     from bevel_tui.reachability.dns.record_formats import Form
     from bevel_tui.records.dns import DomainState
     from bevel_tui.records.events import DnsWaiting
@@ -61,6 +62,24 @@ async def preview(network: Network, options: RunOptions | None = None) -> Previe
     from bevel_tui.operations.deploy.plan_diff import preview_deployment
 
     return await preview_deployment(network, None, options)
+
+
+async def read_forecast(network: Network, options: RunOptions) -> Forecast:
+    """Return the settings, plan and volumes that a deployment would use now. Raises BevelError.
+
+    Unlike `preview`, this needs neither charts nor secrets.
+    """
+    from bevel_tui.clusters.observe import evaluate
+    from bevel_tui.operations.deploy.build_images import read_versions
+    from bevel_tui.operations.deploy.propose import propose
+    from bevel_tui.plan.forecast import Forecast, list_volumes
+
+    async with propose(read_versions(network), options, "deploy") as (proposal, clusters):
+        if proposal.conflict is not None:
+            raise proposal.conflict
+        volumes = await evaluate(lambda running: list_volumes(proposal.plan, running), proposal.running, clusters)
+    warnings = tuple(notice.text for notice in proposal.notices if notice.level == "warning")
+    return Forecast(proposal.network, proposal.plan, volumes, warnings)
 
 
 async def preview_removal(network: Network, options: RunOptions) -> Preview:

@@ -72,6 +72,7 @@ def run_wizard(*, kubeconfig: str | None = None, output: Path | None = None, spe
         return _run_demo()
     if not is_served():
         _print_result(app, setup)
+        sys.stdout.write(setup.describe_kept_drafts())
     return int(code or 0)
 
 
@@ -96,8 +97,16 @@ def build_wizard(kubeconfig: str | None, output: Path | None, speed: float) -> t
 
     appearance = read_appearance()
     setup = Setup(build_hooks(speed), kubeconfig, output, RecentPresets(), read_run_settings())
-    first = StartScreen(setup, clusters=has_contexts(kubeconfig_paths(kubeconfig)))
+    paths = kubeconfig_paths(kubeconfig)
+    has_kubeconfig = has_contexts(paths)
+    first = StartScreen(setup, clusters=has_kubeconfig, note="" if has_kubeconfig else _describe_missing(paths[0]))
     return BevelApp(first, **appearance), setup
+
+
+def _describe_missing(kubeconfig: Path) -> str:
+    if kubeconfig.is_relative_to(Path.home()):
+        kubeconfig = "~" / kubeconfig.relative_to(Path.home())
+    return f"No kubeconfig was found at {kubeconfig}.\nSimulated clusters and clusters on this machine don't need one."
 
 
 def _print_result(app: BevelApp, setup: Setup) -> None:

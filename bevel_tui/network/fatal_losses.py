@@ -1,4 +1,4 @@
-"""Find the Kubernetes nodes that are single points of failure for a network.
+"""Find the Kubernetes nodes and clusters that are single points of failure for a network.
 
 A plan only shows how much redundancy the ledger nodes have, whereas a running network also shows where their
 pods are scheduled. All functions are pure.
@@ -47,7 +47,7 @@ def describe_losses(losses: Sequence[FatalLoss]) -> str:
             f"{loss.host.name} in {loss.host.cluster}"
         )
     clauses = (
-        f"losing node {' or '.join(hosts)} would stop {services}" for services, hosts in hosts_by_services.items()
+        f"losing node {join_names(hosts, 'or')} would stop {services}" for services, hosts in hosts_by_services.items()
     )
     return "; ".join(clauses)
 
@@ -66,6 +66,63 @@ def list_fatal_losses(services: Sequence[Service], hosts: Mapping[LedgerNode, Co
         if stopped:
             losses.append(FatalLoss(host, stopped))
     return losses
+
+
+def find_critical_clusters(network: Network) -> dict[str, list[Service]]:
+    """Return the consensus and endorsement services that the loss of each cluster would stop, if there are any.
+
+    A network that joins a chain has none, because its preset does not list the other validators.
+    """
+    if network.platform.joins_chain:
+        return {}
+    services = [service for service in list_services(network) if service.kind != "access"]
+    hosts = {node: [Host(node.cluster, "")] for node in list_ledger_nodes(network)}
+    return {loss.host.cluster: list(loss.services) for loss in list_fatal_losses(services, hosts)}
+
+
+class ClusterLosses(NamedTuple):
+    """What the loss of a cluster would do: either `warnings`, or a `remark` if there is nothing to warn about."""
+
+    warnings: tuple[str, ...] = ()
+    remark: str = ""
+
+
+def describe_cluster_losses(network: Network) -> ClusterLosses:
+    """Say which clusters a resolved network cannot survive losing, starting with those that hold a quorum."""
+    has_voters = any(service.kind == "consensus" for service in list_services(network))
+    knows_voters = has_voters and not network.platform.joins_chain
+    clusters = {organization.cluster for organization in network.organizations}
+    if knows_voters and len(clusters) == 1:
+        return ClusterLosses(remark=f"All nodes are in cluster {clusters.pop()}, so losing it stops the ledger.")
+    warnings = tuple(_describe_critical_clusters(find_critical_clusters(network)))
+    if warnings:
+        return ClusterLosses(warnings)
+    if knows_voters:
+        return ClusterLosses(remark="The ledger survives the loss of any one cluster.")
+    return ClusterLosses(remark="Whether the ledger survives losing a cluster depends on nodes outside this preset.")
+
+
+def _describe_critical_clusters(critical: Mapping[str, Sequence[Service]]) -> Iterator[str]:
+    clusters_by_outcome: dict[str, list[str]] = {}
+    for cluster, services in critical.items():
+        outcome = _format_services(services)
+        voters = {node for service in services if service.kind == "consensus" for node in service.quorum.list_nodes()}
+        if len(voters) > 1 and all(len(each.quorum.parts) > 1 for each in services if each.kind == "consensus"):
+            yield f"Cluster {cluster} has {_describe_share(voters, cluster)}, so losing it stops {outcome}."
+        elif voters:
+            yield f"Losing cluster {cluster} stops {outcome}."
+        else:
+            clusters_by_outcome.setdefault(outcome, []).append(cluster)
+    for outcome, clusters in clusters_by_outcome.items():
+        # `Service.quorum` leaves out the partners, who may be able to endorse instead
+        is_certain = any(not service.partners or service.needs_partners for service in critical[clusters[0]])
+        yield f"Losing cluster {join_names(clusters, 'or')} {'stops' if is_certain else 'may stop'} {outcome}."
+
+
+def _describe_share(voters: Collection[LedgerNode], cluster: str) -> str:
+    residents = [node for node in voters if node.cluster == cluster]
+    share = "all" if len(residents) == len(voters) > 2 else f"{len(residents)} of"
+    return f"{share} {len(voters)} {residents[0].role}s"
 
 
 def describe_weak_points(network: Network) -> Iterator[str]:

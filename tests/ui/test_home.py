@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
+import os
 import stat
+import time
 from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
@@ -11,6 +14,7 @@ from types import SimpleNamespace
 import pytest
 
 from bevel_tui import api, locations
+from bevel_tui.cli.setup import build_wizard
 from bevel_tui.clusters.options import RunOptions
 from bevel_tui.network.wizard import tables
 from bevel_tui.network.wizard.answers import Draft
@@ -70,6 +74,56 @@ async def test_quitting_keeps_invalid_answers_for_the_next_start(monkeypatch, tm
         await press(pilot, "escape", "escape", "delete", "d")
         assert "Draft" not in picture(app)
     assert list_draft_names() == []
+
+
+async def test_home_names_the_missing_kubeconfig_and_a_drafts_age_and_clusters():
+    path = locations.state() / "drafts" / f"{start_answers().draft_id}.json"
+    os.utime(path, (0, time.time() - 3.5 * 86400))
+    app, _ = build_wizard("~/absent", None, 1)
+    async with running(app, (80, 24)):
+        assert "No kubeconfig was found at ~/absent." in picture(app)
+        assert "trade  Draft, 3 days ago" in picture(app) and "step 2 of 6 · oslo" in picture(app)
+
+
+def test_only_this_sessions_drafts_are_mentioned_on_exit(tmp_path):
+    start_answers("earlier")
+    setup = start_answers()
+    assert setup.describe_kept_drafts() == "Your answers for trade are saved as a draft. To continue:\n  bevel-tui\n"
+    setup.save(tmp_path / "trade.yaml")
+    assert setup.describe_kept_drafts() == ""
+
+
+async def test_a_resumed_step_shows_the_proposals_of_a_late_survey(monkeypatch, tmp_path):
+    rows = [ready("oslo", simulated=True), ready("rome", simulated=True)]
+    app, _ = wizard(monkeypatch, tmp_path, rows)
+    earlier = start_answers()
+    earlier.draft.pick(["oslo", "rome"])
+    earlier.draft.set(("clusters", 0, "domain"), "not valid")
+    earlier.store_draft("gateway")
+    may_respond = asyncio.Event()
+
+    async def survey(*_):
+        await may_respond.wait()
+        for row in rows:
+            yield row
+
+    monkeypatch.setattr(api, "look", survey)
+    async with running(app, (80, 24)) as pilot:
+        await pilot.press("enter")
+        while "Domain of rome" not in picture(app):
+            await pilot.pause()
+        may_respond.set()
+        await press(pilot, "f12")
+        assert "rome.example.test" in picture(app)
+
+
+async def test_an_empty_list_of_contexts_has_no_count(monkeypatch, tmp_path):
+    app, _ = wizard(monkeypatch, tmp_path, [], hooks=Hooks(deploy=Deployed()))
+    async with running(app, (80, 24)) as pilot:
+        await press(pilot, "enter")
+        assert "2 of 2 selected" in picture(app)
+        await press(pilot, "up", "left")
+        assert "No clusters were found." in picture(app) and "selected" not in picture(app)
 
 
 async def test_every_source_can_be_left_again(monkeypatch, tmp_path):
@@ -207,14 +261,15 @@ async def test_the_home_screen_says_when_its_own_run_waits(monkeypatch, tmp_path
 
 
 @pytest.mark.parametrize(("preset", "nodes"), [("besu-haproxy", 6), ("fabric-two-clusters", 8)])
-async def test_the_review_has_the_warnings_of_deploy_and_counts_every_node(preset, nodes, monkeypatch, tmp_path):
+async def test_the_review_warns_about_east_once_and_draws_every_counted_node(preset, nodes, monkeypatch, tmp_path):
     app, setup = wizard(monkeypatch, tmp_path)
     setup.begin(api.load(preset))
     async with running(app, (200, 40)) as pilot:
         app.push_screen(create_step_screen("review", setup))
         await settle(pilot)
         assert f"{nodes} nodes of 2 organizations" in picture(app)
-        assert all(f"! {note}" in picture(app) for note in api.plan(api.load(preset)).notes)
+        assert picture(app).count("○") == nodes
+        assert picture(app).lower().count("cluster east") == 1
 
 
 async def test_editing_opens_on_the_settings_that_can_change(monkeypatch, tmp_path):

@@ -97,7 +97,7 @@ def test_the_same_questions_lead_to_the_same_preset(setup: Setup) -> None:
     assert "old-lab: old-lab.example.com:6443: Connection refused" in heard
     assert "same cluster as west-admin" in heard
     assert "hunter2" not in heard + "\n".join(person.refused)
-    assert f"{len(api.plan(network).steps)} steps" in heard
+    assert "Cluster east has all 5 orderers, so losing it stops channel allchannel." in heard
     assert "localhost refers to the pod itself" in heard  # only the whole shows it
     assert len(person.refused) == 4
     assert not person.answers
@@ -113,10 +113,25 @@ def test_settings_with_good_defaults_are_asked_on_demand(setup: Setup) -> None:
     assert setup.draft.evaluate().network is not None
 
 
-def test_the_defaults_take_about_ten_questions(setup: Setup) -> None:
+def test_the_defaults_take_about_fifteen_questions(setup: Setup) -> None:
     person = Person(("Which clusters", [CLUSTERS[0].context, "west-admin"]), ("Domain", "east.acme.org"))
     assert plain.run(setup, person, sandbox=True).way == "deploy"
-    assert len(person.asked) <= 12, person.asked
+    assert len(person.asked) <= 17, person.asked
+
+
+def test_the_first_pass_asks_for_the_database_and_the_organization_names(setup: Setup) -> None:
+    person = Person(
+        ("Which clusters", ["west-admin"]),
+        ("Which ledger", "fabric"),
+        ("JSON queries", "leveldb"),
+        ("Name", "mint"),
+        ("Name", "mint"),
+        ("Name", "bank"),
+    )
+    network = load.load(str(plain.run(setup, person, sandbox=True).path))
+    assert network.platform.state_database == "leveldb"
+    assert [organization.name for organization in network.organizations] == ["mint", "bank"]
+    assert "Clusters       west-admin: context west-admin" in "\n".join(person.heard)
 
 
 def test_a_preset_is_opened_changed_and_deployed(setup: Setup, tmp_path: Path) -> None:

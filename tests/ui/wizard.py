@@ -12,9 +12,11 @@ from textual.pilot import Pilot
 from textual.widgets import Input
 
 from bevel_tui import api
+from bevel_tui.api import previews
 from bevel_tui.diagnosis.preflight.facts import ClusterFacts
 from bevel_tui.diagnosis.preflight.load_balancer import check_load_balancer
 from bevel_tui.operations.deploy.plan_diff import Change, Preview
+from bevel_tui.plan.forecast import forecast_new_network
 from bevel_tui.records.effects import make_effect
 from bevel_tui.records.survey import FoundGateway, SurveyRow
 from bevel_tui.ui.app import BevelApp
@@ -121,6 +123,10 @@ def wizard(
             if names is None or r.context in names:
                 yield r
 
+    async def read_forecast(network, _options):
+        return forecast_new_network(network)
+
+    monkeypatch.setattr(previews, "read_forecast", read_forecast)
     monkeypatch.setattr(api, "contexts", contexts)
     monkeypatch.setattr(api, "look", survey)
     monkeypatch.chdir(folder)

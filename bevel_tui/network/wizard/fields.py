@@ -97,7 +97,13 @@ class Field:
 
     def describe(self, value: str) -> Label:
         """Return the label and help text for one of the `choices`."""
-        return find_label(self.path, value)
+        label = find_label(self.path, value)
+        return label if self.question else label._replace(title=self.name_choice(value))
+
+    def name_choice(self, value: str) -> str:
+        """Return a name for one of the `choices` that makes sense without the question."""
+        label = find_label(self.path, value)
+        return label.name or label.title
 
     def show(self, value: object) -> str:
         """Format a value as text. None becomes an empty string."""

@@ -19,6 +19,8 @@ class Label(NamedTuple):
 
     title: str
     help: str = ""
+    #: replaces a title that only makes sense below its question
+    name: str = ""
 
 
 @cache

@@ -71,7 +71,7 @@ def list_settings(draft: Draft) -> dict[str, Setting]:
 
 def _show_value(draft: Draft, field: Field) -> str:
     text = draft.show(field)
-    return field.describe(text).title if field.kind == "choice" else text
+    return field.name_choice(text) if field.kind == "choice" else text
 
 
 def describe_default(running: Draft, setting: Setting) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import SWITCH, Draft
 from bevel_tui.network.wizard.choices import describe_test_status, name_gateway
 from bevel_tui.network.wizard.fields import field
@@ -25,7 +26,7 @@ def summarize_section(draft: Draft, section: str) -> str:
         case "clusters" | "organizations":
             return ", ".join(draft.list_names(section)) or "none"
         case "platform":
-            return f"{PLATFORMS[draft.platform].title} {draft.get(('platform', 'version')) or ''}".strip()
+            return describe_ledger(draft)
         case "gateway":
             name = name_gateway(draft.gateway, draft.get(("gateway", "edition")))
             ranges = ", ".join(map(str, draft.find_answer(("exposure", "source_ranges")) or ()))
@@ -34,6 +35,16 @@ def summarize_section(draft: Draft, section: str) -> str:
             text = ", ".join(_list_options(draft))
             return text if text.startswith(("external-dns", "bevel-tui")) else text[:1].upper() + text[1:]
     return ""
+
+
+def describe_ledger(draft: Draft, version: str = "") -> str:
+    """Return the ledger's name, version and main choices. `version` overrides the draft's version."""
+    record = PLATFORMS[draft.platform]
+    parts = [f"{record.title} {version or draft.get(('platform', 'version')) or ''}".strip()]
+    for setting in questions.platform(draft)[0].fields:
+        if setting.question:
+            parts.append(setting.name_choice(draft.show(setting)))
+    return ", ".join(parts)
 
 
 def describe_version_status(draft: Draft) -> tuple[str, str]:

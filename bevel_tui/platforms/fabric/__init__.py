@@ -91,6 +91,7 @@ PLATFORM = Platform(
     list_notes=_list_notes,
     list_services=_list_services,
     proposed_nodes=lambda index, count: {"orderers": 0 if index else 3, "peers": 1},
+    main_settings=("version", "state_database"),
     settings_not_asked=("channels", "chaincodes", "external_organizations", "service_names"),
     settings_without_table=("external_organizations",),
     new_settings=lambda network: {"version": read_current("fabric"), "service_names": "short"},

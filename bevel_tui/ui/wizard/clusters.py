@@ -291,6 +291,9 @@ class ClustersScreen(StepScreen):
             self._show_context()
         if any(self.setup.rows[context].complete and context in self.draft.contexts for context in updated):
             self.call_later(self.answered, ())
+            step = self.app.screen
+            if step is not self and isinstance(step, StepScreen):  # its proposals depend on the survey too
+                step.call_later(step.answered, ())
 
     def _update_rows(self, contexts: Iterable[str]) -> None:
         table = self.table
@@ -365,8 +368,8 @@ class ClustersScreen(StepScreen):
     def show_answers(self) -> None:
         """Show the number of selected clusters below the table."""
         super().show_answers()
-        if self.table.row_count:
-            self.table.border_subtitle = f"{len(self.draft.contexts)} of {len(self.setup.rows)} selected"
+        count = f"{len(self.draft.contexts)} of {len(self.setup.rows)} selected"
+        self.table.border_subtitle = count if self.setup.rows else None
 
     # ------------------------------------------------------------ actions
 

@@ -11,7 +11,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
@@ -19,6 +19,7 @@ from bevel_tui import locations
 from bevel_tui.records.masking.url_credentials import strip_credentials
 from bevel_tui.records.text.bounded_parsers import load_json
 from bevel_tui.records.text.text_files import MIB, read_text, replace_file
+from bevel_tui.views.state_labels import few, plural
 
 if TYPE_CHECKING:
     from bevel_tui.network.model import Network
@@ -47,6 +48,24 @@ class StoredDraft:
     #: The preset that the answers were loaded from, and the SHA-256 of its text at that time
     preset: str = ""
     preset_digest: str = ""
+    #: The file's modification time, or 0 if the draft was not read from a file
+    saved_at: float = field(default=0.0, compare=False)
+
+    def describe_clusters(self) -> str:
+        """Return the selected contexts, or the kind of clusters if bevel-tui provides them."""
+        try:
+            contexts = [str(cluster["context"]) for cluster in load_json(self.answers)["tree"]["clusters"]]
+        except (ValueError, LookupError, TypeError):
+            return ""
+        return few(contexts) if self.source == "own" else plural(len(contexts), f"{self.source} cluster")
+
+    def describe_age(self, now: float) -> str:
+        """Return how long ago the draft was saved, such as ``3 days ago``."""
+        seconds = now - (self.saved_at or now)
+        for unit, length in (("day", 86400), ("hour", 3600), ("minute", 60)):
+            if seconds >= length:
+                return f"{plural(int(seconds // length), unit)} ago"
+        return "just now"
 
 
 class DraftStore:
@@ -56,6 +75,8 @@ class DraftStore:
         self._folder = locations.state() / "drafts"
         self._unwritten: dict[str, StoredDraft] = {}
         self.error = ""
+        #: The drafts that this process has written
+        self.written_ids: set[str] = set()
 
     def read_all(self) -> dict[str, StoredDraft]:
         """Return all drafts by ID, newest first, skipping corrupt files."""
@@ -63,21 +84,24 @@ class DraftStore:
         for path in self._folder.glob("*.json"):
             with suppress(OSError, ValueError, TypeError):
                 fields = load_json(read_text(path, MIB))
-                draft = StoredDraft(**fields)
+                draft = StoredDraft(**fields, saved_at=path.stat().st_mtime)
                 if all(isinstance(value, str) for value in fields.values()):
-                    found.append((path.stat().st_mtime, path.stem, draft))
+                    found.append((draft.saved_at, path.stem, draft))
         found.sort(key=lambda entry: entry[0], reverse=True)
         return {draft_id: draft for _, draft_id, draft in found} | self._unwritten
 
     def write(self, draft_id: str, draft: StoredDraft) -> None:
         """Create or replace a draft."""
+        fields = asdict(draft)
+        del fields["saved_at"]
         try:
             self._folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-            replace_file(self._locate(draft_id), json.dumps(asdict(draft), indent=1) + "\n", is_private=True)
+            replace_file(self._locate(draft_id), json.dumps(fields, indent=1) + "\n", is_private=True)
         except OSError as error:
             self._unwritten[draft_id] = draft
             self.error = f"{self._folder}: {error.strerror}"
         else:
+            self.written_ids.add(draft_id)
             self._unwritten.pop(draft_id, None)
 
     def remove(self, draft_id: str) -> None:
@@ -101,11 +125,11 @@ def export_answers(draft: Draft, origin: Network | None = None) -> str:
     This removes credentials from URLs, and any secret value that the user typed into a field meant for a secret
     reference. `origin` is the preset that the answers were loaded from.
     """
-    from bevel_tui.network.wizard.fields import field
+    from bevel_tui.network.wizard import fields
 
     def is_secret(path: YamlPath, platform: str) -> bool:
         with suppress(KeyError):  # the keys of a mapping are not fields
-            return field(path, platform).kind == "secret"
+            return fields.field(path, platform).kind == "secret"
         return False
 
     def strip(value: Any, path: YamlPath, platform: str) -> Any:

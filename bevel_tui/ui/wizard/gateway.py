@@ -17,8 +17,8 @@ from bevel_tui.ui.help import with_help
 from bevel_tui.ui.widgets.card import Card
 from bevel_tui.ui.widgets.choice import Choice, ListedChoice
 from bevel_tui.ui.widgets.form import Form
-from bevel_tui.ui.wizard.plan_summary import list_firewall_tasks
 from bevel_tui.ui.wizard.step import StepScreen
+from bevel_tui.views.plan_needs import list_firewall_tasks
 
 _TYPE: YamlPath = ("gateway", "type")
 _EDITION: YamlPath = ("gateway", "edition")

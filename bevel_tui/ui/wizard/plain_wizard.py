@@ -1,6 +1,6 @@
 """The line-based wizard (`setup --plain`), which asks the same questions as the full-screen one.
 
-The first pass only asks questions that have no good default. From the review, the user can then revisit each step in
+The first pass only asks the essential questions. From the review, the user can then revisit each step in
 full. All input goes through `TerminalPrompts`, which works on any terminal, or through its subclass in `menu_prompts`,
 which adds interactive menus.
 """
@@ -19,6 +19,7 @@ from pathlib import Path
 from typing import Literal
 
 from bevel_tui import api
+from bevel_tui.network.model import Network
 from bevel_tui.network.wizard import choices as platforms
 from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import place
@@ -26,15 +27,17 @@ from bevel_tui.network.wizard.choices import START_ENTRIES
 from bevel_tui.network.wizard.fields import Field
 from bevel_tui.network.wizard.labels import name_field
 from bevel_tui.network.wizard.summary import summarize_section
+from bevel_tui.plan.forecast import Forecast
 from bevel_tui.records.errors import BevelError, Code
-from bevel_tui.records.gateways.node_ports import describe_forwarding
 from bevel_tui.records.preset_problem import YamlPath, format_path
-from bevel_tui.records.steps import AddressStep
 from bevel_tui.records.survey import SurveyRow
 from bevel_tui.ui.typed_path import read_typed_path
 from bevel_tui.ui.wizard.session import LOCAL_CONTEXTS, SANDBOX_CONTEXTS, Setup
+from bevel_tui.views import review_facts
+from bevel_tui.views.plan_needs import draw_needs
 from bevel_tui.views.problems import format_error
-from bevel_tui.views.state_labels import clean, plural
+from bevel_tui.views.state_labels import Line, clean, plural, strip_styles
+from bevel_tui.views.text_width import Canvas, wrap, wrap_fact
 
 #: A (value, label) pair
 Choice = tuple[str, str]
@@ -42,7 +45,21 @@ Validate = Callable[[str], bool | str]
 WizardExit = Literal["deploy", "saved", "left"]
 
 #: The fields to ask for in the first pass, by dotted path. Fields without a valid answer are asked for as well.
-_ESSENTIAL = frozenset({"name", "platform.type", "gateway.type", "~.names", "~.reach", "dns.mode"})
+_ESSENTIAL = frozenset(
+    {
+        "name",
+        "platform.type",
+        "gateway.type",
+        "~.names",
+        "~.reach",
+        "dns.mode",
+        "platform.state_database",
+        "clusters.domain",
+        "~.scheme",
+        "organizations.name",
+        "pods.size",
+    }
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,10 +144,14 @@ class TerminalPrompts:
         sys.stdout.flush()
 
 
+def _measure_width() -> int:
+    return max(40, shutil.get_terminal_size().columns - 1)
+
+
 def wrap_line(line: str, hang: int | None = None) -> list[str]:
     """Word-wrap a line to the terminal's width, indenting continuation lines by `hang`."""
     indent = len(line) - len(line.lstrip()) if hang is None else hang
-    width = max(40, shutil.get_terminal_size().columns - 1)
+    width = _measure_width()
     return textwrap.wrap(
         line, width, subsequent_indent=" " * indent, break_long_words=False, break_on_hyphens=False
     ) or [""]
@@ -327,7 +348,7 @@ class PlainWizard:
                 for name, reason in refused.items()
                 if reason is None
             ]
-        return [(name, ": ".join(filter(None, field.describe(name)))) for name in field.choices]
+        return [(name, ": ".join(filter(None, field.describe(name)[:2]))) for name in field.choices]
 
     # ------------------------------------------------------------ clusters and organizations
 
@@ -369,7 +390,7 @@ class PlainWizard:
         count = len(questions.SECTIONS)
         self.ask.write_line(f"\nStep {count} of {count}. {questions.SECTIONS[-1].title}")
         self._write_review()
-        choices = [(s.id, f"Change {s.title}: {summarize_section(setup.draft, s.id)}") for s in questions.SECTIONS[:-1]]
+        choices = [(s.id, f"Change {s.title}") for s in questions.SECTIONS[:-1]]
         if setup.draft.evaluate().network is not None:
             choices = [("deploy", "Save the preset and deploy"), ("save", "Save the preset"), *choices]
         choices.append(("leave", "Quit without saving"))
@@ -389,20 +410,42 @@ class PlainWizard:
     def _write_review(self) -> None:
         setup = self.setup
         validation = self.setup.draft.evaluate()
+        forecast = None
         if validation.network is not None:
             has_room_for_comments = shutil.get_terminal_size().columns >= 120
             self.ask.write_line((setup.text() or "") if has_room_for_comments else setup.plain_text())
-            plan = api.plan(validation.network)
-            self.ask.write_line(f"The plan has {len(plan.steps)} steps in {' and '.join(plan.clusters)}.")
-            for step in plan.steps:
-                if isinstance(step, AddressStep) and step.public_address:
-                    self.ask.write_line(f"{describe_forwarding(step)}.")
+            forecast = self._read_forecast(validation.network)
+        self._write_facts(forecast)
         file_settings = questions.unasked(setup.draft)
         if file_settings:
             self.ask.write_line(f"Settings that you can change in the file: {', '.join(file_settings)}")
         for problem in validation.problems:
+            if forecast is not None and problem.message in forecast.plan.notes:
+                continue
             severity = "Error" if problem.severity == "error" else "Note"
             self.ask.write_line(f"{severity}: {format_path(place(problem))}: {problem.message}")
+
+    def _read_forecast(self, network: Network) -> Forecast:
+        if self._sandbox or not self.setup.can_read_clusters:
+            return self.setup.estimate(network)
+        self.ask.write_line("Checking the clusters...\n")
+        return asyncio.run(self.setup.read_forecast(network))
+
+    def _write_facts(self, forecast: Forecast | None) -> None:
+        """Print the review. The answers and warnings come last, so that they stay visible above the menu."""
+        draft = self.setup.draft
+        simulated = self.setup.is_simulated
+        canvas = Canvas(_measure_width(), unicode=False)
+        lines: list[Line] = []
+        for rows in review_facts.list_answers(draft, forecast).values():
+            for label, text in rows:
+                lines += wrap_fact(canvas, label.ljust(review_facts.LABEL_WIDTH + 2), text)
+        if forecast is not None:
+            needs = draw_needs(forecast.plan, review_facts.measure_clusters(forecast), canvas, simulated=simulated)
+            heading = wrap(canvas, f"{forecast.network.name}: {review_facts.describe_size(forecast)}")
+            warnings = review_facts.list_warnings(draft, forecast, simulated=simulated, is_surveying=False)
+            lines = [*needs, (), *heading, *lines, *review_facts.draw_warnings(forecast, warnings, canvas), ()]
+        self.ask.write_line("\n".join(map(strip_styles, lines)))
 
     def _save_preset(self) -> Path:
         while True:

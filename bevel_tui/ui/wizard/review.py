@@ -25,8 +25,7 @@ from bevel_tui.api.inventory import read_deployed
 from bevel_tui.network.model import Network
 from bevel_tui.network.wizard import questions
 from bevel_tui.network.wizard.answers import ValidationResult, place
-from bevel_tui.network.wizard.summary import describe_version_status, summarize_section
-from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.plan.forecast import Forecast
 from bevel_tui.records.errors import BevelError
 from bevel_tui.records.preset_problem import PresetProblem, YamlPath, format_path
 from bevel_tui.ui.help import with_help
@@ -40,8 +39,11 @@ from bevel_tui.ui.wizard.editor import edit_preset
 from bevel_tui.ui.wizard.session import Setup
 from bevel_tui.ui.wizard.step import StepScreen, create_step_screen
 from bevel_tui.ui.yaml_text import yaml_content
+from bevel_tui.views import review_facts
 from bevel_tui.views.confirmation_text import size, targets
+from bevel_tui.views.drawing import Drawing
 from bevel_tui.views.effects import list_needed_names
+from bevel_tui.views.plan_needs import draw_needs
 from bevel_tui.views.problems import format_error
 from bevel_tui.views.review_changes import PresetComparison, draw_comparison
 from bevel_tui.views.state_labels import plural
@@ -109,6 +111,11 @@ class ReviewScreen(StepScreen):
         self._problems: list[PresetProblem] = []
         #: The validation result that is currently displayed
         self._validation: ValidationResult | None = None
+        #: What a deployment would use, or None if the answers have errors. It is an estimate until the clusters respond.
+        self._forecast: Forecast | None = None
+        #: The network that the forecast is for, and whether its clusters could be read
+        self._forecast_key: tuple[Network, bool] | None = None
+        self._is_reading = False
         #: The network being compared with its clusters, and the result, which is None until the clusters respond
         self._compared: Network | None = None
         self._comparison: PresetComparison | BevelError | None = None
@@ -167,10 +174,12 @@ class ReviewScreen(StepScreen):
 
     def show_answers(self) -> None:
         """Update the summary, the errors and the selected tab."""
+        self._update_forecast()
         super().show_answers()
         self._validation = self.draft.evaluate()
         self._problems = sorted(self._validation.problems, key=lambda problem: problem.severity != "error")
         answers = self.query_one("#answers", OptionList)
+        answers.border_subtitle = "Checking the clusters..." if self._is_reading else None
         selected_index = answers.highlighted
         answers.clear_options()
         answers.add_options(self._list_answer_options())
@@ -179,24 +188,46 @@ class ReviewScreen(StepScreen):
         self._show_view()
         self.query_one("#verdict", Static).update(self._draw_readiness(self._validation))
 
+    def describe_network(self) -> Drawing:
+        if self._forecast is None:
+            return super().describe_network()
+        return review_facts.describe_forecast(self.draft, self._forecast)
+
+    def _update_forecast(self) -> None:
+        network = self.draft.evaluate().network
+        can_read = self.setup.can_read_clusters
+        key = None if network is None else (self.setup.adapt_network(network), can_read)
+        if key is not None and key == self._forecast_key:
+            return
+        self.workers.cancel_group(self, "forecast")
+        self._forecast_key = key
+        self._forecast = None if network is None else self.setup.estimate(network)
+        self._is_reading = can_read
+        if network is not None and can_read:
+            self._read_forecast(network)
+
+    @work(group="forecast", description="forecast")
+    async def _read_forecast(self, network: Network) -> None:
+        await asyncio.to_thread(api.prepare)
+        self._forecast = await self.setup.read_forecast(network)
+        self._is_reading = False
+        if self.is_current and self.query("#answers"):
+            self.show_answers()
+
     def _draw_readiness(self, validation: ValidationResult) -> Content:
-        if validation.network is None:
+        if validation.network is None or self._forecast is None:
             return Content.assemble(
                 (f"✗ {plural(len(validation.errors), 'answer needs', 'answers need')} fixing. ", "bold $error"),
                 "Select an error to go to its question.",
             )
-        if self.setup.is_running:
-            return Content.styled(f"Network {validation.network.name} exists. Deploy to apply your changes.", "bold")
-        # Count nodes as the dashboard does: any organization's release with an endpoint, including CAs.
-        nodes = {(each.organization, each.release) for each in api.plan(validation.network).endpoints}
-        counts = (
-            f"{plural(len(nodes), 'node')} of {plural(len(self.draft.organizations), 'organization')} "
-            f"in {plural(len(self.draft.clusters), 'cluster')}"
-        )
+        counts = review_facts.describe_size(self._forecast)
         warning_count = len(
-            {*(problem.message for problem in validation.problems), *self._list_warnings(validation.network)}
+            {*(problem.message for problem in validation.problems), *self._list_warnings(self._forecast)}
         )
         warnings = f" {plural(warning_count, 'warning')}." if warning_count else ""
+        if self.setup.is_running:
+            text = f"Network {validation.network.name} exists. Deploy to apply your changes."
+            return Content.assemble((text, "bold"), (warnings, "$warning"))
         badge = (" ✓ Ready to deploy ", "bold $background on $success")
         return Content.assemble(badge, (f"  {counts}.", "bold"), (warnings, "$warning"))
 
@@ -259,16 +290,14 @@ class ReviewScreen(StepScreen):
     # ------------------------------------------------------------ answers
 
     def _list_answer_options(self) -> list[Option]:
-        def fact(label: str, words: str) -> FactList:
-            return FactList([(f"{label:<13}", words)])
+        def draw_facts(*rows: tuple[str, str]) -> FactList:
+            return FactList([(label.ljust(review_facts.LABEL_WIDTH), text) for label, text in rows])
 
-        options = []
-        for section in questions.SECTIONS:
-            if summary := summarize_section(self.draft, section.id):
-                options.append(Option(fact(section.title, summary), id=section.id))
+        rows_by_section = review_facts.list_answers(self.draft, self._forecast)
+        options = [Option(draw_facts(*rows), id=section_id) for section_id, rows in rows_by_section.items()]
         file_settings = ", ".join(questions.unasked(self.draft))
         if file_settings:
-            options.append(Option(fact("Only in file", file_settings), disabled=True))
+            options.append(Option(draw_facts(("Only in file", file_settings)), disabled=True))
         for number, problem in enumerate(self._problems):
             option = Option(draw_field_problem(problem, f"{format_path(place(problem))}: "), id=f"problem-{number}")
             options.insert(number if problem.severity == "error" else len(options), option)
@@ -312,7 +341,8 @@ class ReviewScreen(StepScreen):
 
     def _build_view_content(self) -> Content:
         network = self.draft.evaluate().network
-        if network is None:
+        forecast = self._forecast
+        if network is None or forecast is None:
             return Content.assemble(
                 ("Some answers have errors.\n\n", "bold"),
                 "Select an error in the list of answers and press Enter to fix it.",
@@ -327,7 +357,6 @@ class ReviewScreen(StepScreen):
             note += f"The preset produces the same plan ({api.plan(network).id}) on every machine."
             command = f"  {self.setup.command(self._needed_names)}\n\n"
             return Content.assemble(("Equivalent command\n\n", "bold"), command, (note, "$text-muted"))
-        plan = api.plan(network)
         box = self.query_one("#views")
         # Reserve room for the scrollbar, which may only appear once the text is drawn.
         bar = 0 if box.show_vertical_scrollbar else box.styles.scrollbar_size_vertical
@@ -335,20 +364,15 @@ class ReviewScreen(StepScreen):
         if self._view == "changes":
             return self._draw_changes(width)
         if self._view == "plan":
-            return plan_summary.plan_graph(plan, width)
-        warnings = self._list_warnings(network)
-        return plan_summary.draw_summary(plan, api.footprint(plan), warnings, width, simulated=self.setup.is_simulated)
+            return plan_summary.plan_graph(forecast.plan, width)
+        canvas = Canvas(width)
+        warnings = review_facts.draw_warnings(forecast, self._list_warnings(forecast), canvas)
+        footprints = review_facts.measure_clusters(forecast)
+        needs = draw_needs(forecast.plan, footprints, canvas, simulated=self.setup.is_simulated)
+        return join_lines([*warnings, (), *needs])
 
-    def _list_warnings(self, network: Network) -> list[str]:
-        """Return the plan's notes (which `deploy` also prints) and warnings about the clusters and the ledger version."""
-        draft = self.draft
-        rows = {name: draft.facts(index) for index, name in enumerate(draft.list_names("clusters"))}
-        state, trials = describe_version_status(draft)
-        plan = api.plan(network)
-        warnings = [*plan.notes, *plan_summary.list_cluster_warnings(api.footprint(plan), rows)]
-        if state == "warning" and not self.setup.is_simulated:
-            warnings.insert(0, f"{PLATFORMS[draft.platform].title}: {trials}")
-        return warnings
+    def _list_warnings(self, forecast: Forecast) -> list[str]:
+        return review_facts.list_warnings(self.draft, forecast, simulated=self.setup.is_simulated)
 
     # ------------------------------------------------------------ deploying
 
@@ -361,6 +385,7 @@ class ReviewScreen(StepScreen):
         if self.setup.hooks.deploy is None:
             self.notify(f"Save the preset and run: {self.setup.command()}", title="Deploy")
             return
+        self._update_forecast()
         self._compare_if_running()
         self.setup.consent = ()
         unknown = self.setup.unknown_contexts()
@@ -414,10 +439,10 @@ class ReviewScreen(StepScreen):
 
     def _describe_deployment(self) -> list[str]:
         """Return paragraphs that describe what will be deployed, and to which clusters and contexts."""
-        network = self.draft.evaluate().network
-        assert network is not None  # noqa: S101 - it has no errors
-        clusters = targets(self.setup.adapt_network(network))
-        plan = api.plan(network)
+        assert self._forecast is not None  # noqa: S101 - the answers have no errors
+        network = self._forecast.network
+        plan = self._forecast.plan
+        clusters = targets(network)
         width = max((len(name) for name, _ in clusters), default=0)
         places = "\n".join(f"  {name:<{width}}  context {context}" for name, context in clusters)
         if isinstance(self._comparison, PresetComparison):
@@ -463,5 +488,7 @@ class ReviewScreen(StepScreen):
             comparison = self._comparison
             self.setup.shown = comparison.preview.shown if isinstance(comparison, PresetComparison) else None
             self._compared = None
+            self._forecast_key = None
+            self.workers.cancel_group(self, "forecast")
             self.app.clear_notifications()
             deploy(self.app, network, self.setup)

@@ -11,9 +11,11 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.ui.wizard.drafts import DraftStore, Source, StoredDraft, export_answers, restore_answers
 from bevel_tui.ui.wizard.recent_presets import RecentPresets
+from bevel_tui.views.state_labels import clean
 
 if TYPE_CHECKING:
     from textual.app import App
@@ -22,6 +24,7 @@ if TYPE_CHECKING:
     from bevel_tui.network.model import Network
     from bevel_tui.network.wizard.answers import Draft
     from bevel_tui.operations.watch.watch import Watching
+    from bevel_tui.plan.forecast import Forecast
     from bevel_tui.records.effects import ShownEffects
     from bevel_tui.records.preset_problem import YamlPath
     from bevel_tui.records.survey import SurveyRow
@@ -445,6 +448,16 @@ class Setup:
                     runs[draft_id] = session
         return runs
 
+    def describe_kept_drafts(self) -> str:
+        """Say which drafts from this session remain and how to continue them, or return "" if there are none."""
+        own_ids = {*self.drafts.written_ids, self.draft_id}
+        names = [draft.name for key, draft in self.drafts.read_all().items() if key in own_ids and draft.saved_at]
+        if not names:
+            return ""
+        command = f"bevel-tui setup --kubeconfig {quoted(self.own_kubeconfig)}" if self.own_kubeconfig else "bevel-tui"
+        kind = "a draft" if len(names) == 1 else "drafts"
+        return f"Your answers for {clean(join_names(names))} are saved as {kind}. To continue:\n  {command}\n"
+
     def unsaved(self) -> str | None:
         """Return a warning if quitting would lose the answers. All of the wizard's screens use this same message."""
         if not self.drafts.has_unwritten:
@@ -489,6 +502,32 @@ class Setup:
             return network
         clusters = tuple(cluster.model_copy(update={"kubeconfig": None}) for cluster in network.clusters)
         return network.model_copy(update={"clusters": clusters})
+
+    def estimate(self, network: Network) -> Forecast:
+        """Return what a deployment would use, as far as that is known without reading the clusters."""
+        from bevel_tui.plan.forecast import forecast_new_network
+
+        return forecast_new_network(self.adapt_network(network))
+
+    async def read_forecast(self, network: Network) -> Forecast:
+        """Return what a deployment would use now, or the estimate with a warning if the clusters cannot be read."""
+        from bevel_tui.api import previews
+        from bevel_tui.views.review_facts import add_read_error
+
+        try:
+            return await previews.read_forecast(self.adapt_network(network), self.make_options(journal=False))
+        except BevelError as error:
+            return add_read_error(self.estimate(network), error)
+
+    @property
+    def can_read_clusters(self) -> bool:
+        """Whether the clusters exist, and the survey has found none that is unreachable or needs a login."""
+        from bevel_tui.views.confirmation_text import targets
+
+        network = self.draft.evaluate().network
+        if network is None or self.is_local:
+            return False
+        return all(self.rows[context].state == "reachable" for _, context in targets(network) if context in self.rows)
 
     def default_path(self) -> Path:
         """Return the default path for saving the preset."""

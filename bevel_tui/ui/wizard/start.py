@@ -12,7 +12,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import partial
 from importlib import import_module
-from time import monotonic
+from time import monotonic, time
 from typing import TYPE_CHECKING, ClassVar, NamedTuple, cast
 
 from textual import events, on, work
@@ -121,7 +121,7 @@ def _make_heading(title: str) -> Option:
 
 
 class StartScreen(BaseScreen):
-    """The home screen. `clusters` is whether a kubeconfig exists."""
+    """The home screen. `clusters` is whether a kubeconfig exists, and `note` is shown below the welcome."""
 
     heading = "Home"
     NEEDS_ALL_STYLES = False
@@ -132,10 +132,11 @@ class StartScreen(BaseScreen):
         Binding("ctrl+o", "jump", "Jump", show=False, id="jump"),
     ]
 
-    def __init__(self, setup: Setup, *, clusters: bool) -> None:
+    def __init__(self, setup: Setup, *, clusters: bool, note: str = "") -> None:
         super().__init__()
         self.setup = setup
         self._clusters = clusters
+        self._note = note
         #: Networks and drafts by option ID
         self._networks: dict[str, _ListedNetwork] = {}
         self._drafts: dict[str, StoredDraft] = {}
@@ -151,7 +152,7 @@ class StartScreen(BaseScreen):
     def body(self) -> ComposeResult:
         if self.has_class("-tall"):
             yield Static(Content(_LOGO), id="logo")
-        yield Static(Content(_WELCOME), id="welcome")
+        yield Static(self._draw_status(_WELCOME), id="welcome")
         with Horizontal(id="start"):
             yield StartList(*self._list_options(), id="ways")
 
@@ -188,8 +189,9 @@ class StartScreen(BaseScreen):
         )
 
     def _draw_draft(self, draft: StoredDraft) -> Content:
-        remark = f"{draft.ledger} · {draft.progress}"
-        return self._draw_row("✎", draft.name, "Draft", "$primary", remark=remark, action="Continue")
+        remark = " · ".join(filter(None, (draft.ledger, draft.progress, draft.describe_clusters())))
+        state = f"Draft, {draft.describe_age(time())}" if self.app.size.width < 100 else "Draft"
+        return self._draw_row("✎", draft.name, state, "$primary", remark=remark, action="Continue")
 
     def _list_options(self) -> list[Option]:
         options = [Option(self._draw_network(network), id=key) for key, network in self._networks.items()]
@@ -313,7 +315,10 @@ class StartScreen(BaseScreen):
             self._set_status(f"Cannot list your networks: {clean(error.message)}")
 
     def _set_status(self, text: str) -> None:
-        self.query_one("#welcome", Static).update(Content(text))
+        self.query_one("#welcome", Static).update(self._draw_status(text))
+
+    def _draw_status(self, text: str) -> Content:
+        return Content.assemble(text, (f"\n{self._note}" if self._note else "", "$foreground"))
 
     @contextmanager
     def _show_loading(self, text: str) -> Iterator[None]:

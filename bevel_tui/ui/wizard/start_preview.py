@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from time import time
 from typing import TYPE_CHECKING
 
 from bevel_tui.views.drawing import ClusterBox, Drawing, DrawnNode, OrganizationBox, draw
@@ -39,11 +40,13 @@ def draw_entry(sentences: Sequence[str], canvas: Canvas) -> list[Line]:
 
 
 def draw_draft(draft: StoredDraft, canvas: Canvas) -> list[Line]:
-    """Render a draft's progress, ledger and preset, with a hint for the Enter key."""
+    """Render a draft's progress, age, ledger, clusters and preset, with a hint for the Enter key."""
     return [
         (),
         *_draw_fact(canvas, "Draft", clean(draft.progress)),
+        *_draw_fact(canvas, "Saved", draft.describe_age(time())),
         *_draw_fact(canvas, "Ledger", clean(draft.ledger)),
+        *_draw_fact(canvas, "Clusters", clean(draft.describe_clusters())),
         *_draw_fact(canvas, "Preset", clean(draft.preset)),
         *_draw_fact(canvas, "Enter", "Continue", "cyan"),
     ]

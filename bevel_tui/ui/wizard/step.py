@@ -25,6 +25,7 @@ from bevel_tui.ui.widgets.network_map import NetworkMap
 from bevel_tui.ui.wizard.preview import MIN_WIDTH_FOR_SIDE_PREVIEW, NetworkPreview
 from bevel_tui.ui.wizard.saving import PresetSaver
 from bevel_tui.ui.wizard.session import Setup
+from bevel_tui.views.drawing import Drawing
 from bevel_tui.views.network_drawings import describe_draft
 
 
@@ -213,7 +214,11 @@ class StepScreen(BaseScreen):
     @on(events.Resize)
     def _draw_network(self) -> None:
         self.set_class(self.app.size.width >= MIN_WIDTH_FOR_SIDE_PREVIEW, "-beside")
-        self.query_one(NetworkPreview).show_network(describe_draft(self.draft))
+        self.query_one(NetworkPreview).show_network(self.describe_network())
+
+    def describe_network(self) -> Drawing:
+        """Return the drawing for the preview."""
+        return describe_draft(self.draft)
 
     def on_network_map_opened(self, event: NetworkMap.Opened) -> None:
         """Go to the settings of the cluster or organization that was opened in the preview."""

@@ -1,0 +1,125 @@
+"""Describe what a plan needs from the user and from the clusters, and how long it takes."""
+
+from __future__ import annotations
+
+import functools
+import math
+import operator
+from collections.abc import Iterable, Iterator, Mapping
+from typing import TYPE_CHECKING
+
+from bevel_tui.records.gateways.node_ports import describe_forwarding
+from bevel_tui.records.steps import AddressStep, DnsStep
+from bevel_tui.views.state_labels import Line, few, plural
+from bevel_tui.views.text_width import Canvas, wrap
+
+if TYPE_CHECKING:
+    from bevel_tui.plan.footprint import Footprint
+    from bevel_tui.plan.graph import Plan
+    from bevel_tui.records.problem import Problem
+    from bevel_tui.records.survey import SurveyRow
+
+_SIZE_ADVICE = "; choose a smaller size in the Options step"
+
+
+def list_firewall_tasks(plan: Plan) -> list[str]:
+    """Return instructions for the ports that the user must open, grouping clusters that need the same ports."""
+    gateways = [step for step in plan.steps if isinstance(step, AddressStep)]
+    ports = {step.cluster: step.ports for step in gateways}
+    tasks = [describe_forwarding(step) for step in gateways if step.public_address]
+    for opened in dict.fromkeys(ports.values()):
+        names = [name for name in ports if ports[name] == opened]
+        clusters = f"all {len(names)} clusters" if len(names) == len(ports) > 2 else few(names)
+        tasks.append(f"Open TCP {_format_ranges(opened)} in the firewall for {clusters}")
+    node_ports = {endpoint.port for endpoint in plan.endpoints if endpoint.node_port}
+    return tasks or ([f"Open these node ports: {_format_ranges(node_ports)}"] if node_ports else [])
+
+
+def _format_ranges(ports: Iterable[int]) -> str:
+    runs: list[list[int]] = []
+    for port in sorted(ports):
+        if runs and port == runs[-1][-1] + 1:
+            runs[-1].append(port)
+        else:
+            runs.append([port])
+    return ", ".join(str(run[0]) if len(run) == 1 else f"{run[0]}-{run[-1]}" for run in runs)
+
+
+def list_cluster_warnings(wanted: Mapping[str, Footprint], rows: Mapping[str, SurveyRow | None]) -> list[str]:
+    """Return warnings about clusters that may not meet the network's requirements."""
+    clusters_by_warning: dict[str, list[str]] = {}
+    for name, footprint in wanted.items():
+        for warning in _find_warnings(footprint, rows.get(name)):
+            clusters_by_warning.setdefault(warning, []).append(name)
+    return [f"{', '.join(names)}: {warning}" for warning, names in clusters_by_warning.items()]
+
+
+def draw_needs(plan: Plan, wanted: Mapping[str, Footprint], canvas: Canvas, *, simulated: bool) -> list[Line]:
+    """Render the user's tasks, each cluster's resource usage and the duration."""
+    lines: list[Line] = []
+    for number, task in enumerate([] if simulated else _list_tasks(plan), start=1):
+        lines += wrap(canvas, (f"  {number}  ", "cyan"), task, hang=5)
+    if lines:
+        lines = [(("To do", "bold"),), *lines, ()]
+    lines += [(("bevel-tui installs", "bold"),), *_draw_footprints(wanted, canvas)]
+    return [*lines, (), (("Duration", "bold"),), *wrap(canvas, "  ", _estimate_duration(plan, simulated=simulated))]
+
+
+def _list_tasks(plan: Plan) -> list[str]:
+    tasks = list_firewall_tasks(plan)
+    domains = [f"*.{step.domain}" for step in plan.steps if isinstance(step, DnsStep) and step.mode == "manual"]
+    if domains:
+        tasks.append(f"Create the DNS records shown during deployment for {few(domains)}")
+    return tasks
+
+
+def _draw_footprints(wanted: Mapping[str, Footprint], canvas: Canvas) -> list[Line]:
+    table = [("Cluster", "Releases", "Pods", "Cores", "Memory", "Volumes", "Balancers")]
+    # Round before summing, so that the displayed figures add up to the total.
+    figures = {
+        name: (each.releases, each.pods, round(each.millicores / 1000, 1), round(each.memory / 2**30, 1), each.gibibytes, each.balancers)
+        for name, each in wanted.items()
+    }  # fmt: skip
+    sums = [("all", tuple(map(sum, zip(*figures.values(), strict=True))))] if len(wanted) > 1 else []
+    for name, (releases, pods, cores, memory, volumes, balancers) in (*figures.items(), *sums):
+        sizes = (f"{cores:.1f}", f"{memory:.1f} GiB", f"{volumes} GiB")
+        table.append((name, str(releases), str(pods), *sizes, str(balancers)))
+    name_width, *widths = (max(map(len, column)) for column in zip(*table, strict=True))
+    lines: list[Line] = []
+    for name, *cells in table:
+        text = "".join(cell.rjust(width + 2) for cell, width in zip(cells, widths, strict=True))
+        lines.append(canvas.fit((f"  {name:<{name_width}}{text}", "" if lines else "dim")))
+    total = functools.reduce(operator.add, wanted.values())
+    if total.silent:
+        lines += wrap(canvas, (f"  {total.silent} of {total.pods} pods have no resource requests.", "dim"))
+    return lines
+
+
+def _find_warnings(footprint: Footprint, row: SurveyRow | None) -> Iterator[str]:
+    if row is None or row.state != "reachable":
+        yield "this cluster has not responded yet"
+        return
+    for problem in row.problems:
+        if _is_relevant(problem, footprint):
+            yield f"{problem.cause}. {problem.remedy}"
+    if row.missing_rights:
+        yield f"missing permissions: {'; '.join(row.missing_rights[:3])}"
+    if row.cpu is not None and footprint.millicores > 1000 * row.cpu:
+        yield f"the pods request {footprint.millicores / 1000:g} cores, but the nodes have only {row.cpu:g}{_SIZE_ADVICE}"
+    if row.memory is not None and footprint.memory > row.memory:
+        yield f"the pods request {footprint.memory / 2**30:.1f} GiB of memory, but the nodes have only {row.memory / 2**30:.1f} GiB{_SIZE_ADVICE}"
+    if row.ready_nodes is not None and footprint.pods + footprint.jobs > 110 * row.ready_nodes:
+        yield f"{footprint.pods} pods exceed the usual limit of 110 pods on each of the {row.ready_nodes} nodes"
+
+
+def _is_relevant(problem: Problem, footprint: Footprint) -> bool:
+    if problem.code.startswith("SVC-"):
+        return bool(footprint.balancers)
+    return bool(footprint.volumes) or not problem.code.startswith("PVC-")
+
+
+def _estimate_duration(plan: Plan, *, simulated: bool) -> str:
+    if not simulated:
+        return "usually 5 to 20 minutes, mostly for image downloads and DNS records"
+    minutes = plural(max(1, math.ceil(plan.estimate / 60)), "minute")
+    return f"about {minutes} on simulated clusters, longer on a busy machine"

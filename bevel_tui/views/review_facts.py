@@ -1,0 +1,152 @@
+"""The facts in the wizard's review, shared by the full-screen wizard and the plain prompts.
+
+Contexts, domains, nodes and volumes come from a `Forecast` instead of the answers, because they can differ: local
+clusters have their own contexts and domains, a small cluster gets small volumes, and a running network keeps its
+settings.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable
+from dataclasses import replace
+
+from bevel_tui.network.fatal_losses import describe_cluster_losses
+from bevel_tui.network.model import Network
+from bevel_tui.network.services import list_ledger_nodes
+from bevel_tui.network.wizard import questions
+from bevel_tui.network.wizard.answers import Draft
+from bevel_tui.network.wizard.summary import describe_ledger, describe_version_status, summarize_section
+from bevel_tui.plan.footprint import Footprint, footprint
+from bevel_tui.plan.forecast import Forecast
+from bevel_tui.platforms.common.pod_roles import find_roles
+from bevel_tui.platforms.ethereum.consensus_limits import describe_cluster_loss
+from bevel_tui.platforms.registry import PLATFORMS
+from bevel_tui.records.errors import BevelError
+from bevel_tui.records.text.address_names import is_placeholder
+from bevel_tui.views.confirmation_text import targets
+from bevel_tui.views.drawing import Drawing, DrawnNode, name_role
+from bevel_tui.views.network_drawings import describe_draft
+from bevel_tui.views.plan_needs import list_cluster_warnings
+from bevel_tui.views.state_labels import Line, plural
+from bevel_tui.views.text_width import Canvas, wrap
+
+LABEL_WIDTH = len("Organizations")
+
+
+def list_answers(draft: Draft, forecast: Forecast | None) -> dict[str, list[tuple[str, str]]]:
+    """Return (label, text) rows by section ID. `forecast` is None if the answers have errors."""
+    rows = {each.id: [(each.title, summarize_section(draft, each.id))] for each in questions.SECTIONS[:-1]}
+    if forecast is None:
+        return rows
+    network = forecast.network
+    rows["clusters"] = [("" if index else "Clusters", text) for index, text in enumerate(_describe_clusters(network))]
+    rows["platform"] = [("Ledger", describe_ledger(draft, getattr(network.platform, "version", "")))]
+    domains = _read_domains(network)
+    if domains:
+        rows["gateway"].append(("Domains", ", ".join(domains.values())))
+    if forecast.volumes:
+        rows["services"].append(("Volumes", _describe_volumes(forecast)))
+    return rows
+
+
+def _describe_clusters(network: Network) -> Iterable[str]:
+    contexts = dict(targets(network))
+    for cluster in network.clusters:
+        place = f"context {cluster.context}" if cluster.name in contexts else "another operator deploys it"
+        yield f"{cluster.name}: {place}"
+
+
+def _read_domains(network: Network) -> dict[str, str]:
+    if network.gateway.type == "none" or PLATFORMS[network.platform.type].nodes_by_address:
+        return {}
+    domains = {}
+    for cluster in network.clusters:
+        if is_placeholder(cluster.domain):
+            domains[cluster.name] = f"<{cluster.name}'s IP>.{network.dns.service}"
+        elif cluster.domain:
+            domains[cluster.name] = cluster.domain
+    return domains
+
+
+def _describe_volumes(forecast: Forecast) -> str:
+    """Describe the storage of each kind of node, largest first, such as ``50 GiB per orderer``."""
+    roles = find_roles(forecast.network)
+    sizes_by_role: dict[str, list[str]] = {}
+    for step, sizes in sorted(forecast.volumes, key=lambda volumes: -sum(volumes.sizes)):
+        role = roles.get(step.id) or name_role(step.release, step.organization or "")
+        sizes_by_role.setdefault(role.upper() if role in ("ca", "ipfs") else role, []).append(_format_sizes(sizes))
+    return ", ".join(f"{' or '.join(dict.fromkeys(texts))} per {role}" for role, texts in sizes_by_role.items())
+
+
+def _format_sizes(sizes: tuple[int, ...]) -> str:
+    """Format one node's volumes, such as ``50 + 20 GiB``. More than two are added up."""
+    parts = sorted(sizes, reverse=True) if len(sizes) <= 2 else [sum(sizes)]
+    return " + ".join(f"{round(size / 2**30, 2):g}" for size in parts) + " GiB"
+
+
+def measure_clusters(forecast: Forecast) -> dict[str, Footprint]:
+    """Return the footprint in each cluster, with the forecast's volume sizes."""
+    storage: Counter[str] = Counter()
+    for step, sizes in forecast.volumes:
+        storage[step.cluster] += sum(sizes)
+    return {name: replace(needs, storage=storage[name]) for name, needs in footprint(forecast.plan).items()}
+
+
+def _list_nodes(forecast: Forecast) -> list[tuple[str, str]]:
+    """Return the organization and role of each node. As on the dashboard, any release with an endpoint counts."""
+    roles = {(node.organization, node.release): node.role for node in list_ledger_nodes(forecast.network)}
+    for endpoint in forecast.plan.endpoints:
+        roles[endpoint.organization, endpoint.release] = name_role(endpoint.release, endpoint.organization)
+    return [(organization, role) for (organization, _), role in roles.items()]
+
+
+def describe_size(forecast: Forecast) -> str:
+    """Count the nodes that `describe_forecast` draws, with their organizations and clusters."""
+    nodes = plural(len(_list_nodes(forecast)), "node")
+    organizations = plural(len(forecast.network.organizations), "organization")
+    return f"{nodes} of {organizations} in {plural(len(forecast.network.clusters), 'cluster')}"
+
+
+def describe_forecast(draft: Draft, forecast: Forecast) -> Drawing:
+    """Return a drawing of the draft with the forecast's nodes and domains."""
+    drawing = describe_draft(draft)
+    nodes = _list_nodes(forecast)
+    domains = _read_domains(forecast.network)
+    clusters = []
+    for cluster in drawing.clusters:
+        boxes = []
+        for box in cluster.organizations:
+            boxes.append(replace(box, nodes=tuple(DrawnNode(role) for owner, role in nodes if owner == box.name)))
+        clusters.append(replace(cluster, organizations=tuple(boxes), domain=domains.get(cluster.name, "")))
+    return replace(drawing, clusters=tuple(clusters))
+
+
+def add_read_error(forecast: Forecast, error: BevelError) -> Forecast:
+    """Return the forecast with a warning that the clusters could not confirm it."""
+    return replace(forecast, warnings=(f"Domains and sizes are not confirmed by the clusters. {error.message}",))
+
+
+def list_warnings(draft: Draft, forecast: Forecast, *, simulated: bool, is_surveying: bool = True) -> list[str]:
+    """Return the warnings about the loss of a cluster, the ledger's version, the plan and the clusters.
+
+    `is_surveying` means that a survey result is expected for every cluster.
+    """
+    network = forecast.network
+    warnings = [*describe_cluster_losses(network).warnings, *forecast.warnings]
+    state, trials = describe_version_status(draft)
+    if state == "warning" and not simulated:
+        warnings.append(f"{PLATFORMS[draft.platform].title}: {trials}")
+    # Besu's plan has its own note about the loss of a cluster
+    repeated = set(describe_cluster_loss(network)) if network.platform.type == "besu" else set()
+    warnings += [note for note in forecast.plan.notes if note not in repeated]
+    rows = {name: draft.facts(index) for index, name in enumerate(draft.list_names("clusters"))}
+    wanted = {name: needs for name, needs in footprint(forecast.plan).items() if is_surveying or rows.get(name)}
+    return list(dict.fromkeys([*warnings, *list_cluster_warnings(wanted, rows)]))
+
+
+def draw_warnings(forecast: Forecast, warnings: Iterable[str], canvas: Canvas) -> list[Line]:
+    """Render the warnings. The loss of a cluster is mentioned even if it is not among them."""
+    lines = [line for warning in warnings for line in wrap(canvas, (f"! {warning}", "yellow"))]
+    remark = describe_cluster_losses(forecast.network).remark
+    return [*wrap(canvas, remark, hang=0), *lines] if remark else lines
