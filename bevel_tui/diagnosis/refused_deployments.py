@@ -1,10 +1,12 @@
-"""Keep findings and repairs from suggesting a deployment that bevel-tui would refuse.
+"""Keep findings, checks and repairs from suggesting a deployment that bevel-tui would refuse.
 
 Only `decide` knows what is refused. Its refusals are stored in the snapshot as check results, so a rule can advise a
 deployment without knowing about them.
 """
 
 from __future__ import annotations
+
+from collections.abc import Sequence
 
 from bevel_tui.diagnosis.lazy_regex import LazyRegex
 from bevel_tui.records.checks import CheckResult
@@ -38,7 +40,7 @@ def explain_refusal(refusal: CheckResult) -> str:
 
 def build_unblocking_command(snapshot: Snapshot, refusal: CheckResult) -> str | None:
     """Return the command that lifts a refusal, or None if the user has to choose between several ways."""
-    if refusal.code != "ledger-lost-organization":
+    if not _needs_backup(refusal):
         return None
     cluster = snapshot.cluster(refusal.cluster)
     return in_context(RESTORE_COMMAND, cluster.context if cluster and cluster.context else refusal.cluster)
@@ -56,10 +58,25 @@ def account_for_refusals(snapshot: Snapshot, finding: Finding) -> Finding:
         if refusals and network.name == network_to_deploy:
             return _replace_command(snapshot, finding, refusals[0])
         if refusals and _needs_warning(snapshot, network, finding, refusals):
-            first_step = "restore the backup" if build_unblocking_command(snapshot, refusals[0]) else "resolve that"
+            first_step = _name_first_step(refusals[0])
             warning = f"Network {network.name} cannot be deployed now (see the other findings), so {first_step} before any deployment."
             return finding.model_copy(update={"remedy": f"{warning} {finding.remedy}"})
     return finding
+
+
+def warn_about_refusals(remedy: str, refusals: Sequence[CheckResult]) -> str:
+    """Return a check's remedy, preceded by the step that has to come before a deployment if one would be refused."""
+    if not remedy or not refusals:
+        return remedy
+    return f"{refusals[0].summary}, so {_name_first_step(refusals[0])} before any deployment. {remedy}"
+
+
+def _needs_backup(refusal: CheckResult) -> bool:
+    return refusal.code == "ledger-lost-organization"
+
+
+def _name_first_step(refusal: CheckResult) -> str:
+    return "restore the backup" if _needs_backup(refusal) else "resolve that"
 
 
 def _needs_warning(snapshot: Snapshot, network: NetworkFacts, finding: Finding, refusals: list[CheckResult]) -> bool:

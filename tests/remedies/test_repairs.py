@@ -10,6 +10,7 @@ from bevel_tui.api.backup import restore_backup, take_backup
 from bevel_tui.api.repairs import is_fix, list_repairs
 from bevel_tui.diagnosis.refused_deployments import find_network_to_deploy
 from bevel_tui.diagnosis.rules.manual_changes import list_read_objects
+from bevel_tui.records.events import CheckDone
 from bevel_tui.records.objects import Pod
 from bevel_tui.records.snapshot_file import from_tree
 from bevel_tui.sandbox.faults.inject import activate_fault
@@ -74,6 +75,12 @@ async def test_no_deployment_is_suggested_until_a_lost_key_is_restored(deployed)
                 assert find_network_to_deploy(finding.command) is None
                 fixes = {repair.kind for repair in list_repairs(snapshot, finding) if is_fix(repair, finding)}
                 assert fixes <= {"put-back"}
+
+    events = [event async for event in api.check(user.network, replace(user.options, vantage="here", retry=0))]
+    results = [event.result for event in events if isinstance(event, CheckDone) and event.result.status == "failed"]
+    (refusal,) = [result for result in results if result.id == "ledger-organizations"]
+    (missing_route,) = [result for result in results if result.id == "route-object"]
+    assert missing_route.remedy.startswith(f"{refusal.summary}, so restore the backup before any deployment. ")
 
     await restore_backup(backup, "bevel-west", kubeconfig=kubeconfig)
     await user.paste(by_code["WL-ZERO"].command)

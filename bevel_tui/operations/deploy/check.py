@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from bevel_tui.clusters.connect_clusters import connect_some
 from bevel_tui.clusters.connected_cluster import ConnectedCluster
+from bevel_tui.diagnosis.refused_deployments import warn_about_refusals
 from bevel_tui.operations.connections import explain_api_errors
 from bevel_tui.operations.deploy.probe.check_step import CheckSettings, check_unmanaged_cluster, run_checks
 from bevel_tui.operations.deploy.probe.ledger_health import check_ledger_health
@@ -18,7 +19,7 @@ from bevel_tui.operations.deploy.run.task_scheduler import Result, Task, TaskHol
 from bevel_tui.platforms.registry import platform
 from bevel_tui.records.checks import CheckResult
 from bevel_tui.records.errors import BevelError
-from bevel_tui.records.events import CheckDone
+from bevel_tui.records.events import AnyEvent, CheckDone
 from bevel_tui.records.steps import CheckStep
 from bevel_tui.records.text.shell import kubectl
 
@@ -36,7 +37,7 @@ async def check_network(run: Run) -> bool:
     settings = CheckSettings(
         reach=reach,
         plan=run.plan,
-        emit=run.emit,
+        emit=lambda event: run.emit(_account_for_refusals(event, refusals)),
         cancel=run.cancel,
         hosts=run.progress.hosts,
         rounds=CheckRounds(managed_ids, platform(run.network.platform.type).checks().common),
@@ -64,6 +65,14 @@ async def check_network(run: Run) -> bool:
     tasks = [Task(step.id, budget=run.options.budget("check")) for step in steps]
     await execute(tasks, perform, cancel=run.cancel, observe=run.report_step)
     return True
+
+
+def _account_for_refusals(event: AnyEvent, refusals: list[CheckResult]) -> AnyEvent:
+    """Add a warning to a check's remedy if a deployment would be refused, because many remedies end in one."""
+    if not isinstance(event, CheckDone) or not event.result.remedy:
+        return event
+    result = event.result.model_copy(update={"remedy": warn_about_refusals(event.result.remedy, refusals)})
+    return event.model_copy(update={"result": result})
 
 
 def _report_refusals(run: Run, step: CheckStep, refusals: list[CheckResult]) -> Result | None:
