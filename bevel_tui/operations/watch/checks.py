@@ -30,6 +30,7 @@ from bevel_tui.operations.deploy.probe.reachability import LiveReachability
 from bevel_tui.operations.deploy.run.check_barriers import CheckRounds
 from bevel_tui.operations.watch.check_result_store import CheckResultStore
 from bevel_tui.plan.decide.proposal import Planner
+from bevel_tui.plan.graph import Plan
 from bevel_tui.plan.network_facts import read_recorded_state
 from bevel_tui.platforms.registry import platform
 from bevel_tui.reachability.ledger_facts import read_facts
@@ -48,9 +49,6 @@ if TYPE_CHECKING:
 _NODE_QUERY_INTERVAL = 10.0
 #: while the network is healthy, run cross-organization reads only every Nth round, because the nodes log them
 _RELAY_ROUNDS = 5
-
-#: by cluster: a function that traces its failed checks and stores the results
-_PendingTraces = dict[str, Callable[[], Awaitable[None]]]
 
 
 def read_ledger_figures(
@@ -212,28 +210,30 @@ async def examine_once(watching: CheckedClusters, network: Network) -> bool:
     The checks do not wait for a new block if the nodes' responses make that unnecessary. The queries and checks run
     concurrently, so that a hung process costs only one timeout.
     """
-    traces: _PendingTraces = {}
+    checks = NetworkChecks(watching, network, defers_traces=True)
     async with contextlib.AsyncExitStack() as stack:
+
+        async def start_checks(*, is_quick: bool) -> tuple[asyncio.Future[None], float]:
+            """Return the task, and a deadline that leaves one of its requests enough time to time out."""
+            (task,) = await stack.enter_async_context(run_tasks(checks.run(is_quick=is_quick)))
+            return task, asyncio.get_running_loop().time() + network.probe.timeout + 2.0
+
         (query_task,) = await stack.enter_async_context(run_tasks(query_nodes_once(watching, network.name)))
         await asyncio.wait([query_task], timeout=1.0)
         is_quick = query_task.done() and _can_skip_block_wait(query_task.result())
-        checking = await stack.enter_async_context(
-            run_tasks(probe_once(watching, network, is_quick=is_quick, traces=traces))
-        )
-        limit = asyncio.get_running_loop().time() + network.probe.timeout + 2.0
+        check_task, deadline = await start_checks(is_quick=is_quick)
         health = await query_task
         # the responses came late, but restarting the checks still avoids waiting for a block
-        if _can_skip_block_wait(health) and not is_quick and checking[0].cancel():
-            await asyncio.wait(checking)
-            checking.append(asyncio.ensure_future(probe_once(watching, network, is_quick=True, traces=traces)))
-            limit = asyncio.get_running_loop().time() + network.probe.timeout + 2.0  # or no request could time out
+        if _can_skip_block_wait(health) and not is_quick and check_task.cancel():
+            await asyncio.wait([check_task])
+            check_task, deadline = await start_checks(is_quick=True)
         are_requests_succeeding = await _recount_requests(watching, network.name, health)
         # limit the wait, because the checks would be waiting for blocks that cannot arrive or for a dead machine
         is_explained = health.stopped or health.is_split or any(state.state == "down" for state in health.nodes)
         with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout_at(limit if is_explained else None):
-                await checking[-1]
-    await gather_or_stop(*(trace() for trace in traces.values()))
+            async with asyncio.timeout_at(deadline if is_explained else None):
+                await check_task
+    await checks.trace_failures()
     has_failed_check = any(result.status == "failed" for result in watching.now().checks)
     return _has_current_nodes(health) and are_requests_succeeding and not has_failed_check
 
@@ -257,63 +257,90 @@ def _has_current_nodes(health: Health) -> bool:
     return health.answer == "yes" and not health.reason and all(state.has_answered for state in health.nodes)
 
 
-async def probe_once(
-    watching: CheckedClusters, network: Network, *, is_quick: bool = False, traces: _PendingTraces | None = None
-) -> None:
-    """Run all checks once on a network's managed clusters, then add a summary of whether the ledger works.
+async def probe_once(watching: CheckedClusters, network: Network) -> None:
+    """Run all checks once on a network's managed clusters, and trace their failures."""
+    await NetworkChecks(watching, network, defers_traces=False).run(is_quick=False)
 
-    Unresponsive clusters are skipped. With `is_quick`, the checks rely on the nodes' responses instead of waiting for
-    new blocks. If `traces` is given, tracing is left to the caller, so that it survives a timeout of the checks.
+
+class NetworkChecks:
+    """One round of checks.
+
+    A failure is normally traced before it is stored, so that a dashboard's finding does not change twice in each round.
+    With `defers_traces`, the caller calls `trace_failures` instead, which also works after `run` was cancelled.
     """
-    try:
-        plan = watching.planner(network, read_recorded_state(network, watching.founding(network.name)))
-    except BevelError:
-        return
-    names = watching.names(network.name)
-    reach = LiveReachability(network, RunOptions(kubeconfig=watching.kubeconfig, journal=False))
-    rounds = CheckRounds((), platform(network.platform.type).checks().common)
-    start = watching.checks.begin()
 
-    async def check_cluster(step: CheckStep) -> None:
-        feed = watching.cluster_of(network.name, step.cluster)
-        if feed is None or feed.client is None or not step.managed:
+    def __init__(self, watching: CheckedClusters, network: Network, *, defers_traces: bool) -> None:
+        self._watching = watching
+        self._network = network
+        self._defers_traces = defers_traces
+        #: by cluster: a function that traces its failed checks and stores the results
+        self._traces: dict[str, Callable[[], Awaitable[None]]] = {}
+
+    async def run(self, *, is_quick: bool) -> None:
+        """Check every cluster that responds, then add a summary of whether the ledger works.
+
+        With `is_quick`, the checks rely on the nodes' responses instead of waiting for new blocks.
+        """
+        watching = self._watching
+        network = self._network
+        try:
+            plan = watching.planner(network, read_recorded_state(network, watching.founding(network.name)))
+        except BevelError:
+            return
+        reach = LiveReachability(network, RunOptions(kubeconfig=watching.kubeconfig, journal=False))
+        rounds = CheckRounds((), platform(network.platform.type).checks().common)
+        began = watching.checks.begin()
+        steps = [step for step in plan.steps if isinstance(step, CheckStep) and step.managed]
+        await gather_or_stop(*(self._check_cluster(plan, step, reach, rounds, is_quick=is_quick) for step in steps))
+        if rounds.endpoints:
+            self._store("", began, _summarize(network.name, reach, rounds))
+
+    async def trace_failures(self) -> None:
+        """Trace the failures that `run` has found so far."""
+        await gather_or_stop(*(trace() for trace in self._traces.values()))
+
+    async def _check_cluster(
+        self, plan: Plan, step: CheckStep, reach: LiveReachability, rounds: CheckRounds, *, is_quick: bool
+    ) -> None:
+        feed = self._watching.cluster_of(self._network.name, step.cluster)
+        if feed is None or feed.client is None:
             return
         results: dict[tuple[str, str], CheckResult] = {}
-        began = watching.checks.begin()
+        began = self._watching.checks.begin()
         gateway = find_gateway_step(plan, step.cluster)
 
         async def trace() -> None:
-            failures = _select_unexplained(watching, network.name, results.values())
-            for result in await reach.trace(access, located_step, gateway, failures):
-                results[result.id, result.target] = result
-                rounds.answered(result)
-            if failures:
-                watching.checks.put(network.name, step.cluster, began, _rename_clusters(results.values(), names))
-                watching.touch()
+            failures = _select_unexplained(self._watching, self._network.name, results.values())
+            if not failures:
+                return
+            with contextlib.suppress(ApiError, BevelError):
+                for result in await reach.trace(access, located_step, gateway, failures):
+                    results[result.id, result.target] = result
+                    rounds.answered(result)
+            self._store(step.cluster, began, results.values())
 
         try:
             located_step = replace(step, endpoints=await locate_endpoints(step.endpoints, feed.client, plan))
             access = await _open_access(feed, step.cluster)
-            if traces is not None:
-                traces[step.cluster] = trace
+            self._traces[step.cluster] = trace
             async for result in reach.check(
                 access, located_step, gateway, 0.0, settled=not is_quick, should_trace=False
             ):
                 results[result.id, result.target] = result
                 rounds.answered(result)
             rounds.endpoints[step.cluster] = located_step.endpoints
-            if traces is None:
+            if not self._defers_traces:
                 await trace()
         except (ApiError, BevelError):
             pass  # the diagnosis already reports unusable clusters
         finally:  # keep the results even if the round is interrupted
-            watching.checks.put(network.name, step.cluster, began, _rename_clusters(results.values(), names))
-        _store_figures(watching, network.name, step, results.values())
+            self._store(step.cluster, began, results.values())
+        _store_figures(self._watching, self._network.name, step, results.values())
 
-    await gather_or_stop(*(check_cluster(step) for step in plan.steps if isinstance(step, CheckStep)))
-    if rounds.endpoints:
-        watching.checks.put(network.name, "", start, _rename_clusters(_summarize(network.name, reach, rounds), names))
-        watching.touch()
+    def _store(self, cluster: str, began: float, results: Iterable[CheckResult]) -> None:
+        name = self._network.name
+        self._watching.checks.put(name, cluster, began, _rename_clusters(results, self._watching.names(name)))
+        self._watching.touch()
 
 
 def _select_unexplained(watching: CheckedClusters, network: str, results: Iterable[CheckResult]) -> list[CheckResult]:

@@ -83,13 +83,13 @@ async def test_late_answers_of_healthy_nodes_end_the_wait_for_blocks(monkeypatch
         await is_waiting.wait()
         return Health("yes")
 
-    async def probe(*_: object, is_quick: bool, traces=None) -> None:
+    async def probe(*_: object, is_quick: bool) -> None:
         rounds.append(is_quick)
         is_waiting.set()
         await asyncio.sleep(0 if is_quick else 60)
 
     monkeypatch.setattr(checks, "query_nodes_once", query_nodes)
-    monkeypatch.setattr(checks, "probe_once", probe)
+    monkeypatch.setattr(checks.NetworkChecks, "run", probe)
     assert await checks.examine_once(SimpleNamespace(now=lambda: SimpleNamespace(checks=())), NETWORK)
     assert rounds == [False, True]
 
@@ -101,11 +101,11 @@ def test_restarted_checks_get_enough_time_for_a_request_to_time_out(monkeypatch:
         await asyncio.sleep(NETWORK.probe.timeout)
         return SimpleNamespace(answer="no", nodes=(), failed_nodes=(), stopped=(), is_split=True)
 
-    async def probe(*_: object, is_quick: bool, traces=None) -> None:
+    async def probe(*_: object, is_quick: bool) -> None:
         await asyncio.sleep(NETWORK.probe.timeout)
         finished.append(is_quick)
 
     monkeypatch.setattr(checks, "query_nodes_once", query_nodes)
-    monkeypatch.setattr(checks, "probe_once", probe)
+    monkeypatch.setattr(checks.NetworkChecks, "run", probe)
     play(checks.examine_once(SimpleNamespace(now=lambda: SimpleNamespace(checks=())), NETWORK))
     assert finished == [True]
