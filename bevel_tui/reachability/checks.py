@@ -474,9 +474,11 @@ class _ClusterChecks:
         try:
             result = await probe
         except ProbeError as error:
-            remedy = self.remedies.probe(error.kind, endpoint, is_host_rejected=error.is_host_rejected)
+            # a timeout on an open connection proves as much as its closing does
+            kind = "closed" if error.kind == "timeout" and check != "tcp-connect" else error.kind
+            remedy = self.remedies.probe(kind, endpoint, is_host_rejected=error.is_host_rejected)
             code = f"{check.partition('-')[0]}-{error.kind}"
-            command = self.remedies.command(error.kind, endpoint)
+            command = self.remedies.command(kind, endpoint)
             return CheckOutcome("failed", error.words, error.evidence, remedy, error.phases, code=code, command=command)
         status: CheckStatus = "warning" if result.warning else "ok"
         return CheckOutcome(

@@ -125,17 +125,19 @@ class Remedies:
         )
 
     def probe(self, kind: FailureKind, endpoint: Endpoint, *, is_host_rejected: bool = False) -> str:
-        """Return the remedy that follows from a probe's error alone, including `command`. A trace may replace it."""
+        """Return the remedy that follows from a probe's error alone, including `command`.
+
+        For a fault on the path, it only names the part that the error narrows the search to. A trace finds the hop.
+        """
         run = self.command(kind, endpoint)
         match kind:
-            case "refused":
-                return f"Check whether the gateway's pods are running and listening on port {endpoint.port}: {run}."
-            case "timeout" | "unreachable":
+            case "refused" | "timeout" | "unreachable":
                 return (
-                    "Check whether the security group or firewall in front of the load balancer allows port "
-                    f"{endpoint.port} ({run}), and whether the load balancer's targets are healthy. "
-                    "With MetalLB, check that the address is announced (L2Advertisement or BGPAdvertisement)."
+                    f"No connection to port {endpoint.port} was opened, so check the gateway and what is in front of it, "
+                    f"such as a load balancer or firewall: {run}."
                 )
+            case "backend" | "closed":
+                return f"The address accepts connections, but the node's response does not arrive. Check whether the node is ready: {run}."
             case "default-certificate":
                 return (
                     f"Check the gateway's routes: {run}; a route must match the host {endpoint.host}. If none does, deploy again: release "
@@ -147,11 +149,6 @@ class Remedies:
                     f"Check the gateway's routes: {run}. If none matches the host {endpoint.host}, deploy again: release "
                     f"{endpoint.release} creates it. If one does, another server is responding: check the load balancer's "
                     "targets, and the EndpointSlices of the node's Service."
-                )
-            case "backend" | "closed":
-                return (
-                    "The component is not ready, or the route has the wrong port or TLS setting. "
-                    f"Check whether the component behind the route is ready: {run}."
                 )
             case "expired":
                 return f"Replace the certificate; `bevel-tui diagnose` shows how. To inspect its Secret: {run}."

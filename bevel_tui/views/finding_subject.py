@@ -35,4 +35,4 @@ def name_cause(finding: Finding) -> str:
 
 def is_traced_cause(problem: Problem | Finding) -> bool:
     """Return whether the cause comes from a trace. The code then only names the check that failed."""
-    return problem.trace is not None and problem.trace.cause == problem.cause
+    return problem.trace is not None and bool(problem.trace.cause)

@@ -6,6 +6,7 @@ The detail is the name of the ledger node and, if the reason for the fault is un
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from bevel_tui.diagnosis.causes.ledger_causes import LedgerCauses, is_symptom, list_ledger_causes
 from bevel_tui.diagnosis.causes.machine_links import explain_hairpin, name_machines
@@ -64,8 +65,9 @@ def _copy_traces_to_roots(by_id: dict[str, Finding]) -> None:
         root = finding
         while root.caused_by in by_id:
             root = by_id[root.caused_by]
-        if root.trace is None:
-            by_id[root.id] = root.model_copy(update={"trace": finding.trace})
+        if root.trace is None and finding.trace is not None:
+            hops_only = replace(finding.trace, cause="")  # the root has a cause of its own
+            by_id[root.id] = root.model_copy(update={"trace": hops_only})
 
 
 def _locate_lost_connection(ledger: LedgerCauses, root: Finding) -> Finding | None:

@@ -74,7 +74,7 @@ def is_on_failing_gateway(snapshot: Snapshot, finding: Finding) -> bool:
 
 
 def _summarize_hosts(snapshot: Snapshot, roots: list[Finding]) -> Iterator[SharedCause]:
-    """Yield a finding for each gateway whose addresses all fail, unless an address has a cause of its own."""
+    """Merge the untraced failures of all hostnames behind a gateway. The finding does not say which hop is at fault."""
     for (cluster_name, gateway), hosts in _list_failing_gateways(snapshot).items():
         failures = (finding for finding in roots if (finding.cluster, finding.kind) == (cluster_name, "Host"))
         members = [finding for finding in failures if finding.name.partition(":")[0] in hosts]
@@ -82,9 +82,7 @@ def _summarize_hosts(snapshot: Snapshot, roots: list[Finding]) -> Iterator[Share
         if not is_traced and hosts == {finding.name.partition(":")[0] for finding in members}:
             service = parse_key(cluster_name, f"Service/{gateway}")
             cause = f"All {len(hosts)} hostnames behind gateway {gateway} fail in the same way. {members[0].cause}"
-            first_step = (
-                "Run `bevel-tui check` to find the hop at which they fail, and check the gateway's log and settings. "
-            )
+            first_step = "They share the public address and the gateway, so run `bevel-tui check` to test each hop. "
             yield _summarize_group(members, service, cause, members[0].evidence[:2], first_step)
 
 

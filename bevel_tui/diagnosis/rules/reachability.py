@@ -27,7 +27,6 @@ from bevel_tui.diagnosis.relations.network_presence import may_be_deployed
 from bevel_tui.diagnosis.relations.rollouts import ANSWERS, has_newly_settled_pod, list_blamed_services
 from bevel_tui.diagnosis.rules.dependencies import is_address, list_node_services, locate_finding, locate_node
 from bevel_tui.diagnosis.rules.network_policies import report_blocked_gateway, report_closed_peer_port
-from bevel_tui.diagnosis.rules.outages import CHECK_MTU
 from bevel_tui.platforms.registry import PLATFORMS
 from bevel_tui.reachability.channel_health import ChannelHealth, evaluate_channels, select_majority_ledger
 from bevel_tui.reachability.ledger_agreement import TWO_LEDGERS
@@ -202,8 +201,6 @@ def _refine_remedy(snapshot: Snapshot, finding: Finding, result: CheckResult) ->
     if finding.code in CONNECTED and is_timed_out(finding) and _has_passed_elsewhere(snapshot, result):
         finding = extend_cause(finding, "Other hosts behind the gateway are responding.")
         return replace_remedy(finding, _CHECK_BACKEND, kubectl(None, "get pods -A -o wide"))
-    if result.code == "tls-timeout":  # the certificate is the first large packet in a connection
-        return replace_remedy(finding, f"{CHECK_MTU} {finding.remedy}")
     return finding
 
 
