@@ -1,14 +1,27 @@
 // The Fabric clients of transactions.py, which runs this text in a folder of `bevel-tui connect`.
-import { createPrivateKey, randomUUID } from 'node:crypto';
+import { createPrivateKey, randomUUID, sign } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import * as grpc from '@grpc/grpc-js';
-import { connect, hash, signers } from '@hyperledger/fabric-gateway';
+import { connect, hash } from '@hyperledger/fabric-gateway';
 
 const job = JSON.parse(process.env.JOB);
 const settings = JSON.parse(readFileSync('client.settings', 'utf8'));
 const [chaincode, name, ...args] = job.call;
 if (!name) throw new Error('Fabric needs --call');
+
+const HALF_ORDER = 0xffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551n / 2n; // of the curve P-256
+const key = createPrivateKey(readFileSync(settings.key));
+
+// The SDK signs in JavaScript, which takes CPU time away from nodes on the same machine. Fabric only accepts a low S value.
+async function signWithOpenSsl(message) {
+  for (;;) {
+    const signature = sign('sha256', message, key);
+    const lengthOfR = signature[3];
+    const s = BigInt(`0x${signature.subarray(6 + lengthOfR).toString('hex')}`);
+    if (s <= HALF_ORDER) return signature;
+  }
+}
 
 const client = new grpc.Client(process.env.PEER_ADDRESS ?? settings.address, grpc.credentials.createSsl(Buffer.from(settings.tlsCa)), {
   'grpc.ssl_target_name_override': settings.host,
@@ -17,8 +30,8 @@ const withinAMinute = () => ({ deadline: Date.now() + 60_000 });
 const gateway = connect({
   client,
   identity: { mspId: settings.mspId, credentials: readFileSync(settings.certificate) },
-  signer: signers.newPrivateKeySigner(createPrivateKey(readFileSync(settings.key))),
-  hash: hash.sha256,
+  signer: signWithOpenSsl,
+  hash: hash.none,
   endorseOptions: withinAMinute,
   submitOptions: withinAMinute,
   commitStatusOptions: withinAMinute,
