@@ -1,6 +1,7 @@
 # shellcheck shell=sh
 # If Besu cannot resolve a static peer at startup, it forgets the name and dials 127.0.0.1 forever [besu: EnodeURLImpl.java].
-# So Besu starts without such peers, and gets each one through its admin API when the name resolves.
+# If the peer is not listening yet, Besu does not dial it again for 30 s [besu: RlpxAgent.java].
+# So Besu starts without such peers, and gets each one through its admin API when it is available.
 #   all_peers     the file with the node's static peers
 #   live_peers    the mounted ConfigMap, which no longer lists a peer that has left
 #   admin_ports   the local ports that may serve the admin API
@@ -12,6 +13,25 @@ list_peers() { grep -o 'enode://[^"]*' "$all_peers"; }
 print_host() { echo "$1" | sed 's/.*@//; s/:.*//'; }
 is_resolvable() { timeout 15 getent ahosts "$(print_host "$1")" >/dev/null; }
 is_usable() { ! has_hostname "$1" || is_resolvable "$1"; }
+
+# A gateway accepts the connection even if its node is down, but then closes it. A node waits for the handshake.
+is_refusing() {
+  has_hostname "$1" || return
+  peer_address=$(timeout 15 getent ahosts "$(print_host "$1")")
+  [ -n "$peer_address" ] || return
+  peer_port=${1##*:}
+  # shellcheck disable=SC2016
+  timeout 2 bash -c 'exec 3<>"/dev/tcp/$0/$1" && read -rt 0.5 <&3' "${peer_address%% *}" "${peer_port%%[!0-9]*}" 2>/dev/null
+  [ $? = 1 ]
+}
+
+# Gives up after a minute, because Besu may reach the peer at another of its addresses.
+wait_until_listening() {
+  for _ in $(seq 30); do
+    is_refusing "$1" || return 0
+    sleep 2
+  done
+}
 
 # Prints the first response that has a result. Besu's image has no HTTP client.
 send_request() { # method, [parameters as JSON]
@@ -50,9 +70,9 @@ confirm_peer() {
   done
 }
 
-print_resolvable_peers() {
+print_available_peers() {
   for enode in $(list_peers); do
-    if is_usable "$enode"; then echo "\"$enode\""; fi &
+    if is_usable "$enode" && ! is_refusing "$enode"; then echo "\"$enode\""; fi &
   done | paste -sd , - | sed 's/.*/[&]/'
 }
 
@@ -61,7 +81,8 @@ add_late_peers() { # the file that Besu started with
     has_hostname "$enode" || continue
     {
       if ! grep -qF "$enode" "$1"; then
-        echo "Starting without the peer $(print_host "$enode"). It will be added when its name resolves."
+        echo "Starting without the peer $(print_host "$enode"). It will be added when it is available."
+        wait_until_listening "$enode"
         add_peer "$enode" >/dev/null && echo "Added the peer $(print_host "$enode")."
       fi
       confirm_peer "$enode"

@@ -1,7 +1,8 @@
-"""Besu never repeats a lookup that failed at its start, so the start script adds each peer when its name resolves."""
+"""Besu never repeats a failed lookup and is slow to redial, so the start script adds each peer when it is available."""
 
 import json
 import os
+import socket
 import subprocess
 import sys
 import threading
@@ -17,13 +18,14 @@ pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs GNU coreu
 #: The name "late" resolves on its third lookup. The name "gone" never does, and its peer leaves after three lookups.
 PROGRAMS = {
     "getent": """echo >>"lookups-$2"; count=$(wc -l <"lookups-$2")
-case $2 in late) [ $count -ge 3 ] ;; gone) [ $count -lt 3 ] || sed -i /@gone/d live; exit 2 ;; esac""",
+case $2 in late) [ $count -ge 3 ] ;; gone) [ $count -lt 3 ] || sed -i /@gone/d live; exit 2 ;;
+  local) echo "127.0.0.1  STREAM local" ;; esac""",
     "sleep": "",
 }
 
 
-def make_enode(host):
-    return f"enode://{host.encode().hex()}@{host}:30303?discport=0"
+def make_enode(host, port=30303):
+    return f"enode://{host.encode().hex()}@{host}:{port}?discport=0"
 
 
 class AdminApi(BaseHTTPRequestHandler):
@@ -39,20 +41,20 @@ class AdminApi(BaseHTTPRequestHandler):
         self.wfile.write(json.dumps({"result": is_change}).encode())
 
 
-def start_node(folder, hosts, *, loses_dns=False):
+def start_node(folder, hosts, *, loses_dns=False, port=30303):
     """Return the peers that Besu starts with, and those that it ends up with."""
     for name, script in PROGRAMS.items():
         (folder / name).write_text(f"#!/bin/sh\n{script}\n")
         (folder / name).chmod(0o755)
     for name in ("all", "live"):
-        (folder / name).write_text(json.dumps(list(map(make_enode, hosts)), indent=1))
+        (folder / name).write_text(json.dumps([make_enode(host, port) for host in hosts], indent=1))
 
     def run(command):
         script = read_script(besu.__file__, "late_peers.sh") + f"all_peers=all live_peers=live; {command}"
         environment = {"PATH": f"{folder}:{os.environ['PATH']}"}
         subprocess.run(["sh", "-c", script], cwd=folder, env=environment, timeout=120, check=True)
 
-    run("print_resolvable_peers >started")
+    run("print_available_peers >started")
     started = set(json.loads((folder / "started").read_text()))
     with HTTPServer(("127.0.0.1", 0), AdminApi) as server:
         server.peers = {enode.replace("@bank", "@unresolved.invalid.") if loses_dns else enode for enode in started}
@@ -75,3 +77,17 @@ def test_a_node_starts_even_if_no_name_resolves(tmp_path):
 def test_a_peer_is_replaced_if_dns_fails_just_before_besu_looks_it_up(tmp_path):
     _, peers = start_node(tmp_path, ["bank"], loses_dns=True)
     assert peers == {make_enode("bank")}
+
+
+def test_besu_starts_with_a_peer_that_is_listening(tmp_path):
+    with socket.create_server(("127.0.0.1", 0)) as node:
+        port = node.getsockname()[1]
+        started, _ = start_node(tmp_path, ["local"], port=port)
+    assert started == {make_enode("local", port)}
+
+
+def test_a_peer_that_refuses_connections_is_held_back_but_not_forever(tmp_path):
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        port = closed.getsockname()[1]
+        assert start_node(tmp_path, ["local"], port=port) == (set(), {make_enode("local", port)})

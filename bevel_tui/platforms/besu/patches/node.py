@@ -64,9 +64,9 @@ _START_LATE_PEERS = f"""\
 live_peers=/config/static/static-nodes.json
 all_peers=${{{PEERS_VARIABLE}:-$live_peers}}
 admin_ports="{rpc_interfaces.ADMINISTRATION_PORT} {{{{ .Values.node.besu.rpc.port }}}}"
-if hash bash getent paste stat timeout && print_resolvable_peers >/tmp/resolvable-peers.json; then
-  export {PEERS_VARIABLE}=/tmp/resolvable-peers.json
-  add_late_peers /tmp/resolvable-peers.json &
+if hash bash getent paste seq stat timeout && print_available_peers >/tmp/available-peers.json; then
+  export {PEERS_VARIABLE}=/tmp/available-peers.json
+  add_late_peers /tmp/available-peers.json &
   announce_restored_pools {{{{ .Values.node.besu.dataPath }}}} &
 fi
 """
@@ -274,7 +274,7 @@ def disable_balance_check(tree: Tree) -> Tree:
     reason="A node that starts during a DNS outage of more than a minute stays isolated until it restarts.",
 )
 def add_late_peers(tree: Tree) -> Tree:
-    """Start Besu with the peers whose names resolve, and add the others as soon as theirs do.
+    """Start Besu with the peers that resolve and are listening, and add the others as soon as they are.
 
     After it has caught up, the node also announces the transactions that it accepted while it was isolated.
     The admin API is on the proxy's port in a closed organization, and otherwise on the node's.
