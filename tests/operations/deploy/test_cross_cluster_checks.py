@@ -55,6 +55,20 @@ async def test_probe_pods_run_only_after_a_change(world: Any) -> None:
     assert paths(await world.run(vantage="both")) == {"east -> east": "ok"}
 
 
+@pytest.mark.parametrize("later", ["ok", "warning"])
+async def test_missing_peers_are_reported_only_if_they_are_still_missing_at_the_end(world: Any, later: str) -> None:
+    statuses = ["warning", later]
+
+    async def inside(*_: Any) -> Any:
+        status = statuses.pop(0)
+        code = "ledger-missing-peers" if status == "warning" else None
+        yield CheckResult(id="ledger-mesh", cluster="east", target="nodes", status=status, summary="", code=code)
+
+    world.reach.inside = inside
+    results = [event.result for event in await world.run() if event.type == "check-done"]
+    assert [result.status for result in results if result.id == "ledger-mesh"] == [later]
+
+
 async def test_next_run_does_the_checks_of_an_interrupted_one(world: Any) -> None:
     stopped = Cancellation()
     later = asyncio.get_running_loop().call_later

@@ -207,11 +207,20 @@ class _FinalCheck:
     async def _run_extra_checks(self) -> list[CheckResult]:
         results = []
         if self._is_from_inside:
-            results += await (self._early_pod or _results_from_inside(self._ctx, self._step))
+            results += await self._finish_inside_checks()
         if self._sends_transaction:
             results += await _send_transactions(self._reach, self._rounds, self._early_transaction)
         if self._ctx.options.close:
             results += await _check_after_closing(self._ctx, self._step)
+        return results
+
+    async def _finish_inside_checks(self) -> list[CheckResult]:
+        """Return the in-cluster results, repeating the checks if they ran while the nodes were still connecting."""
+        if self._early_pod is None:
+            return await _results_from_inside(self._ctx, self._step)
+        results = await self._early_pod
+        if self._rounds.well and any(result.code == "ledger-missing-peers" for result in results):
+            return await _check_from_pod(self._ctx, self._step)
         return results
 
     def _add_results(self, results: Iterable[CheckResult]) -> None:
