@@ -116,3 +116,15 @@ async def test_a_part_has_the_data_keys_that_come_later() -> None:
     assert told == []
     parts.report_existing(lambda ref: KubeObject({"metadata": {}, "data": {"peers": ""}}))
     assert told == [need]
+
+
+async def test_a_job_is_ready_only_when_this_installation_has_seen_it_finish() -> None:
+    job = ObjectRef("batch/v1", "Job", "join", "alpha")
+    need = StepNeed(GENESIS, "ready", (job,))
+    told: list[Any] = []
+    parts = ReleaseMilestones((need,), TaskHold(lambda: None, told.append))
+    leftover = KubeObject({"metadata": {}, "status": {"conditions": [{"type": "Complete", "status": "True"}]}})
+    parts.report_existing(lambda ref: leftover)
+    assert told == []
+    parts.report_existing(lambda ref: KubeObject({"metadata": {}, "status": {"active": 1}}), {job})
+    assert told == [need]

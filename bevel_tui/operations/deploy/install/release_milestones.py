@@ -5,7 +5,7 @@ Objects that existed before the installation do not count, because the release's
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Container, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Literal
 
@@ -42,13 +42,12 @@ class ReleaseMilestones:
         """Report that the installation has started ("begun") or that Helm has finished ("applied")."""
         self._report_needs(need for need in self.wanted if need.until == moment)
 
-    def report_existing(self, find: Find) -> None:
-        """Report the milestones whose objects now exist or are ready."""
-        self._report_needs(
-            need for need in self.wanted if need.until in ("made", "ready") and self._is_reached(need, find)
-        )
+    def report_existing(self, find: Find, finished_jobs: Container[ObjectRef] = ()) -> None:
+        """Report the milestones whose objects now exist or are ready. Only the `finished_jobs` count as ready Jobs."""
+        about_objects = (need for need in self.wanted if need.until in ("made", "ready"))
+        self._report_needs(need for need in about_objects if self._is_reached(need, find, finished_jobs))
 
-    def _is_reached(self, need: StepNeed, find: Find) -> bool:
+    def _is_reached(self, need: StepNeed, find: Find, finished_jobs: Container[ObjectRef]) -> bool:
         for ref in need.objects:
             existing_object = find(ref)
             if existing_object is None or existing_object.is_being_deleted:
@@ -57,7 +56,7 @@ class ReleaseMilestones:
                 return False
             if need.until == "made" and existing_object.uid in self._preexisting_uids:
                 return False
-            if need.until == "ready" and evaluate_readiness(ref.kind, existing_object).state != "ready":
+            if need.until == "ready" and not _is_ready(ref, existing_object, finished_jobs):
                 return False
         return True
 
@@ -65,3 +64,9 @@ class ReleaseMilestones:
         if self.hold is not None:
             for need in needs:
                 self.hold.reached(need)
+
+
+def _is_ready(ref: ObjectRef, obj: KubeObject, finished_jobs: Container[ObjectRef]) -> bool:
+    if ref.kind == "Job":  # its status lags behind its pod, and a hook can be left over from an earlier installation
+        return ref in finished_jobs
+    return evaluate_readiness(ref.kind, obj).state == "ready"

@@ -166,17 +166,20 @@ class ReleaseWait:
                 self._record_state(ref, state)
             if not is_hook and state.state != "ready":
                 is_ready = False
-        self.parts.report_existing(self.objects.find)
+        finished_jobs = {ref for ref, state in self._states.items() if ref.kind == "Job" and state.state == "ready"}
+        self.parts.report_existing(self.objects.find, finished_jobs)
         return is_ready
 
     def _is_finishing(self, ref: ObjectRef, job: KubeObject | None) -> bool:
         """Return whether a Job can be treated as complete, about three seconds before Kubernetes marks it as such.
 
-        This lets dependent releases start sooner. A release with no dependents waits for the real status, so that the
-        next command sees its Jobs as complete.
+        This lets dependent releases and a new network's probe pods start sooner. If neither follows, the release waits
+        for the real status, so that the next command sees its Jobs as complete.
         """
         if ref.kind != "Job" or job is None or not is_job_finishing(job, self.objects.list_pods()):
             return False
+        if self.ctx.checks.needs_transaction and self.ctx.network.probe.pods and self.ctx.options.vantage != "here":
+            return True
         return any(isinstance(step, ReleaseStep) and self.step.id in step.needs for step in self.ctx.plan.steps)
 
     def _record_state(self, ref: ObjectRef, state: Readiness) -> None:

@@ -49,6 +49,11 @@ ISTIO_PORTS = Correction("fabric-istio-ports", "Istio's sidecars reset TLS conne
 RENEWED_CA = Correction(
     "fabric-renewed-ca", "A resynced peer gets no blocks after the orderers' first CA certificate has expired."
 )
+PUBLIC_BOOTSTRAP = Correction(
+    "fabric-public-bootstrap",
+    "If an organization's peers start together, the first one's name may not resolve for 30 seconds.",
+    is_offered=False,
+)
 
 _CA = "fabric-ca-server"
 _ORDERER = "fabric-orderernode"
@@ -104,7 +109,22 @@ def correct_release(network: Network, step: ReleaseStep) -> ReleaseStep:
     step = mark_correction(ISTIO_PORTS, step, _add_patch(step, OPAQUE_PORTS))
     if step.chart == _PEER:
         step = mark_correction(RENEWED_CA, step, _add_patch(step, CURRENT_ORDERER_CA))
+        step = mark_correction(PUBLIC_BOOTSTRAP, step, _bootstrap_through_gateway(network, step))
     return step
+
+
+def _bootstrap_through_gateway(network: Network, step: ReleaseStep) -> ReleaseStep:
+    """Make a peer find its organization's first peer by the public hostname, which resolves before that peer starts.
+
+    The headless Service has no DNS record until its peer is ready. Cluster DNS would cache the negative response for
+    30 s, and return it to the chaincode Jobs too. Once the peers have met, they know each other's direct addresses.
+    """
+    host = step.values["peer"]["gossipPeerAddress"].partition(":")[0]
+    if network.gateway.type == "none" or host == f"{step.release}.{step.namespace}":  # a peer never dials itself
+        return step
+    proxy = step.values["global"]["proxy"]
+    peer = {**step.values["peer"], "gossipPeerAddress": f"{host}.{proxy['externalUrlSuffix']}:{proxy['port']}"}
+    return replace(step, values={**step.values, "peer": peer})
 
 
 def _correct_containers(network: Network, step: ReleaseStep) -> ReleaseStep:

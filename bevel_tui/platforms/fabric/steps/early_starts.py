@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable
 from functools import partial
 
 from bevel_tui.platforms.common.module_protocols import EarlyRule
+from bevel_tui.platforms.fabric import channel_update_chart
 from bevel_tui.platforms.fabric.chart_facts import ORDERER_TLS
 from bevel_tui.records.steps import HandoffStep, ObjectRef, ReleaseStep, Step, StepNeed
 
@@ -48,14 +49,22 @@ def _need_ready(release: ReleaseStep) -> StepNeed:
     return StepNeed(release.id, "ready", sets)
 
 
+def _bootstraps_from_service(step: ReleaseStep, earlier: ReleaseStep) -> bool:
+    address: str = step.values.get("peer", {}).get("gossipPeerAddress", "")
+    return address.startswith(f"{earlier.release}.{earlier.namespace}:")
+
+
 def _find_node_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
     """Let a node start once the first node's enrolment has created the administrator's certificates and the scripts.
 
-    A peer may also need a StorageClass from a release in another namespace. It doesn't wait for other peers, because
-    gossip retries its connections.
+    A peer may also need a StorageClass from a release in another namespace. Gossip retries its connections, so a peer
+    only waits for another one if it dials that peer's headless Service. The name doesn't exist until the peer is ready,
+    and cluster DNS would cache the negative response for 30 s.
     """
     if earlier.chart not in NODES:
         return None
+    if _bootstraps_from_service(step, earlier):
+        return _need_ready(earlier)
     if earlier.namespace != step.namespace:
         classes = [ref for ref in _list_created_objects(earlier) if ref.kind == "StorageClass"]
         return passed_on or (_need_created(earlier, classes) if classes else None)
@@ -64,9 +73,15 @@ def _find_node_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: Ste
 
 
 def _find_genesis_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
-    """Let the genesis Job start once all node certificates and each organization's MSP configuration exist."""
+    """Let the genesis Job start once the certificates and each organization's MSP configuration exist.
+
+    Of an organization's peers, it only reads from the first. [fabric-genesis/templates/job.yaml]
+    """
     if earlier.chart not in NODES or passed_on is not None:
         return passed_on
+    is_first_peer = _bootstraps_from_service(earlier, earlier)
+    if earlier.chart == "fabric-peernode" and not is_first_peer:
+        return StepNeed(earlier.id, "begun")
     configured = [ref for ref in _list_created_objects(earlier) if ref.name == f"{earlier.release}-msp-config"]
     return _need_created(earlier, dict.fromkeys([*(product.ref for product in earlier.produces), *configured]))
 
@@ -90,10 +105,26 @@ def _find_join_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: Ste
     return passed_on
 
 
+def _find_transaction_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
+    """Let an approval or a channel update start once the join's hooks have exited, which Helm notices 3 s later."""
+    if earlier.chart != "fabric-channel-join" or earlier.awaits:
+        return None
+    jobs = tuple(item.ref for item in earlier.expects if item.ref.kind == "Job")
+    return StepNeed(earlier.id, "ready", jobs)
+
+
+def _find_server_condition(step: ReleaseStep, earlier: ReleaseStep, passed_on: StepNeed | None) -> StepNeed | None:
+    """Let a new chaincode's server start alongside its approval. A new version still waits, as its approval is an upgrade."""
+    return StepNeed(earlier.id, "begun") if earlier.chart == "fabric-chaincode-approve" else passed_on
+
+
 _RULES: dict[str, Rule] = {
     "fabric-orderernode": _find_node_condition,
     "fabric-peernode": _find_node_condition,
     "fabric-genesis": _find_genesis_condition,
     "fabric-osnadmin-channel-create": _find_channel_condition,
     "fabric-channel-join": _find_join_condition,
+    channel_update_chart.CHART: _find_transaction_condition,
+    "fabric-chaincode-approve": _find_transaction_condition,
+    "fabric-external-chaincode": _find_server_condition,
 }

@@ -1,0 +1,57 @@
+"""A first Fabric deployment waits neither for a cached negative DNS response nor for steps that it does not need."""
+
+from pathlib import Path
+
+import pytest
+
+from bevel_tui.plan.build import build
+from bevel_tui.plan.corrections import list_missing_corrections, list_revisions, revert_missing_corrections
+from bevel_tui.plan.early_start_conditions import collect_waits
+from bevel_tui.plan.graph import sort_steps
+from bevel_tui.plan.step_queries import select_releases
+from tests.charts.shipped_presets import read_preset
+
+PRESETS = Path(__file__).parents[2] / "presets"
+
+
+def plan_preset(name):
+    return build(read_preset(PRESETS / f"{name}.yaml")).steps
+
+
+def list_peers(steps):
+    return [step for step in select_releases(steps) if step.chart == "fabric-peernode"]
+
+
+@pytest.mark.parametrize("preset", ["fabric-chaincode", "fabric-two-clusters"])
+def test_no_peer_looks_up_a_name_before_it_exists(preset):
+    steps = plan_preset(preset)
+    waits = collect_waits(sort_steps(steps))
+    peers = list_peers(steps)
+    by_service = {f"{peer.release}.{peer.namespace}": peer for peer in peers}
+    public_hosts = {endpoint.host for peer in peers for endpoint in peer.endpoints if endpoint.exposed}
+    for peer in peers:
+        host = peer.values["peer"]["gossipPeerAddress"].partition(":")[0]
+        if host not in by_service:
+            assert host in public_hosts
+        elif by_service[host] is not peer:
+            assert waits[peer.id][by_service[host].id].until == "ready"
+
+
+def test_a_running_peer_keeps_its_bootstrap_address():
+    peer = list_peers(plan_preset("fabric-two-clusters"))[1]
+    stored = list_revisions(peer)
+    del stored["fabric-public-bootstrap"]
+    running = revert_missing_corrections(peer, stored)
+    assert running.values["peer"]["gossipPeerAddress"] == "peer0.supplychain-net:7051"
+    assert running.values != peer.values
+    assert not list_missing_corrections(peer, stored)
+
+
+def test_approvals_and_servers_start_early_but_the_commit_waits_for_all_of_them():
+    waits = collect_waits(sort_steps(plan_preset("fabric-chaincode")))
+    releases = ("peer0-allchannel", "approve-assettransfer", "cc-assettransfer", "commit-assettransfer")
+    join, approval, server, commit = (f"east/supplychain-net/{release}" for release in releases)
+    assert waits[approval][join].until == "ready"
+    assert [ref.name for ref in waits[approval][join].objects] == ["joinchannel-peer0-allchannel"]
+    assert waits[server][approval].until == "begun"
+    assert [waits[commit][step] for step in (join, approval, server)] == [None, None, None]
