@@ -12,7 +12,7 @@ from bevel_tui.records.problem import Problem
 from bevel_tui.records.snapshot import Snapshot
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.finding_normalization import normalize_sentence
-from bevel_tui.views.finding_subject import is_lost_organization
+from bevel_tui.views.finding_subject import is_lost_organization, name_cause
 from bevel_tui.views.problems import from_finding, merge_equal
 from bevel_tui.views.state_labels import clean, few, plural
 
@@ -20,6 +20,8 @@ from bevel_tui.views.state_labels import clean, few, plural
 _COUNTED = {"Pod": "pod", "Host": "hostname"}
 #: a brief problem shows its details in full up to this many characters
 _BRIEF_DETAILS = 320
+#: words that keep their capital letter when a title continues a sentence
+_PROPER_NAMES = ("ConfigMap", "CouchDB", "Kubernetes", "OpenShift", "Secret", "Vault")
 
 
 def group_by_cause(findings: Sequence[Finding]) -> list[list[Finding]]:
@@ -74,7 +76,7 @@ def _describe_nodes(group: Sequence[Finding]) -> Problem:
     first = group[0]
     problem = from_finding(first, describe_locations(group) if len(group) > 1 or first.kind == "Ledger" else None)
     if first.code == "WL-ZERO":
-        nodes = _name_nodes(group, with_organization=False)
+        nodes = _name_nodes(group, with_organization=len(group) == 1)  # several nodes are also listed as locations
         problem = replace(problem, cause=f"{nodes} {'was' if len(group) == 1 else 'were'} scaled to 0.")
     if first.effect == "reads":
         return problem
@@ -100,6 +102,15 @@ def _count_kinds(findings: Iterable[Finding]) -> Counter[str]:
 def describe_harmless_changes(snapshot: Snapshot, diagnosis: Diagnosis) -> str:
     """Return a clause that summarizes the manual changes, or "" if one of them is already reported as a root cause."""
     return "" if any(root.code == "CHANGED" for root in diagnosis.roots) else summarize_changes(snapshot)
+
+
+def summarize_cause(group: Sequence[Finding]) -> str:
+    """Return a clause that names a group's cause and location, such as ``a Service is missing (peer0 in west)``."""
+    if group[0].code == "WL-ZERO" and _is_about_nodes(group):
+        return clean(f"{_name_nodes(group)} {'was' if len(group) == 1 else 'were'} scaled to 0")
+    title = name_cause(group[0]).removesuffix(".")
+    clause = title if title.startswith(_PROPER_NAMES) else title[:1].lower() + title[1:]
+    return f"{clause} ({describe_locations(group)})"
 
 
 def describe_locations(group: Sequence[Finding]) -> str:

@@ -27,9 +27,10 @@ from bevel_tui.plan.observed.stored_records import OWED
 from bevel_tui.records.network_record import HOME, inventory_name
 from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.checks import ledger
+from bevel_tui.views.finding_groups import group_by_cause, summarize_cause
 from bevel_tui.views.finding_subject import is_lost_organization
 from bevel_tui.views.one_network import select_network
-from bevel_tui.views.state_labels import Span, glyph
+from bevel_tui.views.state_labels import Span, glyph, plural
 
 if TYPE_CHECKING:
     from bevel_tui.records.checks import CheckResult
@@ -217,13 +218,13 @@ def _was_cut_short(snapshot: Snapshot, network: NetworkFacts) -> bool:
 
 
 def _evaluate_deployed(snapshot: Snapshot, diagnosis: Diagnosis, health: Health, *, is_asking: bool) -> NetworkState:
-    has_errors = any(finding.severity == "error" for finding in diagnosis.roots)
-    if is_asking and not has_errors and _is_awaiting_responses(snapshot, health):
+    errors = [finding for finding in diagnosis.roots if finding.severity == "error"]
+    if is_asking and not errors and _is_awaiting_responses(snapshot, health):
         return _ASKING
     line = list_ledger_lines(snapshot)[0]
     is_partial = health.answer == "yes" and health.blocked
     reason = health.organizations[health.blocked[0]].reason if is_partial else health.reason
-    return _evaluate_ledger(line, reason, has_errors=has_errors)
+    return _evaluate_ledger(line, reason, error=summarize_cause(group_by_cause(errors)[0]) if errors else "")
 
 
 def evaluate_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
@@ -245,7 +246,9 @@ def evaluate_run(view: RunView, *, purges: bool = False) -> NetworkState | None:
             return None
         return _REMOVED if purges else _STOPPED
     if finished.outcome in ("ok", "unreachable"):
-        return _evaluate_ledger(ledger(view.checks), "", has_errors=finished.outcome != "ok")
+        failures = sum(check.status == "failed" for check in view.checks)
+        error = f"{plural(failures, 'check')} failed" if failures else "its checks did not pass"
+        return _evaluate_ledger(ledger(view.checks), "", error="" if finished.outcome == "ok" else error)
     if domains:
         return _describe_awaited_records(domains)
     return _UNFINISHED_CHANGE if finished.was_deployed else _UNFINISHED
@@ -351,10 +354,10 @@ def _is_awaiting_responses(snapshot: Snapshot, health: Health) -> bool:
     return health.is_asking or (is_connecting and health.answer == "unknown")
 
 
-def _evaluate_ledger(line: CheckResult | None, reason: str, *, has_errors: bool) -> NetworkState:
+def _evaluate_ledger(line: CheckResult | None, reason: str, *, error: str) -> NetworkState:
     """Return a deployed network's state, based on the result of the ``ledger-works`` check (`line`).
 
-    If the ledger works but there are errors, the state is "degraded".
+    `error` is a clause that names the first error, if there is one. A ledger that works despite it is "degraded".
     """
     facts = line.facts if line is not None else {}
     if facts.get("joined") == "syncing":
@@ -369,6 +372,7 @@ def _evaluate_ledger(line: CheckResult | None, reason: str, *, has_errors: bool)
     blocked = facts.get("not-from", "").split()
     if blocked:
         return NetworkState("degraded", f"{sentence}, but not from {join_names(blocked, most=3)}", reason)
-    if has_errors or line.status != "ok":
-        return NetworkState("degraded", f"{sentence}, but {reason or 'has a problem'}")
+    if error or line.status != "ok":
+        problem = reason or error
+        return NetworkState("degraded", f"{sentence}, but {problem}" if problem else f"Ledger {line.summary}")
     return NetworkState("running", sentence)

@@ -38,6 +38,19 @@ def test_start_screen_and_dashboard_have_one_state(make, name):
     assert summary.state.name == name
 
 
+@pytest.mark.parametrize(
+    ("code", "kind", "name", "clause"),
+    [
+        ("HELM-GONE", "Service", "peer0", "a Service is missing (peer0 in west)"),
+        ("VLT-SEALED", "Cluster", "west", "Vault is sealed (west)"),
+    ],
+)
+def test_an_error_beside_a_working_ledger_is_named(code, kind, name, clause):
+    finding = Finding(code=code, cluster="west", kind=kind, name=name, cause="", remedy="")
+    state = evaluate_networks(recorded.healthy(), Diagnosis(findings=(finding,)))[NAME]
+    assert (state.name, state.text) == ("degraded", f"Ledger accepts transactions, but {clause}")
+
+
 def test_unasked_nodes_are_unknown_if_nobody_will_ask():
     assert evaluate(recorded.unasked()).name == "unknown"
 

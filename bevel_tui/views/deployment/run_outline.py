@@ -11,6 +11,7 @@ from dataclasses import dataclass, replace
 
 from bevel_tui.views.deployment.run_progress import count_steps, name_state
 from bevel_tui.views.deployment.run_topics import assign_topics, name_step, qualify_step_name
+from bevel_tui.views.finding_subject import name_cause
 from bevel_tui.views.run_parts import BAD, DONE, ClusterProgress, OrganizationView, ResourceView, StepView
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, Span, style, word
@@ -157,10 +158,15 @@ def _list_now_and_next(view: RunView) -> list[StepView]:
     return current + [step for step in coming if step.kind != "namespace" and topics[step.id].is_counted]
 
 
+def _name_problem(step: StepView) -> str:
+    """Return the title of a step's worst finding. Its cause and fix are shown in a panel of their own."""
+    return name_cause(min(step.findings, key=lambda finding: finding.severity != "error"))
+
+
 def _describe_activity(view: RunView, step: StepView) -> tuple[str, str]:
     """Return a step's state and a description of what it is waiting for."""
     if step.has_findings:
-        return "warning", "has a problem"  # the cause is shown once, above the table
+        return "warning", _name_problem(step)
     if step.state == "running":
         return "running", _describe_wait(view, step)
     if step.state in BAD:
@@ -239,7 +245,7 @@ def _draw_step_detail(step: StepView) -> Span:
     if step.ended:
         return (step.reason or "", "dim")
     if step.findings:
-        return ("has a problem", style("warning"))
+        return (_name_problem(step), style("warning"))
     return (f"waiting for {step.waiting_for[0]}" if step.waiting_for and step.kind != "check" else "", "")
 
 
