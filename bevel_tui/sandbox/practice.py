@@ -66,6 +66,11 @@ async def set_partition(kubeconfig: str, *, is_cut: bool) -> None:
         await set_firewall(clients, "*", is_cut=is_cut)
 
 
+async def stop_node(kubeconfig: str) -> str:
+    """Scale a ledger node to zero. The argument, result and errors are those of `break_something`."""
+    return await break_something(kubeconfig, turn=1)
+
+
 async def break_something(kubeconfig: str, turn: int = 0) -> str:
     """Break a ledger node, and return the affected object as NAMESPACE/NAME.
 
@@ -84,6 +89,7 @@ async def break_something(kubeconfig: str, turn: int = 0) -> str:
                 continue
             node, service = nodes[turn // 2 % len(nodes)]
             if turn % 2:
+                client.manager = "kubectl"  # the dashboard names the tool that made a manual change
                 await client.patch(node.ref, {"spec": {"replicas": 0}})
             else:
                 await client.delete(service.ref)

@@ -1,51 +1,41 @@
 """The guided demo, which adds a banner to the regular screens that explains each stage and which key to press next.
 
-The demo starts on the wizard's review step, one key press away from deploying. It later injects a fault by cutting the
-link between the clusters. The dashboard then stays on the Nodes tab and the banner does not reveal the cause, so the
-user has to find it as in a real incident.
+The demo starts on the wizard's review step, one key press away from deploying. It then injects two faults. The first
+cuts the link between the clusters, and the user has to find the cause as in a real incident. The second stops a node,
+which the user repairs from the dashboard. `views.demo_guide` decides what comes next.
 """
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping
-from typing import TYPE_CHECKING, ClassVar, Literal
+from dataclasses import replace
+from typing import TYPE_CHECKING, ClassVar
 
 from textual.binding import Binding, BindingType
 from textual.widgets import Static
 
-from bevel_tui.records.errors import BevelError
 from bevel_tui.ui.app import BevelApp
 from bevel_tui.ui.base import close_screens_above
 from bevel_tui.ui.dashboard.finding_screen import FindingScreen
-from bevel_tui.ui.widgets.dialog import show_error
+from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
+from bevel_tui.ui.deployment.run_screen import DeployScreen
+from bevel_tui.ui.widgets.dialog import show_errors
 from bevel_tui.ui.wizard.review import ReviewScreen
 from bevel_tui.ui.wizard.start import StartScreen
+from bevel_tui.views import demo_guide
 
 if TYPE_CHECKING:
-    from bevel_tui.clusters.options import RunOptions
     from bevel_tui.network.model import Network
-    from bevel_tui.ui.dashboard.overview_screen import DashboardScreen
+    from bevel_tui.ui.deployment.session import Deployment, Session
     from bevel_tui.ui.wizard.session import Setup
-
-Stage = Literal["answering", "deploying", "deployed", "broken", "found", "healed"]
-
-_GUIDE: Mapping[Stage, str] = {
-    "answering": "Demo 1/5: Press Ctrl+N to deploy a Besu network to two simulated clusters.",
-    "deploying": "Demo 2/5: Deploying the network to two simulated clusters.",
-    "deployed": "Demo 2/5: The network is up. Press Ctrl+N to break something.",
-    "broken": "Demo 3/5: Something broke. Why? Press 1 for findings, Enter to open one.",
-    "found": "Demo 4/5: You found it: a firewall between the clusters. Ctrl+N removes it.",
-    "healed": "Demo 5/5: Firewall removed. Watch the network recover, or press q to quit.",
-}
-#: The code of the finding that explains the injected fault
-_CAUSE = "NET-PARTITION"
+    from bevel_tui.views.network_state import StateName
 
 
 class DemoApp(BevelApp):
     """The application for the guided demo.
 
-    `answers` prefills the wizard. `set_partition` is called with the sandbox's kubeconfig and whether to cut the link
-    between the clusters. `build_dashboard` is called with the network and the same kubeconfig.
+    `answers` prefills the wizard. The callbacks all get the sandbox's kubeconfig. `set_partition` also gets whether to
+    cut the link between the clusters, and `build_dashboard` the network.
     """
 
     BINDINGS: ClassVar[list[BindingType]] = [
@@ -59,6 +49,7 @@ class DemoApp(BevelApp):
         answers: Network,
         *,
         set_partition: Callable[[str, bool], Awaitable[None]],
+        stop_node: Callable[[str], Awaitable[object]],
         build_dashboard: Callable[[Network, str], DashboardScreen],
         theme: str | None = None,
         keymap: Mapping[str, str] | None = None,
@@ -67,73 +58,146 @@ class DemoApp(BevelApp):
         super().__init__(self._start, theme=theme, keymap=keymap)
         self._answers = answers
         self._set_partition = set_partition
+        self._stop_node = stop_node
         self._build_dashboard = build_dashboard
-        self._dashboard: DashboardScreen | None = None
-        self.stage: Stage = "answering"
+        #: The latest deployment to simulated clusters. Faults are never injected anywhere else.
+        self._deployment: Deployment | None = None
+        self._progress = demo_guide.DemoProgress()
+        self.guide = demo_guide.ANSWERING
 
     def on_ready(self) -> None:
         self._start.rehearse(self._answers)
         self.set_interval(0.2, self._show_guide)
 
-    @property
-    def _deployed(self) -> tuple[Network, RunOptions] | None:
-        return next((session.deployed for session in reversed(self.sessions) if session.deployed), None)
+    def begin(self, deployment: Deployment) -> Session:
+        """Start a run. In simulated clusters, the demo's faults and dashboard replace those of the wizard."""
+        is_same_sandbox = self._is_in_sandbox(deployment.options.kubeconfig)
+        is_new_preset = not (deployment.destroy or deployment.check or deployment.is_stored)
+        if is_new_preset and (deployment.rehearsal or is_same_sandbox):
+            if not is_same_sandbox:
+                self._progress = demo_guide.DemoProgress()
+            deployment = replace(deployment, practise=None, watch=lambda _: self._watch(deployment))
+            self._deployment = deployment
+        return super().begin(deployment)
 
-    def _find_stage(self) -> Stage:
-        if self.stage in ("answering", "deploying") and self.sessions:
-            return "deploying" if self._deployed is None else "deployed"
-        if self.stage == "broken" and isinstance(self.screen, FindingScreen) and self.screen.finding.code == _CAUSE:
-            return "found"
-        return self.stage
+    def _is_in_sandbox(self, kubeconfig: str | None) -> bool:
+        return self._deployment is not None and kubeconfig == self._deployment.options.kubeconfig
 
-    def _describe_stage(self) -> str:
-        if self.stage == "answering" and not isinstance(self.screen, ReviewScreen):
-            return "Demo 1/5: Change anything you like, then deploy from the Review step."
-        return _GUIDE[self.stage]
+    def _list_dashboards(self) -> list[DashboardScreen]:
+        """Return the open dashboards of the simulated clusters, topmost first."""
+        dashboards = (screen for screen in reversed(self.screen_stack) if isinstance(screen, DashboardScreen))
+        return [screen for screen in dashboards if self._is_in_sandbox(screen.source.kubeconfig)]
+
+    # ------------------------------------------------------------ the banner
+
+    def _is_node_stopped(self) -> bool:
+        findings = (finding for screen in self._list_dashboards() for finding in screen.source.diagnosis.findings)
+        return any(finding.code == "WL-ZERO" for finding in findings)
+
+    def _update_progress(self) -> None:
+        self._progress.has_stopped_node |= self._is_node_stopped()
+        is_reading_cause = isinstance(self.screen, FindingScreen) and self.screen.finding.code == "NET-PARTITION"
+        has_tested_links = any(screen.source.link_tests.has_failure for screen in self._list_dashboards())
+        if self._progress.firewall == "hidden" and (is_reading_cause or has_tested_links):
+            self._progress.firewall = "found"
+
+    def _choose_guide(self) -> demo_guide.DemoGuide:
+        is_reviewing = isinstance(self.screen, ReviewScreen)
+        if self._start.setup.simulated is None:
+            return demo_guide.NOT_SIMULATED
+        has_active_run = any(session.running for session in self.sessions)
+        is_deployed = any(run.deployed and self._is_in_sandbox(run.deployed[1].kubeconfig) for run in self.sessions)
+        if self._deployment is None or not is_deployed:
+            if has_active_run:
+                return demo_guide.DEPLOYING
+            if isinstance(self.screen, DeployScreen):
+                return demo_guide.UNFINISHED
+            return demo_guide.REVIEWING if is_reviewing else demo_guide.ANSWERING
+        network = self._deployment.network
+        return demo_guide.choose_guide(
+            self._progress,
+            self._read_state(network.name),
+            has_active_run=has_active_run,
+            is_node_stopped=self._is_node_stopped(),
+            has_links=len(network.clusters) > 1,
+        )
+
+    def _read_state(self, network: str) -> StateName | None:
+        dashboards = self._list_dashboards()
+        if not dashboards:
+            return None
+        source = dashboards[0].source
+        if network in source.states:
+            return source.states[network].name
+        return "asking" if source.snapshot is None else "absent"
 
     def _show_guide(self) -> None:
-        stage = self._find_stage()
-        if stage != self.stage:
-            self.stage = stage
+        self._update_progress()
+        guide = self._choose_guide()
+        if guide != self.guide:
+            self.guide = guide
             self.screen.refresh_bindings()
-        text = self._describe_stage()
-        for guide in self.screen.query("#guide").results(Static):
-            if guide.content != text:
-                guide.update(text)
+        for banner in self.screen.query("#guide").results(Static):
+            if banner.content != guide.banner:
+                banner.update(guide.banner)
             return
-        for body in self.screen.query("#body") if self.screen is not self._start else ():
-            body.mount(Static(text, id="guide"), before=0)
+        for body in self.screen.query("#body") if self.screen is not self._start or guide.move else ():
+            body.mount(Static(guide.banner, id="guide"), before=0)
+
+    # ------------------------------------------------------------ Ctrl+N
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         """Let the wizard handle Ctrl+N until the network is deployed."""
         if action == "next":
-            return self.stage not in ("answering", "deploying")
+            return self.guide.move is not None
         return super().check_action(action, parameters)
 
     async def action_next(self) -> None:
-        """Advance the demo by cutting the link between the clusters, restoring it, or quitting.
+        """Make the guide's next move. The user can advance without having found or repaired a fault."""
+        if self._deployment is not None:
+            with show_errors(self):
+                await self._make_move(self._deployment)
 
-        The user can advance without having found the cause of the outage.
-        """
-        deployed = self._deployed
-        if deployed is None or self.stage == "healed":
-            await self.action_quit()
-            return
-        network = deployed[0]
-        kubeconfig = str(deployed[1].kubeconfig)
-        try:
-            await self._set_partition(kubeconfig, self.stage == "deployed")
-        except BevelError as error:
-            show_error(self, error)
-            return
-        if self._dashboard is None:
-            self._dashboard = self._build_dashboard(network, kubeconfig)
-            await self.push_screen(self._dashboard)
-        elif self._dashboard in self.screen_stack:
-            close_screens_above(self, self._dashboard)
-        self.stage = "broken" if self.stage == "deployed" else "healed"
-        if self._dashboard in self.screen_stack:
-            self._dashboard.action_tab("nodes")
+    async def _make_move(self, deployment: Deployment) -> None:
+        kubeconfig = str(deployment.options.kubeconfig)
+        match self._choose_guide().move:
+            case "cut":
+                await self._set_partition(kubeconfig, True)
+                self._progress.firewall = "hidden"
+                dashboard = await self._show_dashboard(deployment)
+                dashboard.forget_link_tests()
+                dashboard.action_tab("nodes")  # the Findings tab would give the cause away
+            case "reconnect":
+                await self._set_partition(kubeconfig, False)
+                self._progress.firewall = "removed"
+                dashboard = await self._show_dashboard(deployment)
+                dashboard.forget_link_tests()
+                dashboard.action_tab("nodes")
+            case "stop-node":
+                await self._stop_node(kubeconfig)
+                dashboard = await self._show_dashboard(deployment)
+                dashboard.follow_findings()
+            case "redeploy":
+                options = replace(deployment.options, shown=None)
+                await self.push_screen(DeployScreen(replace(deployment, options=options)))
+            case "show-run":
+                self.show_run(next(session for session in self.sessions if session.running))
+            case "show-dashboard":
+                await self._show_dashboard(deployment)
+            case "quit":
+                await self.action_quit()
+
+    def _watch(self, deployment: Deployment) -> None:
+        self.call_later(self._show_dashboard, deployment)
+
+    async def _show_dashboard(self, deployment: Deployment) -> DashboardScreen:
+        dashboards = self._list_dashboards()
+        if dashboards:
+            close_screens_above(self, dashboards[0])
+            return dashboards[0]
+        dashboard = self._build_dashboard(deployment.network, str(deployment.options.kubeconfig))
+        await self.push_screen(dashboard)
+        return dashboard
 
     async def action_quit(self) -> None:
         """Quit without confirmation unless a run is active, because the demo has nothing worth saving."""

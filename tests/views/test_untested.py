@@ -112,6 +112,15 @@ def test_a_link_test_is_replaced_when_the_link_changes(status, pages, shown):
     assert [result.status for result in snapshots[-1].checks] == [shown]
 
 
+def test_a_link_that_recovers_during_its_test_is_not_shown_as_failed():
+    tests = LinkTests(lambda: 0.0)
+    tests.add_to(take(describe(*TWO), CUT))
+    tests.begin()
+    healthy = tests.add_to(take(describe(*TWO), HEALTHY))
+    tests.store([path("failed")])
+    assert [result.status for result in tests.add_to(healthy).checks] == ["skipped"]
+
+
 def test_a_link_test_ages_and_expires():
     now = 10.0
     tests = LinkTests(lambda: now)

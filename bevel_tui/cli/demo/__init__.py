@@ -66,7 +66,7 @@ def build_app(network: Network) -> DemoApp:
     """Build the app that shows the demo's screens. Raises BevelError if the settings are invalid."""
     from bevel_tui.cli.dashboard import build_screen
     from bevel_tui.cli.setup import build_hooks
-    from bevel_tui.sandbox.practice import set_partition
+    from bevel_tui.sandbox.practice import set_partition, stop_node
     from bevel_tui.ui.demo import DemoApp
     from bevel_tui.ui.wizard.session import Setup
 
@@ -74,6 +74,7 @@ def build_app(network: Network) -> DemoApp:
         Setup(hooks=build_hooks(SPEED)._replace(demo=None)),
         network,
         set_partition=lambda kubeconfig, is_cut: set_partition(kubeconfig, is_cut=is_cut),
+        stop_node=stop_node,
         build_dashboard=lambda deployed, kubeconfig: build_screen(
             api.watch([deployed], kubeconfig=kubeconfig, probe=PROBE),
             kubeconfig=kubeconfig,

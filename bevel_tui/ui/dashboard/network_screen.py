@@ -115,8 +115,14 @@ class NetworkScreen(SourceScreen):
     @work(group="paths", exclusive=True, description="paths")
     async def _test_paths(self, tools: CliCallbacks, network: Network) -> None:
         self.notify("Testing the connections. This takes a few seconds.")
+        self.source.link_tests.begin()
         with notify_errors(self.app):
             self.source.add_checks(await tools.test_paths(network))
+
+    def forget_link_tests(self) -> None:
+        """Drop the results of the link test, and cancel it if it is still running."""
+        self.workers.cancel_group(self, "paths")
+        self.source.add_checks(())
 
     def action_ledger(self) -> None:
         from bevel_tui.ui.dashboard.ledger_screen import LedgerScreen

@@ -179,6 +179,11 @@ class DashboardScreen(NetworkScreen):
         """Show and focus a tab. From then on, the tab no longer changes automatically as findings come and go."""
         self._tabs.choose_tab(name)
 
+    def follow_findings(self) -> None:
+        """Switch tabs automatically again as findings come and go, even if the user has chosen a tab."""
+        self._tabs.forget_choice()
+        self.set_focus(None)
+
     def action_test_paths(self) -> None:
         """Test the connections between the clusters and switch to the Checks tab, where the results appear."""
         super().action_test_paths()

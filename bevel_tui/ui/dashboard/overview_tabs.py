@@ -98,6 +98,10 @@ class OverviewTabs(TabbedBox):
         self._is_chosen = True
         self._open_tab(name, takes_focus=True)
 
+    def forget_choice(self) -> None:
+        """Go back to selecting the tab automatically."""
+        self._is_chosen = False
+
     def auto_select_tab(self, name: str, *, takes_focus: bool) -> None:
         """Switch to a tab automatically, unless the user has already chosen one."""
         wanted = self.current if self._is_chosen else name

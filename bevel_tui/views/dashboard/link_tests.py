@@ -30,21 +30,33 @@ class LinkTests:
         #: how many tests have finished
         self.count = 0
         self._broken: set[Direction] | None = None
+        self._latest: Snapshot | None = None
+        self._broken_at_start: set[Direction] | None = None
 
     @property
     def age(self) -> float | None:
         """Seconds since the test, or None if there are no results."""
         return self._clock() - self._tested_at if self._results else None
 
+    @property
+    def has_failure(self) -> bool:
+        """Whether any current result has failed."""
+        return any(result.status == "failed" for result in self._results)
+
+    def begin(self) -> None:
+        """Note that a test starts, so that a link that breaks or recovers during the test also outdates its result."""
+        self._broken_at_start = _list_broken_links(self._latest) if self._latest is not None else None
+
     def store(self, results: Iterable[CheckResult]) -> None:
         """Replace the results. Those from this machine are dropped, because the dashboard has its own."""
         self._results = [result for result in results if result.vantage != "here"]
         self._tested_at = self._clock()
-        self._broken = None
+        self._broken = self._broken_at_start
         self.count += 1
 
     def add_to(self, snapshot: Snapshot) -> Snapshot:
         """Return the snapshot with the results added. Call this for every snapshot, so that changes are noticed."""
+        self._latest = snapshot
         is_changing = any(is_run_active(snapshot, network.name) for network in snapshot.networks)
         if is_changing or self._clock() - self._tested_at >= _LIFETIME_SECONDS:
             self._results = []

@@ -1,0 +1,85 @@
+"""Decide what the demo's banner says and what Ctrl+N does.
+
+The user can leave the suggested path at any time, so both depend on the network's current state instead of on the keys
+pressed so far. Ctrl+N always leads towards a healthy network, and the demo only ends once the network is healthy.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Literal, NamedTuple
+
+if TYPE_CHECKING:
+    from bevel_tui.views.network_state import StateName
+
+DemoMove = Literal["cut", "reconnect", "stop-node", "redeploy", "show-run", "show-dashboard", "quit"]
+
+
+@dataclass(slots=True)
+class DemoProgress:
+    """The faults that the demo has injected so far."""
+
+    firewall: Literal["pending", "hidden", "found", "removed"] = "pending"
+    #: Set once the dashboard reports the stopped node, because the network still looks healthy until then
+    has_stopped_node: bool = False
+
+
+class DemoGuide(NamedTuple):
+    """A step of the demo. `move` is what Ctrl+N does, or None if the current screen handles the key."""
+
+    step: int
+    text: str
+    move: DemoMove | None = None
+
+    @property
+    def banner(self) -> str:
+        return f"Demo {self.step}/5: {self.text}"
+
+
+REVIEWING = DemoGuide(1, "Press Ctrl+N to deploy this network to simulated clusters.")
+ANSWERING = DemoGuide(1, "Change anything you like, then deploy from the Review step.")
+NOT_SIMULATED = DemoGuide(1, "To continue the demo, choose simulated clusters in the first step.")
+DEPLOYING = DemoGuide(2, "Deploying the network to simulated clusters.")
+UNFINISHED = DemoGuide(2, "The deployment did not finish. Press Ctrl+N to resume it.", "redeploy")
+
+
+def choose_guide(
+    progress: DemoProgress,
+    state: StateName | None,
+    *,
+    has_active_run: bool = False,
+    is_node_stopped: bool = False,
+    has_links: bool = True,
+) -> DemoGuide:
+    """Return the guide for a network that has been deployed.
+
+    `state` is None if no dashboard is open. `has_links` means that the network spans several clusters.
+    """
+    if progress.firewall == "found":
+        return DemoGuide(3, "You found it: a firewall between the clusters. Ctrl+N removes it.", "reconnect")
+    if progress.firewall == "hidden" and state is not None:
+        return DemoGuide(3, "Something broke. Why? Press 1 for findings, Enter to open one.", "reconnect")
+    step = _count_steps(progress)
+    if has_active_run:
+        return DemoGuide(step, "The demo continues when this run has finished.", "show-run")
+    if step == 2 and state in (None, "running"):
+        return DemoGuide(2, "The network is up. Press Ctrl+N to break something.", "cut" if has_links else "stop-node")
+    if state is None:
+        return DemoGuide(step, "Press Ctrl+N to return to the dashboard.", "show-dashboard")
+    if state in ("asking", "deploying"):
+        return DemoGuide(step, "Checking the network.", "show-dashboard")
+    if state in ("stopped", "removed", "absent", "unfinished", "waiting"):
+        return DemoGuide(step, "Press Ctrl+N to deploy the network again.", "redeploy")
+    if is_node_stopped:
+        return DemoGuide(step, "Someone stopped a node. Press a on its finding to repair it.", "redeploy")
+    if state != "running":
+        return DemoGuide(step, "Watch the network recover. If it doesn't, Ctrl+N redeploys it.", "redeploy")
+    if not progress.has_stopped_node:
+        return DemoGuide(3, "It has recovered. Press Ctrl+N for a fault that you repair yourself.", "stop-node")
+    return DemoGuide(5, "The network is healthy again. Look around, or press q to quit.", "quit")
+
+
+def _count_steps(progress: DemoProgress) -> int:
+    if progress.has_stopped_node:
+        return 4
+    return 2 if progress.firewall == "pending" else 3

@@ -1,0 +1,37 @@
+from itertools import product
+from typing import get_args
+
+from bevel_tui.views.demo_guide import DemoProgress, choose_guide
+from bevel_tui.views.network_state import StateName
+
+PROGRESS = [DemoProgress(*each) for each in product(("pending", "hidden", "found", "removed"), (False, True))]
+GUIDES = [
+    (progress, state, choose_guide(progress, state, is_node_stopped=is_stopped))
+    for progress, state, is_stopped in product(PROGRESS, (None, *get_args(StateName)), (False, True))
+]
+
+
+def test_the_demo_only_ends_with_a_healthy_network_after_the_repair():
+    ends = {(done.firewall, done.has_stopped_node, state) for done, state, guide in GUIDES if guide.move == "quit"}
+    assert ends == {("pending", True, "running"), ("removed", True, "running")}
+
+
+def test_no_fault_is_added_to_an_unhealthy_network():
+    assert {state for _, state, guide in GUIDES if guide.move in ("cut", "stop-node")} == {None, "running"}
+
+
+def test_the_firewall_is_removed_before_anything_is_redeployed():
+    moves = {guide.move for progress, _, guide in GUIDES if progress.firewall in ("hidden", "found")}
+    assert moves == {"reconnect", "show-dashboard"}
+
+
+def test_a_single_cluster_gets_no_firewall():
+    assert choose_guide(DemoProgress(), None, has_links=False).move == "stop-node"
+
+
+def test_a_second_run_is_not_started():
+    assert choose_guide(DemoProgress("removed", True), "degraded", has_active_run=True).move == "show-run"
+
+
+def test_every_banner_fits_on_one_line_of_the_smallest_terminal():
+    assert [guide.banner for *_, guide in GUIDES if len(guide.banner) > 78] == []
