@@ -9,16 +9,20 @@ from __future__ import annotations
 
 import re
 import xml.etree.ElementTree as ET
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from html import escape
+from itertools import accumulate, chain
 from pathlib import Path
+from typing import NamedTuple
 
+from rich.cells import cell_len
 from rich.color import Color
 from rich.segment import Segment
 from rich.style import Style
 from rich.terminal_theme import TerminalTheme
 
 FOLDER = Path(__file__).parents[2] / "docs" / "pictures"
+RECORDING = FOLDER / "demo" / "recording.svg"
 #: snapshot -> the page of docs/ that shows it
 SHOWN = {
     "ledger-120x40": "applications.md",
@@ -37,33 +41,83 @@ BACK, FRONT = "#12151c", "#d5d9e6"
 _THEME = TerminalTheme((18, 21, 28), (213, 217, 230), [(0, 0, 0)] * 8, None)
 #: what stands for nothing when texts are compared
 _BLANK = " \u00a0"
+#: Words with single spaces between them. Browsers drop all other spaces, and would stretch the rest to fill their place.
+_PHRASE = re.compile(r"\S+(?: \S+)*")
+_FONTS = "DejaVu Sans Mono,Menlo,Consolas,monospace"
 
 
-def svg(segments: Iterable[Segment], width: int, height: int, title: str) -> str:
-    """An SVG of cells. `segments` are lines with their ends, `width` and `height` cells."""
+class Frame(NamedTuple):
+    """The lines of a screen, and how long an animation shows them."""
+
+    lines: Sequence[Sequence[Segment]]
+    seconds: float
+
+
+def svg(lines: Sequence[Sequence[Segment]], width: int, title: str) -> str:
+    """Return an SVG of a screen that is `width` cells wide."""
+    boxes, texts = _draw_screen(lines)
+    return _draw_document(boxes, texts, width, len(lines), title)
+
+
+def animate(frames: Sequence[Frame], width: int, title: str) -> str:
+    """Return an SVG that plays the frames in a loop. A viewer without animations shows the first one.
+
+    It needs no script, so it also plays as an image on GitHub. To keep it small, each element is stored only once.
+    """
+    boxes, texts = zip(*(_draw_screen(frame.lines) for frame in frames), strict=True)
+    times = [0, *accumulate(frame.seconds for frame in frames)]
+    return _draw_document(
+        _animate_layer(boxes, times), _animate_layer(texts, times), width, len(frames[0].lines), title
+    )
+
+
+def _animate_layer(screens: Sequence[Sequence[str]], times: Sequence[float]) -> Iterator[str]:
+    """Yield a group for each set of elements that appear and disappear together."""
+    groups: dict[tuple[str, ...], list[str]] = {}
+    for element in dict.fromkeys(chain(*screens)):
+        displays = tuple("inline" if element in screen else "none" for screen in screens)
+        groups.setdefault(displays, []).append(element)
+    for displays, elements in groups.items():
+        changes = [n for n, display in enumerate(displays) if n == 0 or display != displays[n - 1]]
+        values = ";".join(displays[n] for n in changes)
+        key_times = ";".join(f"{times[n] / times[-1]:.4g}" for n in changes)
+        timing = f'values="{values}" keyTimes="{key_times}" dur="{times[-1]:g}s" repeatCount="indefinite"'
+        yield f'<g display="{displays[0]}"><animate attributeName="display" calcMode="discrete" {timing}/>'
+        yield "".join(elements) + "</g>"
+
+
+def _draw_screen(lines: Sequence[Sequence[Segment]]) -> tuple[list[str], list[str]]:
+    """Return the elements for a screen's backgrounds and for its texts."""
     boxes, texts = [], []
-    for row, line in enumerate(Segment.split_lines(Segment.filter_control(segments))):
-        if row == height:
-            break
+    for row, line in enumerate(lines):
         column = 0
         for segment in Segment.simplify(line):
             cells = segment.cell_length
             front, back, weight = _read_style(segment.style or Style.null())
-            x, y = f"{column * WIDE:.5g}", row * HIGH
-            span = f"{cells * WIDE:.5g}"
+            y = row * HIGH
             if back != BACK:
-                boxes.append(f'<rect x="{x}" y="{y}" width="{span}" height="{HIGH}" fill="{back}"/>')
-            if segment.text.strip(_BLANK):
-                attributes = ("" if front == FRONT else f' fill="{front}"') + weight
-                texts.append(
-                    f'<text x="{x}" y="{y + 13}" textLength="{span}"{attributes}>{escape(segment.text, quote=False)}</text>'
+                boxes.append(
+                    f'<rect x="{_scale(column)}" y="{y}" width="{_scale(cells)}" height="{HIGH}" fill="{back}"/>'
                 )
+            attributes = ("" if front == FRONT else f' fill="{front}"') + weight
+            for phrase in _PHRASE.finditer(segment.text):
+                x = _scale(column + cell_len(segment.text[: phrase.start()]))
+                length = f' textLength="{_scale(cell_len(phrase[0]))}"' if len(phrase[0]) > 1 else ""
+                texts.append(f'<text x="{x}" y="{y + 13}"{length}{attributes}>{escape(phrase[0], quote=False)}</text>')
             column += cells
-    size = f"{width * WIDE:.5g} {height * HIGH}"
+    return boxes, texts
+
+
+def _scale(cells: int) -> str:
+    return f"{cells * WIDE:.5g}"
+
+
+def _draw_document(boxes: Iterable[str], texts: Iterable[str], width: int, height: int, title: str) -> str:
+    size = f"{_scale(width)} {height * HIGH}"
     return "\n".join(
         [
-            f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {size}" font-family="monospace" font-size="14" '
-            f'fill="{FRONT}" xml:space="preserve" role="img"><title>{escape(title)}</title>',
+            f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {size}" font-family="{_FONTS}" font-size="14" '
+            f'fill="{FRONT}" role="img"><title>{escape(title)}</title>',
             f'<rect width="100%" height="100%" fill="{BACK}"/>',
             '<g shape-rendering="crispEdges">',
             *boxes,
@@ -72,20 +126,6 @@ def svg(segments: Iterable[Segment], width: int, height: int, title: str) -> str
             "</svg>\n",
         ]
     )
-
-
-def animate(frames: Sequence[str], seconds: int) -> str:
-    """One SVG that shows these results of `svg` in turn. A viewer without animations shows the first one."""
-    head, count = frames[0].partition("\n")[0], len(frames)
-    groups = []
-    for number, frame in enumerate(frames):
-        values = ";".join("inline" if index == number else "none" for index in range(count))
-        timing = (
-            f'<animate attributeName="display" values="{values}" dur="{seconds * count}s" repeatCount="indefinite"/>'
-        )
-        content = frame.partition("\n")[2].removesuffix("</svg>\n")
-        groups.append(f'<g display="{"none" if number else "inline"}">{timing}\n{content}</g>')
-    return "\n".join([head, *groups, "</svg>\n"])
 
 
 def _read_style(style: Style) -> tuple[str, str, str]:

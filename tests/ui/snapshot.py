@@ -21,6 +21,7 @@ from pathlib import Path
 from typing import Any
 
 from rich.console import Console
+from rich.segment import Segment
 from textual.app import App
 from textual.pilot import Pilot
 from textual.widgets import Log
@@ -98,9 +99,14 @@ def _printed(app: App[Any]) -> Console:
     return console
 
 
+def read_lines(app: App[Any]) -> list[list[Segment]]:
+    """Return the terminal's lines with their styles."""
+    return list(Segment.split_lines(Segment.filter_control(_printed(app)._record_buffer)))[: app.size.height]
+
+
 def draw_picture(app: App[Any], title: str) -> str:
     """What is shown, as an SVG."""
-    return pictures.svg(_printed(app)._record_buffer, *app.size, title)
+    return pictures.svg(read_lines(app), app.size.width, title)
 
 
 def keep_picture(app: App[Any], name: str) -> None:

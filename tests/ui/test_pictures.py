@@ -4,10 +4,12 @@ hold against the screens. No screen is drawn here."""
 from __future__ import annotations
 
 import re
+import xml.etree.ElementTree as ET
 
 import pytest
+from rich.segment import Segment
 
-from tests.ui.picture import FOLDER, SHOWN, lines, without_blanks
+from tests.ui.picture import FOLDER, RECORDING, SHOWN, Frame, animate, lines, svg, without_blanks
 from tests.ui.snapshot import FOLDER as SNAPSHOTS
 
 #: bytes; pictures are looked at over slow lines as well
@@ -38,7 +40,25 @@ def test_every_picture_of_another_program_is_small_and_shown() -> None:
         assert path.stat().st_size < LIMIT
 
 
+def test_columns_do_not_depend_on_spaces_that_browsers_drop() -> None:
+    texts = ET.fromstring(svg([[Segment(" a b      cd ")]], 13, "")).iterfind("{*}text")
+    placed = [(text.text, text.get("x"), text.get("textLength")) for text in texts]
+    assert placed == [("a b", "8.4", "25.2"), ("cd", "84", "16.8")]
+
+
+def test_an_animation_stores_a_text_once_and_shows_it_during_its_frames() -> None:
+    frames = [Frame([[Segment(text)]], seconds) for text, seconds in (("a", 1), ("b", 1), ("b", 1), ("a", 2))]
+    groups = ET.fromstring(animate(frames, 1, "")).iterfind("*[@display]")
+    timings = [(text.text, timing.get("values"), timing.get("keyTimes"), timing.get("dur")) for timing, text in groups]
+    assert timings == [("a", "inline;none;inline", "0;0.2;0.6", "5s"), ("b", "none;inline;none", "0;0.2;0.6", "5s")]
+
+
+def test_the_recording_is_small_and_shows_no_local_paths() -> None:
+    assert RECORDING.stat().st_size < 5 * LIMIT
+    assert re.findall(r"/(?:tmp|home|Users|var)/|--kubeconfig", RECORDING.read_text(encoding="utf-8")) == []
+
+
 def test_nothing_is_loaded_by_a_picture() -> None:
-    for path in FOLDER.glob("*.svg"):
+    for path in FOLDER.rglob("*.svg"):
         tags = re.findall(r"<[^>]*>", path.read_text(encoding="utf-8"))
         assert [tag for tag in tags if "href" in tag or "url(" in tag or tag.startswith(("<style", "<script"))] == []
