@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from bevel_tui import api
+from bevel_tui.network.load import parse
 from bevel_tui.platforms.registry import PLATFORMS
 from tests.docs.pages import PAGES, ROOT
 
@@ -40,6 +42,11 @@ def test_every_page_is_reachable_from_the_readme() -> None:
             if not re.match(r"[a-z]+:", target) and (page.parent / target).exists():
                 todo.append((page.parent / target).resolve())
     assert [str(page.relative_to(ROOT)) for page in PAGES if page not in seen] == []
+
+
+def test_the_preset_in_the_readme_can_be_planned() -> None:
+    (preset,) = re.findall(r"```yaml\n(.*?)```", (ROOT / "README.md").read_text(encoding="utf-8"), flags=re.DOTALL)
+    assert {step.cluster for step in api.plan(parse(preset)).steps} == {"east", "west"}
 
 
 def test_the_readme_and_the_wizard_agree_about_ledgers() -> None:
