@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import io
 import os
 import sys
 from importlib import import_module
@@ -162,7 +163,9 @@ def _run_command(program: str | None, arguments: list[str] | None) -> int:
     except click.exceptions.Exit as done:
         return done.exit_code
     except click.ClickException as error:
-        error.show()
+        message = io.StringIO()
+        error.show(message)
+        _print_error(message.getvalue().removesuffix("\n"))
         return ExitCode.USAGE
     except (click.exceptions.Abort, KeyboardInterrupt):
         return ExitCode.INTERRUPTED
@@ -173,7 +176,7 @@ def _run_command(program: str | None, arguments: list[str] | None) -> int:
         if error.errno not in {errno.ENOSPC, errno.EDQUOT, errno.EIO, errno.EROFS, errno.EACCES}:
             return _show_bug(error)
         with contextlib.suppress(OSError):
-            sys.stderr.write(f"error: {error.filename or 'the output'}: {error.strerror}\n")
+            _print_error(f"error: {error.filename or 'the output'}: {error.strerror}")
         with contextlib.suppress(OSError):
             sys.stdout.close()  # otherwise the interpreter flushes it at exit and reports an error
         return ExitCode.FAILED
@@ -188,10 +191,16 @@ def _run_command(program: str | None, arguments: list[str] | None) -> int:
     return result if isinstance(result, int) else ExitCode.OK
 
 
+def _print_error(text: str) -> None:
+    from bevel_tui.cli.output.text_stream import print_text
+
+    print_text(text, err=True)
+
+
 def _show_bug(error: Exception) -> ExitCode:
     from bevel_tui.bug_reports import report_bug
 
-    sys.stderr.write(f"error: {report_bug(error)}\n")
+    _print_error(f"error: {report_bug(error)}")
     return ExitCode.FAILED
 
 

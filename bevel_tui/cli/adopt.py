@@ -12,6 +12,7 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.output_file import require_new_file, write_preset
+from bevel_tui.cli.output.text_stream import print_text
 
 if TYPE_CHECKING:
     from bevel_tui.operations.adopt.releases_to_networks import Adopted
@@ -66,7 +67,7 @@ def write_adopted_preset(found: Adopted, output: Path | None, kubeconfig: str | 
 
     write_preset(preset_text(found), output)
     for line in report_adoption(found, output, kubeconfig):
-        click.echo(line, err=True)
+        print_text(line, err=True)
 
 
 def report_adoption(found: Adopted, output: Path | None, kubeconfig: str | None) -> Iterator[str]:

@@ -13,6 +13,7 @@ from bevel_tui.api.backup_files import BackupOptions, read_recipients, write_bac
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import confirm, describe_contexts
 from bevel_tui.cli.common.signals import cancel_on_signals
+from bevel_tui.cli.output.text_stream import print_text
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -102,7 +103,7 @@ def command(
     async def back_up() -> None:
         with cancel_on_signals() as cancel:
             await write_backups(
-                network, backup_options, cancel, tell=results(colour=color).line, warn=partial(click.echo, err=True)
+                network, backup_options, cancel, tell=results(colour=color).line, warn=partial(print_text, err=True)
             )
 
     asyncio.run(back_up())

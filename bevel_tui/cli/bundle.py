@@ -11,6 +11,7 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.diagnose import explain_failed_write, get_snapshot
+from bevel_tui.cli.output.text_stream import print_text
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -47,6 +48,6 @@ def command(
     with explain_failed_write(target):
         names = api.bundle(snapshot, target)
     sys.stdout.write(f"{target}\n")
-    sys.stderr.write(
-        f"{len(names)} files, secrets masked. Before you send the archive, read the included REDACTED.txt.\n"
+    print_text(
+        f"{len(names)} files, secrets masked. Before you send the archive, read the included REDACTED.txt.", err=True
     )

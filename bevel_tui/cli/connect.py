@@ -15,6 +15,7 @@ from bevel_tui import api
 from bevel_tui.api.contracts import find_client_command, has_contracts
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.output.addresses import list_main_addresses
+from bevel_tui.cli.output.text_stream import print_text
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.shell import quoted
 
@@ -96,16 +97,16 @@ def command(
     )
     addresses = list_main_addresses(api.endpoints(network))
     if addresses:
-        click.echo(f"Applications connect to network {network.name} at:")
+        print_text(f"Applications connect to network {network.name} at:")
         click.echo("".join(f"  {line}\n" for line in addresses))
     for reason in missing:
-        click.echo(f"skipped: {reason}", err=True)
-    click.echo(f"Wrote to {output}: {', '.join(names)}")
+        print_text(f"skipped: {reason}", err=True)
+    print_text(f"Wrote to {output}: {', '.join(names)}")
     for name in names:
         if (output / name / "env.sh").is_file():
-            click.echo(f"Set up Fabric's tools: . {quoted(output / name / 'env.sh')}")
+            print_text(f"Set up Fabric's tools: . {quoted(output / name / 'env.sh')}")
     if has_contracts(network) and not (offline or missing):
-        click.echo(f"Run the client: cd {quoted(output)} && {find_client_command(network)}")
+        print_text(f"Run the client: cd {quoted(output)} && {find_client_command(network)}")
 
 
 def _print_addresses(network: Network, form: str) -> None:

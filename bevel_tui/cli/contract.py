@@ -21,6 +21,7 @@ from bevel_tui.cli.common.effects_prompt import confirm_effects
 from bevel_tui.cli.common.output_file import write_output
 from bevel_tui.cli.common.run_output import show_run, write_summary
 from bevel_tui.cli.common.signals import cancel_on_signals
+from bevel_tui.cli.output.text_stream import TextStream, print_text
 from bevel_tui.records.errors import BevelError, Code
 
 if TYPE_CHECKING:
@@ -150,9 +151,9 @@ def contract_deploy(**given: Any) -> None:
     result = asyncio.run(_deploy_contract(network, source, given, run_options))
     if preset_text is not None:
         write_output(preset_text, Path(given["preset"]))
-        click.echo(f"The contract was added to {given['preset']}.", err=True)
+        print_text(f"The contract was added to {given['preset']}.", err=True)
     if not result.changed:
-        click.echo(f"Contract {result.contract} is already deployed. Nothing was changed.", err=True)
+        print_text(f"Contract {result.contract} is already deployed. Nothing was changed.", err=True)
     _print_result(result, given)
 
 
@@ -316,7 +317,6 @@ async def _deploy_contract(
 def _print_result(result: ContractResult, given: dict[str, Any], *, only_value: bool = False) -> None:
     from bevel_tui.cli.output import ledger
     from bevel_tui.cli.output.choose_renderer import results
-    from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.views.ledger_explorer import format_json_value
 
     printer = results(colour=given["color"])
@@ -325,7 +325,7 @@ def _print_result(result: ContractResult, given: dict[str, Any], *, only_value: 
         return
     if only_value:
         for line in format_json_value(result.result).splitlines():
-            printer.line(line)
+            printer.write_unwrapped(line)
     else:
         ledger.write_contract_result(printer, result)
     if result.note:

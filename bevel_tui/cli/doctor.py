@@ -9,6 +9,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
+from bevel_tui.cli.output.text_stream import print_text
 from bevel_tui.records.errors import BevelError, ExitCode
 from bevel_tui.records.survey import Answer
 
@@ -60,7 +61,7 @@ def command(
         gateway_charts=gateway_charts,
         network=network,
         online=not offline,
-        progress=lambda text: click.echo(text, err=True),
+        progress=lambda text: print_text(text, err=True),
     )
     answers = asyncio.run(examination)
     answers.append(_check_settings())
@@ -86,7 +87,7 @@ def print_missing_roles(preset: str | None, cluster: str, kubeconfig: str | None
     if cluster in manifests:
         sys.stdout.write(manifests[cluster])
     else:
-        click.echo(f"You have all the permissions required for this network in cluster {cluster}.", err=True)
+        print_text(f"You have all the permissions required for this network in cluster {cluster}.", err=True)
     return int(ExitCode.OK)
 
 

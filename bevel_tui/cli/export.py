@@ -11,6 +11,7 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.output_file import require_new_file, write_output
+from bevel_tui.cli.output.text_stream import print_text
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text import address_names
 from bevel_tui.records.text.enumerations import join_names
@@ -131,13 +132,13 @@ def _keep_older_defaults(network: Network, form: str) -> Network:
     has_releases = form not in (ALERT_RULES, "network-yaml")
     locate_names = platform(network.platform.type).locate_service_names
     if has_releases and is_naming_omitted(network) and any(locate_names(network, org) for org in network.organizations):
-        click.echo(
+        print_text(
             "note: the export keeps names that end in cluster.local, because the network may be running with them. "
             "For a new network, or one that was deployed with short names, set `platform.service_names: short`.",
             err=True,
         )
     if network.defaults is None and has_releases and not network.platform.joins_chain:
-        click.echo(
+        print_text(
             f"note: the export keeps the versions, pods and volumes of {BEVEL_DEFAULTS}, because the network may be running. "
             f"For a new network, add `defaults: {CURRENT_DEFAULTS}` to the preset.",
             err=True,
@@ -157,7 +158,7 @@ def _compare_with_clusters() -> None:
         return
     names = asyncio.run(compare_export(deployed.network))
     if names:
-        click.echo(
+        print_text(
             "warning: the files describe this preset as a new network, ignoring changes since its first deployment. "
             f"These releases have different values or are missing: {join_names(names, most=4)}.",
             err=True,
@@ -200,7 +201,7 @@ def write_alert_rules(network: Network, output: Path, *, force: bool) -> None:
 
     rules = render_rule_files(ExportPlan(network, api.plan(network)))
     write_export(output, rules, {}, force=force)
-    click.echo(
+    print_text(
         f"Wrote rules for {', '.join(rules)} to {output}. Add each file to `rule_files` in that cluster's Prometheus configuration."
     )
 
@@ -213,12 +214,12 @@ def write_engine_folder(
     from bevel_tui.operations.export.releases import ExportPlan, release_folder
 
     plan = api.plan(network)
-    trees = asyncio.run(api.private_charts(network, sources, progress=lambda text: click.echo(text, err=True)))
+    trees = asyncio.run(api.private_charts(network, sources, progress=lambda text: print_text(text, err=True)))
     places = {f"charts/{release_folder(step)}": trees[step.id] for step in ExportPlan(network, plan).releases}
     count = files.write_export(output, files.render_texts(network, plan, target), places, force=force)
     for line in files.list_manual_steps(network, plan, target):
-        click.echo(f"to do: {line}", err=True)
-    click.echo(f"Wrote {count} files to {output}. README.md explains the next steps.")
+        print_text(f"to do: {line}", err=True)
+    print_text(f"Wrote {count} files to {output}. README.md explains the next steps.")
 
 
 def write_network_yaml(network: Network, output: Path | None, *, force: bool) -> None:
@@ -230,4 +231,4 @@ def write_network_yaml(network: Network, output: Path | None, *, force: bool) ->
     write_output(exported.text, output)
     for problem in exported.lost:
         prefix = "lost" if problem.code == "not-in-network-yaml" else "note"
-        click.echo(f"{prefix}: {format_path(problem.path)}: {problem.message}", err=True)
+        print_text(f"{prefix}: {format_path(problem.path)}: {problem.message}", err=True)

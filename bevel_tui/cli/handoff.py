@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import hmac
-import sys
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -12,6 +11,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
+from bevel_tui.cli.output.text_stream import print_text
 from bevel_tui.records.errors import BevelError, Code
 
 if TYPE_CHECKING:
@@ -102,7 +102,7 @@ def import_bundle(
     run_options = api.RunOptions(kubeconfig=kubeconfig, allow_destructive=allow_destructive, journal=False)
     import_result = asyncio.run(api.take_over(network, opened_bundle, run_options))
     for note in import_result.notes:
-        sys.stderr.write(f"warning: {note}\n")
+        print_text(f"warning: {note}", err=True)
     _write_lines(*_describe_bundle(opened_bundle))
     targets = ", ".join(import_result.stored)
     if import_result.changed:
@@ -144,4 +144,5 @@ def _describe_bundle(bundle: Bundle, *, values: bool = False) -> list[str]:
 
 
 def _write_lines(*lines: str) -> None:
-    sys.stdout.write("".join(f"{line}\n" for line in lines))
+    for line in lines:
+        print_text(line)

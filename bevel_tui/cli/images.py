@@ -12,6 +12,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
+from bevel_tui.cli.output.text_stream import print_text
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.shell import quoted
 
@@ -43,7 +44,7 @@ def command(preset: str | None, output: str, charts: str | None, gateway_charts:
 
     network = options.load_network(preset, decide=False)
     sources = api.RunOptions(charts=charts, gateway_charts=gateway_charts)
-    images = asyncio.run(api.list_images(network, sources, progress=lambda text: click.echo(text, err=True)))
+    images = asyncio.run(api.list_images(network, sources, progress=lambda text: print_text(text, err=True)))
     needed_charts = api.list_charts(network)
     if output == "json":
         click.echo(
@@ -54,7 +55,7 @@ def command(preset: str | None, output: str, charts: str | None, gateway_charts:
     else:
         click.echo("\n".join(_build_script(_COPY[output], images, needed_charts)))
     if network.defaults is None:
-        click.echo(
+        print_text(
             f"note: this list is for a new network. For a running one, set its `platform.version` and `defaults` "
             f"({BEVEL_DEFAULTS} if an earlier version of bevel-tui deployed it).",
             err=True,

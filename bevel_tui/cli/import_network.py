@@ -11,6 +11,7 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.output_file import require_new_file, write_preset
+from bevel_tui.cli.output.text_stream import print_text
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.shell import quoted
 from bevel_tui.views.state_labels import plural
@@ -83,7 +84,7 @@ def describe_running(
     running = {organization.name for organization in adopted.network.organizations}
     missing = sorted(file_places.namespaces.keys() - running)
     if missing:
-        click.echo(
+        print_text(
             f"Not found in the clusters: {', '.join(missing)}. To deploy these organizations, add them to the preset.",
             err=True,
         )
@@ -161,7 +162,7 @@ def import_file(
     preset = f"{first}\n#\n{format_header(imported.notes, file.name)}{body}"
     write_preset(preset, output)
     for line in _report_import(imported, output, verbose=verbose):
-        click.echo(line, err=True)
+        print_text(line, err=True)
 
 
 def _split_pair(text: str) -> tuple[str, str]:

@@ -8,6 +8,7 @@ from pathlib import Path
 import click
 
 from bevel_tui.cli.common import help_format, options
+from bevel_tui.cli.output.text_stream import print_text
 
 
 @click.command(cls=help_format.ClickCommand)
@@ -30,6 +31,6 @@ def command(output: str) -> None:
         return
     for name, path in folders.items():
         click.echo(f"{name:<10} {path}{'' if path.exists() else '  (missing)'}")
-    click.echo("\nKeys for the settings file (command-line options and BEVEL_TUI_... variables take precedence):")
+    print_text("\nKeys for the settings file (command-line options and BEVEL_TUI_... variables take precedence):")
     for name, field in Settings.model_fields.items():
-        click.echo(f"  {name + ':':<15} {field.description}")
+        print_text(f"  {name + ':':<15} {field.description}", hang=18)

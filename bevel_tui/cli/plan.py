@@ -12,6 +12,7 @@ import click
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.effects_prompt import decide_plan_exit_code, print_preview
+from bevel_tui.cli.output.text_stream import TextStream, fit_to_terminal, print_text
 from bevel_tui.garbage_collection import pause_garbage_collection
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
@@ -71,7 +72,8 @@ def _print_changes(network: Network, run_options: api.RunOptions, output: str, *
     preview = print_preview(network, run_options, as_json=output == "json", wide=output == "wide")
     sys.stdout.flush()
     if output != "json":
-        sys.stderr.writelines(f"note: {note}\n" for note in preview.notes)
+        for note in preview.notes:
+            print_text(f"note: {note}", err=True)
         _warn_about_exposure(network, run_options.kubeconfig)
     return decide_plan_exit_code(preview.changes, preview.refusal, exit_code=exit_code)
 
@@ -81,7 +83,6 @@ def _warn_about_exposure(network: Network, kubeconfig: str | None) -> None:
 
     The plan alone would not reveal this, because deploying an unchanged preset does not remove the exposure.
     """
-    from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.operations.deploy.probe.exposure import read_warnings
     from bevel_tui.views.problems import from_check, merge_equal
 
@@ -108,4 +109,5 @@ def _print_plan(network: Network, output: str) -> None:
         weak_points = "\n".join(f"  {line}" for line in describe_weak_points(resolve_defaults(network)))
         if weak_points:
             text += f"\nFailures that the network cannot survive\n{weak_points}\n"
+        text = fit_to_terminal(text, sys.stdout, margin=0)
     sys.stdout.write(text)

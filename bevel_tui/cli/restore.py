@@ -13,6 +13,7 @@ import click
 from bevel_tui.api.backup_files import RestoreOptions, choose_kubeconfig, open_backup, restore_files
 from bevel_tui.cli.common import help_format, options
 from bevel_tui.cli.common.confirmation import confirm
+from bevel_tui.cli.output.text_stream import print_text
 from bevel_tui.records.errors import BevelError, Code
 from bevel_tui.records.text.shell import quoted
 
@@ -95,7 +96,7 @@ def command(
     )
     printer = results(colour=color)
     restored = replace(backup, volumes=()) if without_volumes else backup
-    asyncio.run(restore_files(restored, restore_options, tell=printer.line, warn=partial(click.echo, err=True)))
+    asyncio.run(restore_files(restored, restore_options, tell=printer.line, warn=partial(print_text, err=True)))
     assignment = (
         "" if target_context == backup.context else f" --context {quoted(f'{backup.cluster}={target_context}')}"
     )

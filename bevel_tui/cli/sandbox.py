@@ -10,6 +10,7 @@ import click
 
 from bevel_tui import api
 from bevel_tui.cli.common import help_format, options
+from bevel_tui.cli.output.text_stream import print_text
 from bevel_tui.records.text.shell import in_context, quoted
 from bevel_tui.views.state_labels import plural
 
@@ -91,20 +92,20 @@ def up(
         sys.stdout.write(f"{kubeconfig}\n")
         sys.stdout.flush()
         deploy = f"bevel-tui deploy --preset {quoted(preset)}" if preset else "bevel-tui"  # the wizard
-        sys.stderr.write(
+        print_text(
             f"The sandbox is running with {plural(len(contexts), 'context')}: {', '.join(map(quoted, contexts))}. Press Ctrl+C to stop.\n"
             "In another terminal:\n"
             f"  export KUBECONFIG={quoted(kubeconfig)}\n"
             f"  {in_context('kubectl --context CONTEXT get nodes', contexts[0])}\n"
-            f"  {deploy}\n"
+            f"  {deploy}",
+            err=True,
         )
         if imitations:
-            sys.stderr.write(f"Imitating: {', '.join(imitations)}\n")
+            print_text(f"Imitating: {', '.join(imitations)}", err=True)
         if faults:
-            sys.stderr.write(f"Active faults: {', '.join(faults)}\n")
+            print_text(f"Active faults: {', '.join(faults)}", err=True)
 
-    sys.stderr.write(f"Starting {plural(len(contexts), 'simulated cluster')}. This takes a few seconds.\n")
-    sys.stderr.flush()
+    print_text(f"Starting {plural(len(contexts), 'simulated cluster')}. This takes a few seconds.", err=True)
     age = certificate_age / 86400
     asyncio.run(
         run_foreground(
@@ -126,7 +127,7 @@ def list_faults() -> None:
 
     width = max(len(fault.name) for fault in FAULTS)
     for fault in FAULTS:
-        sys.stdout.write(f"{fault.name:<{width}}  {fault.code:<18}  {fault.what}\n")
+        print_text(f"{fault.name:<{width}}  {fault.code:<18}  {fault.what}", hang=width + 22)
 
 
 @command.command("imitations")
@@ -137,4 +138,4 @@ def print_imitations() -> None:
     imitations = list_imitations()
     width = max(len(imitation.name) for imitation in imitations)
     for imitation in imitations:
-        sys.stdout.write(f"{imitation.name:<{width}}  {imitation.description}\n")
+        print_text(f"{imitation.name:<{width}}  {imitation.description}", hang=width + 2)

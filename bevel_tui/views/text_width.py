@@ -3,15 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
 from rich.cells import cell_len, set_cell_size
 
+from bevel_tui.views.shell_commands import SHELL_WORD, split_around_commands
 from bevel_tui.views.state_labels import Line, Span, clean, draw_sign, glyph, strip_styles, style
-
-#: a word in a shell command, which may contain quoted spaces
-_WORD = re.compile(r"""(?:[^\s'"]|'[^']*'|"(?:\\.|[^"\\])*"|['"])+""")
 
 _OPTION = re.compile(r"--?[\w-]+")
 #: where to break a word that is longer than a line, in order of preference: after a dot or slash, after a hyphen,
@@ -82,7 +80,29 @@ def wrap(canvas: Canvas, *spans: Span | str, hang: int = 2) -> list[Line]:
     text = strip_styles(line)
     if len(text) <= canvas.width and text.isascii():
         return [line]
-    return _restore_styles(text, _break_lines(text, max(hang + 10, canvas.width), hang), line, hang)
+    width = max(hang + 10, canvas.width)
+    return _restore_styles(text, _fill_lines(_split_words(text, width - hang), width, hang), line, hang)
+
+
+def wrap_for_terminal(width: int, *spans: Span | str, hang: int | None = None) -> list[Line]:
+    """Wrap the spans between words, but keep commands and addresses whole, even if they are wider than `width`.
+
+    A terminal folds such a line itself, and still copies it as one line. By default, continuation lines are indented by
+    two cells more than the first line.
+    """
+    line = _clean_spans(spans)
+    text = strip_styles(line)
+    if len(text) <= width:
+        return [line]
+    if hang is None:
+        hang = len(text) - len(text.lstrip()) + 2
+    hang = min(hang, width // 2)
+    return _restore_styles(text, _fill_lines(split_around_commands(text), width, hang), line, hang)
+
+
+def wrap_text(text: str, width: int, hang: int | None = None) -> list[str]:
+    """Wrap each line of an unstyled text with `wrap_for_terminal`."""
+    return [strip_styles(piece) for line in text.split("\n") for piece in wrap_for_terminal(width, line, hang=hang)]
 
 
 def wrap_fact(canvas: Canvas, label: str, text: str, kind: str = "") -> list[Line]:
@@ -95,18 +115,23 @@ def wrap_badge(canvas: Canvas, badge: Span, sentence: str, kind: str = "bold") -
     return wrap(canvas, badge, (f"  {sentence}", kind), hang=len(badge[0]) + 2)
 
 
-def _break_lines(text: str, width: int, hang: int) -> list[str]:
-    """Break text into lines. Unlike `textwrap`, this breaks long hostnames and URLs at their separators."""
+def _fill_lines(words: Iterable[tuple[str, str]], width: int, hang: int) -> list[str]:
+    """Fill lines with (preceding spaces, word) pairs. A word stays after a label if the next line has no more room."""
     lines = [""]
-    for spaces, whole_word in re.findall(r"( *)([^ ]+)", text):
-        gap = spaces
-        for part in _split_name(whole_word, width - hang):
-            if len(lines[-1] + gap + part) <= width or not lines[-1]:
-                lines[-1] += gap + part
-            else:
-                lines.append(" " * hang + part)
-            gap = ""
+    for gap, word in words:
+        start = lines[-1] + gap
+        if len(start + word) <= width or not lines[-1] or len(start) <= hang:
+            lines[-1] = start + word
+        else:
+            lines.append(" " * hang + word)
     return lines
+
+
+def _split_words(text: str, room: int) -> Iterator[tuple[str, str]]:
+    """Yield (preceding spaces, word) pairs. Hostnames and URLs that exceed `room` are split at their separators."""
+    for spaces, word in re.findall(r"( *)([^ ]+)", text):
+        for number, part in enumerate(_split_name(word, room)):
+            yield "" if number else spaces, part
 
 
 def _split_name(name: str, room: int, patterns: Sequence[str] = _NAME_PARTS) -> list[str]:
@@ -173,7 +198,7 @@ def command(canvas: Canvas, text: str, *, indent: int = 2) -> list[Line]:
 def _split_command(text: str, room: int) -> list[str]:
     """Split a command into words, keeping each option with its value if both fit on one line."""
     words: list[str] = []
-    for word in _WORD.findall(text):
+    for word in SHELL_WORD.findall(text):
         is_value = words and _OPTION.fullmatch(words[-1]) and not word.startswith("-")
         if is_value and len(words[-1]) + len(word) + 5 <= room:
             words[-1] += f" {word}"

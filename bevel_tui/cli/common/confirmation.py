@@ -6,7 +6,9 @@ import os
 import sys
 from typing import TYPE_CHECKING
 
+from bevel_tui.cli.output.text_stream import fit_to_terminal, print_text
 from bevel_tui.records.errors import BevelError, Code
+from bevel_tui.records.text.enumerations import join_names
 from bevel_tui.views.confirmation_text import targets
 
 if TYPE_CHECKING:
@@ -33,13 +35,14 @@ def confirm(question: str, *, yes: bool, details: tuple[str, ...] = (), remedy: 
             remedy=remedy,
         )
     for line in details:
-        sys.stderr.write(f"note: {line}\n")
+        print_text(f"note: {line}", err=True)
     if not _ask(question):
         raise BevelError(Code.INTERRUPTED, "Nothing was changed.", remedy="")
 
 
 def _ask(question: str) -> bool:
     """Ask a yes/no question that defaults to no. The prompt goes to stderr, because stdout may be redirected."""
+    question = fit_to_terminal(question, sys.stderr, margin=len("?  (y/N) Yes "))
     if os.environ.get("TERM", "") in ("", "dumb"):
         sys.stderr.write(f"{question} [y/N] ")
         sys.stderr.flush()
@@ -55,5 +58,5 @@ def _ask(question: str) -> bool:
 
 
 def describe_contexts(network: Network) -> str:
-    """Format the clusters that this operator modifies, with their contexts, as a comma-separated list."""
-    return ", ".join(f"{name} (context {context})" for name, context in targets(network))
+    """Format the clusters that this operator modifies, with their contexts."""
+    return join_names(f"{name} (context {context})" for name, context in targets(network))

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from bevel_tui import api
 from bevel_tui.cli.common.confirmation import can_prompt, confirm
+from bevel_tui.cli.output.text_stream import TextStream, fit_to_terminal
 from bevel_tui.records.errors import BevelError, Code, ExitCode
 
 if TYPE_CHECKING:
@@ -26,7 +27,6 @@ async def confirm_effects(
 
     Raises BevelError if the deployment would be refused, in addition to the errors of `confirm` and `api.preview`.
     """
-    from bevel_tui.cli.output.text_stream import TextStream
     from bevel_tui.views.effects import list_effect_lines
 
     if can_prompt():
@@ -55,7 +55,7 @@ def print_preview(network: Network, options: RunOptions, *, as_json: bool, wide:
     if as_json:
         sys.stdout.write(changes.to_json(network.name, preview) + "\n")
     elif wide:
-        sys.stdout.write(changes.text(network.name, preview))
+        sys.stdout.write(fit_to_terminal(changes.text(network.name, preview), sys.stdout))
     else:
         print_plan(results(colour="auto"), network.name, preview)
     return preview
@@ -66,7 +66,6 @@ def needs_new_consent(view: RunView) -> bool:
 
     If so, also tell the user that they need to confirm again.
     """
-    from bevel_tui.cli.output.text_stream import TextStream
 
     if view.finished is None or view.finished.code != Code.CONFIRMATION:
         return False

@@ -5,9 +5,8 @@ from __future__ import annotations
 import json
 import sys
 from collections.abc import Iterable, Sequence
-from typing import TextIO
 
-from bevel_tui.cli.output.text_stream import TextStream
+from bevel_tui.cli.output.text_stream import TextStream, print_text
 from bevel_tui.reachability.dns import record_formats
 from bevel_tui.reachability.dns.record_formats import Form, describe_replacement, render_changes, render_domain
 from bevel_tui.reachability.dns.record_sets import list_zones
@@ -45,7 +44,9 @@ def _print_heading(printer: TextStream, state: DomainState) -> None:
 
 def _print_domain(printer: TextStream, state: DomainState) -> None:
     records = render_domain(state, "table").splitlines() if state.records else []
-    for line in (*records, *filter(None, map(describe_replacement, state.changes))):
+    for record in records:
+        printer.write_unwrapped(f"  {record}")
+    for line in filter(None, map(describe_replacement, state.changes)):
         printer.line(f"  {line}")
     for server, answer in state.servers.items():
         printer.line((f"  {server} returns: {answer}", "dim"))
@@ -83,10 +84,10 @@ def print_changes(states: Sequence[DomainState], form: Form, provider: str | Non
         if len(zones) > 1:
             message = f"The {form} format supports only one zone, but the records are in {len(zones)} zones."
             raise BevelError(Code.USAGE, message, remedy=_suggest_zones(states))
-    _write_texts(sys.stdout, _render_texts(states, changes, form, provider))
-    _write_texts(sys.stderr, (f"{s.domain}: {s.problem or 'nothing to create'}" for s in states if not s.changes))
+    sys.stdout.writelines(f"{text}\n" for text in _render_texts(states, changes, form, provider) if text)
+    _print_notes(f"{s.domain}: {s.problem or 'nothing to create'}" for s in states if not s.changes)
     if form != "external-dns":
-        _write_texts(sys.stderr, map(describe_replacement, changes))
+        _print_notes(map(describe_replacement, changes))
 
 
 def _render_texts(
@@ -99,8 +100,9 @@ def _render_texts(
     return [render_changes(changes, form, provider)]
 
 
-def _write_texts(stream: TextIO, texts: Iterable[str]) -> None:
-    stream.writelines(f"{text}\n" for text in texts if text)
+def _print_notes(notes: Iterable[str]) -> None:
+    for note in filter(None, notes):
+        print_text(note, err=True)
 
 
 def _suggest_zones(states: Sequence[DomainState]) -> str:

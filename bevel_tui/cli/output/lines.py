@@ -179,7 +179,7 @@ class LineRenderer(Renderer):
             self._printed_records[key] = event.records
             self._report(event, ("dns", "yellow"), _introduce_dns_records(event, event.cluster in self.view.simulated))
             for line in api.dns_recipe(event, "table").splitlines():
-                self._print_continuation(f"  {line}", "bold")
+                self._printer.write_unwrapped(" " * (24 + self._width), (line, "bold"))
             if self.view.needs_manual_records(event):
                 forms = ", ".join(form for form in api.dns_forms() if form != "table")
                 self._print_continuation(

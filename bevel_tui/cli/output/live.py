@@ -22,7 +22,7 @@ from bevel_tui.views.deployment.run_progress import draw_progress
 from bevel_tui.views.drawing import draw
 from bevel_tui.views.state import RunView
 from bevel_tui.views.state_labels import Line, clean
-from bevel_tui.views.text_width import Canvas
+from bevel_tui.views.text_width import Canvas, wrap_text
 
 #: Size limits on large terminals: the width in cells, and the height of the step table in lines.
 _MAX_WIDTH = 110
@@ -73,7 +73,8 @@ class LiveView(Renderer):
         self.view.apply(event)
         if isinstance(event, Notice) and event.code == REMOVAL_LISTED:
             with contextlib.suppress(OSError):  # print above the transient view, so that the text remains
-                self._console.print(Text(clean(event.text)))
+                lines = wrap_text(clean(event.text), self._console.width - 1)
+                self._console.print(Text("\n".join(lines)), soft_wrap=True)
         if isinstance(event, RunFinished):
             self._draw(event.time)
 

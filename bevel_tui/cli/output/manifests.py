@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 import yaml
 
+from bevel_tui.cli.output.text_stream import print_text
 from bevel_tui.records.network import BEVEL_DEFAULTS
 
 if TYPE_CHECKING:
@@ -56,4 +57,4 @@ async def print_manifests(network: Network, name: str, options: RunOptions, *, a
 
 
 def _write_note(text: str) -> None:
-    sys.stderr.write(f"{text}\n")
+    print_text(text, err=True)

@@ -64,7 +64,7 @@ def closing(
     write(printer, view, is_short=True)
     for name, path in (("Preset", preset), ("Report", report and report / "report.html")):
         if path is not None:
-            printer.line((f"{name:<8}", "bold"), str(path))
+            printer.write_unwrapped((f"{name:<8}", "bold"), str(path))
     _print_next_steps(printer, lines(steps))
 
 
@@ -75,7 +75,7 @@ def _print_missing_records(printer: TextStream, view: RunView) -> None:
             note = " (the sandbox creates them, unless the record-missing fault is active)" if view.simulated else ""
             printer.start_section(("DNS", "bold"), f"  {event.domain} needs these records{note}:")
             for record in event.records:
-                printer.line(f"  {record.name}.  {record.ttl}  IN {record.type}  {record.value}")
+                printer.write_unwrapped(f"  {record.name}.  {record.ttl}  IN {record.type}  {record.value}")
 
 
 def _print_next_steps(printer: TextStream, next_steps: Sequence[str]) -> None:

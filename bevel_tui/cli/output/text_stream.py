@@ -9,7 +9,6 @@ If the pipe or terminal closes or the disk fills up, output stops but the deploy
 from __future__ import annotations
 
 import os
-import re
 import shutil
 import sys
 from collections.abc import Iterable, Mapping
@@ -17,8 +16,10 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, ClassVar, TextIO
 
+import click
+
 from bevel_tui.records.problem import Problem
-from bevel_tui.views.state_labels import Span, clean, draw_sign, glyph, style, word
+from bevel_tui.views.state_labels import Span, clean, draw_sign, glyph, strip_styles, style, word
 
 if TYPE_CHECKING:
     from bevel_tui.views.problems import Paragraph
@@ -48,15 +49,36 @@ def wants_colour(flag: str, stream: TextIO, environ: Mapping[str, str]) -> bool:
     return is_terminal(stream) and not is_dumb(environ)
 
 
-#: Matches commands that users are likely to copy and paste.
-_COMMAND = re.compile(r"\b(bevel-tui|kubectl|helm|curl|openssl|nsupdate) ")
+def measure_terminal(stream: TextIO) -> int:
+    """Return the width of the stream's terminal in cells, or 0 if the stream is not a terminal."""
+    if not is_terminal(stream):
+        return 0
+    columns = 0
+    with suppress(OSError, ValueError):  # shutil only measures stdout, which may be redirected
+        columns = os.get_terminal_size(stream.fileno()).columns
+    return shutil.get_terminal_size((columns or 80, 24)).columns
+
+
+def fit_to_terminal(text: str, stream: TextIO, *, hang: int | None = None, margin: int = 1) -> str:
+    """Wrap unstyled text if the stream is a terminal, leaving `margin` cells free."""
+    width = measure_terminal(stream)
+    if not width:
+        return text
+    from bevel_tui.views.text_width import wrap_text
+
+    return "\n".join(wrap_text(text, width - margin, hang))
+
+
+def print_text(text: str, *, err: bool = False, hang: int | None = None) -> None:
+    """Print unstyled prose on stdout or stderr, wrapped like `TextStream.line`. Raises OSError if the write fails."""
+    click.echo(fit_to_terminal(text, sys.stderr if err else sys.stdout, hang=hang), err=err)
 
 
 @dataclass(slots=True)
 class TextStream:
     """A line-oriented output stream. `colour` enables ANSI styles, and `unicode` enables non-ASCII symbols.
 
-    On a terminal, long lines are word-wrapped, except lines with a command, which must be safe to copy. In commands,
+    On a terminal, long lines wrap between words, but commands and addresses stay whole for copying. In commands,
     ``--preset FILE`` is replaced with this run's preset.
     """
 
@@ -72,20 +94,22 @@ class TextStream:
     def __post_init__(self) -> None:
         encoding = (getattr(self.stream, "encoding", None) or "utf-8").lower().replace("-", "").replace("_", "")
         self.unicode = encoding.startswith("utf")
-        if not self.width and is_terminal(self.stream):
-            self.width = shutil.get_terminal_size().columns
+        self.width = self.width or measure_terminal(self.stream)
 
     def line(self, *spans: Span | str, hang: int | None = None) -> None:
         """Write and flush one line. If it wraps, the continuation lines are indented by `hang` cells."""
-        text = "".join(span if isinstance(span, str) else span[0] for span in spans)
-        if not self.width or len(text) <= self.width or _COMMAND.search(text):
-            self.raw("".join(self._span(span) for span in spans))
+        line = tuple(map(self._prepare_span, spans))
+        if not self.width or len(strip_styles(line)) <= self.width:
+            self._write_spans(line)
             return
-        from bevel_tui.views.text_width import Canvas, wrap
+        from bevel_tui.views.text_width import wrap_for_terminal
 
-        indent = len(text) - len(text.lstrip()) + 2 if hang is None else hang
-        for piece in wrap(Canvas(self.width - 1), *spans, hang=indent):
-            self.raw("".join(self._span(span) for span in piece))
+        for piece in wrap_for_terminal(self.width - 1, *line, hang=hang):
+            self._write_spans(piece)
+
+    def write_unwrapped(self, *spans: Span | str) -> None:
+        """Write a line that users copy as a whole, such as a command, a DNS record or a contract's result."""
+        self._write_spans(map(self._prepare_span, spans))
 
     def start_section(self, *spans: Span | str) -> None:
         """Write a blank line, followed by the given line."""
@@ -113,7 +137,10 @@ class TextStream:
     def paragraphs(self, paragraphs: Iterable[Paragraph], indent: int = 0) -> None:
         """Write the paragraphs of a problem with hanging indents."""
         for paragraph in paragraphs:
-            self.line(" " * indent, *paragraph.spans, hang=indent + paragraph.hang)
+            if paragraph.is_command:
+                self.write_unwrapped(" " * indent, *paragraph.spans)
+            else:
+                self.line(" " * indent, *paragraph.spans, hang=indent + paragraph.hang)
 
     def raw(self, text: str) -> None:
         """Write a line, such as JSON, without sanitizing it."""
@@ -130,11 +157,17 @@ class TextStream:
             if not isinstance(error, BrokenPipeError) and self.stream is not sys.stderr and sys.stderr is not None:
                 TextStream(sys.stderr).line(f"warning: the rest of the output cannot be written: {error.strerror}")
 
-    def _span(self, span: Span | str) -> str:
+    def _prepare_span(self, span: Span | str) -> Span:
         text, kind = (span, "") if isinstance(span, str) else span
         text = clean(text)
         if self.preset_option:
             text = text.replace("--preset FILE", self.preset_option)
+        return text, kind
+
+    def _write_spans(self, spans: Iterable[Span]) -> None:
+        self.raw("".join(self._apply_style(*span) for span in spans))
+
+    def _apply_style(self, text: str, kind: str) -> str:
         if not self.colour or not kind or not text:
             return text
         from rich.color import ColorSystem
